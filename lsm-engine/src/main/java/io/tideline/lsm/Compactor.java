@@ -9,6 +9,7 @@ import io.tideline.lsm.compaction.Retention;
 import io.tideline.lsm.compaction.RunWriter;
 import io.tideline.lsm.compaction.Slices;
 import io.tideline.lsm.compaction.Slices.Piece;
+import io.tideline.lsm.compaction.Slices.Room;
 import io.tideline.lsm.compaction.Slices.Slice;
 import io.tideline.lsm.row.GroupSource;
 import io.tideline.lsm.row.KeyRanges;
@@ -26,6 +27,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -147,29 +149,70 @@ final class Compactor {
       if (runs.isEmpty()) {
         return false;
       }
-      long room = output.room();
+      long free = output.room();
+      Room room = slice -> bytesToWrite(plan, parts(runs, slice), durable.state()) <= free;
+      List<List<TableMeta>> tables = runs.stream().map(run -> run.meta().tables()).toList();
       List<Slice> slices =
           plan.nextJob(
-              runs.stream().map(run -> run.meta().tables()).toList(),
+              tables,
               output.mergeBytesMax(JOB_TABLES),
               slice ->
                   isSound(slice, damaged)
                       && (plan.work() == Work.COOL
                           ? isCoolable(slice, durable.state())
                           : isReclaimable(slice, durable.state())),
-              slice ->
-                  bytesToWrite(plan, slice.pieces().stream().map(Piece::table), durable.state())
-                      <= room,
-              (piece, key) -> {
-                Table table = runs.get(piece.run()).table(piece.table().fileId());
-                TableMeta below = SplitJob.through(KeyRanges.below(key), table);
-                return below == null ? 0 : below.liveBytes();
-              });
+              room,
+              (piece, key) -> below(runs, piece, key).map(TableMeta::liveBytes).orElse(0L));
       if (slices.isEmpty()) {
         return false;
       }
-      new Job(plan, all, runs, slices, durable.state()).run();
+      Slice first = slices.getFirst();
+      boolean waits = runs.size() > 1 && !plan.isMove(first) && !room.fits(first);
+      Optional<byte[]> wayPast = waits ? Slices.wayPast(tables, room) : Optional.empty();
+      if (wayPast.isPresent()) {
+        cut(runs, wayPast.get());
+      } else {
+        new Job(plan, all, runs, slices, durable.state()).run();
+      }
       return true;
+    }
+  }
+
+  /** The tables of a slice, as far as they are of it. */
+  private static Stream<TableMeta> parts(List<Run> runs, Slice slice) throws IOException {
+    List<TableMeta> parts = new ArrayList<>();
+    for (Piece piece : slice.pieces()) {
+      if (slice.end() == null) {
+        parts.add(piece.table());
+      } else {
+        below(runs, piece, slice.end()).ifPresent(parts::add);
+      }
+    }
+    return parts.stream();
+  }
+
+  private static Optional<TableMeta> below(List<Run> runs, Piece piece, byte[] key)
+      throws IOException {
+    Table table = runs.get(piece.run()).table(piece.table().fileId());
+    return Optional.ofNullable(SplitJob.through(KeyRanges.below(key), table));
+  }
+
+  /**
+   * Makes two tables of each one that reaches across a key, so that what lies behind the key can be
+   * merged before the rest. Both are the same file, under two names: this takes no space.
+   */
+  private void cut(List<Run> runs, byte[] key) throws IOException {
+    for (Run run : runs) {
+      for (Table table : run.tables()) {
+        if (table.meta().reachesAcross(key)) {
+          TableMeta below = Objects.requireNonNull(SplitJob.through(KeyRanges.below(key), table));
+          TableMeta rest = SplitJob.through(KeyRanges.from(key), table);
+          List<Table> linked = rest == null ? List.of() : List.of(output.link(table, rest));
+          List<Table> come = Stream.concat(Stream.of(table.as(below)), linked.stream()).toList();
+          Change change = new Change(run.generation(), List.of(table), come);
+          output.installLinks(linked, () -> versions.installCompaction(List.of(change)));
+        }
+      }
     }
   }
 

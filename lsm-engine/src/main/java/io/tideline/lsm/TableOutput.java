@@ -2,6 +2,8 @@ package io.tideline.lsm;
 
 import io.tideline.lsm.compaction.RunWriter;
 import io.tideline.lsm.file.DurabilityException;
+import io.tideline.lsm.file.FileNames;
+import io.tideline.lsm.file.Syncs;
 import io.tideline.lsm.fs.DiskFullException;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.manifest.Manifest;
@@ -14,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Consumer;
 
 /**
  * Where flush and compaction put their tables: written, forced, opened, and taken back if they do
@@ -111,6 +114,25 @@ final class TableOutput {
     }
   }
 
+  /** Gives a part of a table a name of its own, durably; on failure the name does not stay. */
+  Table link(Table table, TableMeta part) throws IOException {
+    TableMeta meta = part.as(versions.newFileId(), part.bounds(), part.liveBytes());
+    Path link = directory.resolve(FileNames.table(meta.fileId()));
+    fileSystem.link(table.reader().path(), link);
+    try {
+      Syncs.directory(fileSystem, directory);
+      return new Table(
+          meta, EngineOpener.openTable(directory, engineId, meta, resources), deadTables::add);
+    } catch (Throwable e) {
+      try {
+        fileSystem.delete(link);
+      } catch (IOException stays) {
+        e.addSuppressed(stays); // The next start deletes it.
+      }
+      throw e;
+    }
+  }
+
   /** Makes written tables part of the engine. */
   interface Installation {
     void run() throws IOException;
@@ -123,13 +145,25 @@ final class TableOutput {
    * @throws DurabilityException if that cannot be told
    */
   void install(RunWriter writer, List<Table> tables, Installation installation) throws IOException {
+    install(tables, installation, writer::abandon);
+  }
+
+  /** The same for tables of {@link #link}. */
+  void installLinks(List<Table> tables, Installation installation) throws IOException {
+    install(tables, installation, failure -> tables.forEach(Table::makeObsolete));
+  }
+
+  private void install(List<Table> tables, Installation installation, Consumer<Throwable> abandon)
+      throws IOException {
     try {
       installation.run();
     } catch (Throwable e) {
+      boolean isUndone = Manifest.changedNothing(e);
+      if (isUndone) {
+        abandon.accept(e);
+      }
       tables.forEach(deadTables::add);
-      if (Manifest.changedNothing(e)) {
-        writer.abandon(e);
-      } else if (e instanceof IOException unknown) {
+      if (!isUndone && e instanceof IOException unknown) {
         throw new DurabilityException(unknown);
       }
       throw e;

@@ -24,6 +24,7 @@ import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -719,6 +720,40 @@ class EngineCompactionTest {
     merged.get(20, TimeUnit.SECONDS);
     assertThat(rows("a")).isEqualTo(16);
     assertThat(rows("z")).isEqualTo(1);
+  }
+
+  /** One table of the newer run reaches across all of the older one's. */
+  @Test
+  void whatIsDeletedMakesRoomThoughItHangsTogetherWithATimelineThatDoesNotFit() throws Exception {
+    open(OPTIONS.withDiskReserveBytes(0).withRunsPerTier(32));
+    for (int id = 1; id <= 16; id++) {
+      engine.apply(batch().append(key("a"), id, 1_000, 0, noise(48 << 10)));
+    }
+    applyRowsThatExpire();
+    flush();
+    engine.compactAll().get();
+    WriteBatch deletes = batch().append(key("a"), 17, 1_000, 0, noise(10));
+    for (char name = 'b'; name <= 'u'; name++) {
+      deletes.deleteTimeline(key("" + name));
+    }
+    engine.apply(deletes);
+    flush();
+    RangeHash content = engine.rangeHash(KeyRange.ALL);
+    leaveRoom(200 << 10);
+    List<CrashFileSystem> powerCuts = new CopyOnWriteArrayList<>();
+    disk.onSyncPoint(point -> powerCuts.add(disk.crashClone(point, 50)));
+    engine.compactAll().get(20, TimeUnit.SECONDS);
+    disk.onSyncPoint(null);
+    assertThat(runs()).hasSize(1);
+    assertThat(engine.rangeHash(KeyRange.ALL)).isEqualTo(content);
+    // The first of them come while the table is cut in two.
+    for (CrashFileSystem left : powerCuts.subList(0, 8)) {
+      try (EngineResources others = EngineResources.create(left, 32 << 20, 1 << 20, 1, 5);
+          Engine recovered = Engine.open(DIRECTORY, options, others)) {
+        assertThat(recovered.rangeHash(KeyRange.ALL)).isEqualTo(content);
+      }
+      assertThat(EngineChecker.check(left, DIRECTORY)).isEmpty();
+    }
   }
 
   /** It must not begin what does not fit: that would fill the disk, be undone, and begin again. */

@@ -71,6 +71,8 @@ sealed interface Step {
     CLOSE_WHILE_FLUSHING,
     /** Files are verified while opening one fails once. */
     SCRUB_WITH_FAILURE,
+    /** All runs are merged on a disk that has no room for the largest timelines, then has. */
+    MERGE_ON_FULL_DISK,
     /** All rows expire but those far in the future, on a disk that is nearly full. */
     EXPIRE_ON_FULL_DISK
   }

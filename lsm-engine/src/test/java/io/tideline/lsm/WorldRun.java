@@ -11,6 +11,7 @@ import io.tideline.lsm.inspect.EngineChecker;
 import io.tideline.lsm.manifest.ManifestReader;
 import io.tideline.lsm.manifest.RunMeta;
 import io.tideline.lsm.memory.MemoryPool;
+import io.tideline.lsm.table.TableMeta;
 import io.tideline.lsm.testing.Await;
 import io.tideline.lsm.testing.CrashFileSystem;
 import io.tideline.lsm.testing.FewHandlesFileSystem;
@@ -242,6 +243,7 @@ final class WorldRun {
         }
       }
       case SCRUB_WITH_FAILURE -> scrubWithFailure();
+      case MERGE_ON_FULL_DISK -> mergeOnFullDisk();
       case EXPIRE_ON_FULL_DISK -> expireOnFullDisk();
     }
   }
@@ -349,21 +351,55 @@ final class WorldRun {
     assertThat(engine.failure()).as("what stopped the engine").isNull();
   }
 
-  /** What has expired is freed as far as there is room to rewrite it, then all of it. */
-  private void expireOnFullDisk() throws Exception {
+  /** Leaves room for a few tables. */
+  private void fillDisk() throws Exception {
     checkHeldViews();
     flushAll();
     rest();
-    long reserve = options.diskReserveBytes() / 4; // Which compaction leaves alone.
+    long reserve = options.diskReserveBytes() / 4;
     disk.setCapacityBytes(disk.usedBytes() + reserve + ROOM_TABLES * options.memtableBytes());
+  }
+
+  /** What compaction may write; it leaves a quarter of the reserve alone. */
+  private long room() {
+    return disk.usableBytes(Path.of("/")) - options.diskReserveBytes() / 4;
+  }
+
+  /** A timeline that does not fit holds up nothing but itself. */
+  private void mergeOnFullDisk() throws Exception {
+    if (largestTimelineBytes < ROOM_TABLES * options.memtableBytes()) {
+      return;
+    }
+    fillDisk();
+    Part part = parts.all().getFirst();
+    CompletableFuture<Void> merged = beginMergingAll(part);
+    Await.until("what fits the disk is merged", () -> merged.isDone() || !canMerge(part));
+    parts.check();
+    disk.setCapacityBytes(Long.MAX_VALUE);
+    within("a merge of all runs", merged);
+  }
+
+  /** Whether there is room to merge some tables, if need be those behind a large timeline. */
+  private boolean canMerge(Part part) {
+    long room = room();
+    List<List<TableMeta>> runs = runs(part).stream().map(RunMeta::tables).toList();
+    try {
+      return Slices.of(runs).stream().anyMatch(one -> !one.isOfOneRun() && one.bytes() <= room)
+          || Slices.wayPast(runs, slice -> slice.bytes() <= room).isPresent();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** What has expired is freed as far as there is room to rewrite it, then all of it. */
+  private void expireOnFullDisk() throws Exception {
+    fillDisk();
     EngineState state = parts.model().state();
     LogPosition next = new LogPosition(state.position().index() + 1, state.position().term());
     long now = state.timeMillis() + 1;
     parts.apply(new WriteBatch().clear(next).time(now).expireBefore(now));
     flushAll();
-    Await.until(
-        "what has expired and fits the disk is freed",
-        () -> expiredBytes(disk.usableBytes(Path.of("/")) - reserve) == 0);
+    Await.until("what has expired and fits the disk is freed", () -> expiredBytes(room()) == 0);
     disk.setCapacityBytes(Long.MAX_VALUE);
     rest();
     assertThat(expiredBytes(Long.MAX_VALUE)).as("bytes to free at rest").isZero();

@@ -77,6 +77,10 @@ final class WorldScript {
         steps.add(move(moves, workload));
       }
     }
+    if (!WorldTrial.isLeftOut(Upkeep.MERGE_ON_FULL_DISK.name())) {
+      int half = steps.size() / 2;
+      steps.add(half + moves.nextInt(steps.size() - half + 1), Upkeep.MERGE_ON_FULL_DISK);
+    }
     if (workload.isAheadOnce() && !WorldTrial.isLeftOut(Upkeep.EXPIRE_ON_FULL_DISK.name())) {
       steps.add(Upkeep.EXPIRE_ON_FULL_DISK); // Last: hardly anything is left then.
     }

@@ -3,6 +3,7 @@ package io.tideline.lsm.compaction;
 import io.tideline.lsm.compaction.CompactionPicker.Urgency;
 import io.tideline.lsm.compaction.CompactionPicker.Work;
 import io.tideline.lsm.compaction.Slices.Piece;
+import io.tideline.lsm.compaction.Slices.Room;
 import io.tideline.lsm.compaction.Slices.Sizes;
 import io.tideline.lsm.compaction.Slices.Slice;
 import io.tideline.lsm.manifest.RunMeta;
@@ -45,14 +46,9 @@ public record CompactionPlan(
    *
    * @param runs tables of the plan's runs, newest first
    * @param wants whether {@link Work#RECLAIM} or {@link Work#COOL} want a slice
-   * @param fits whether the disk has room for what is written of a slice
    */
   public List<Slice> nextJob(
-      List<List<TableMeta>> runs,
-      long bytesMax,
-      Predicate<Slice> wants,
-      Predicate<Slice> fits,
-      Sizes sizes)
+      List<List<TableMeta>> runs, long bytesMax, Predicate<Slice> wants, Room room, Sizes sizes)
       throws IOException {
     int oldest = runs.size() - 1;
     List<Slice> job = new ArrayList<>();
@@ -73,7 +69,7 @@ public record CompactionPlan(
         boolean isLarger = slice.bytes() > bytesMax && !slice.isOfOneRun();
         byte[] after = firstDue.get().table().firstKey();
         Slice first = isLarger ? Slices.beginning(slice, after, bytesMax, sizes) : slice;
-        if (!isMove(first) && !fits.test(first)) {
+        if (!isMove(first) && !room.fits(first)) {
           tooLarge.add(first);
         } else if (isLarger) {
           return List.of(first);
@@ -97,11 +93,13 @@ public record CompactionPlan(
   }
 
   private boolean isDue(Piece piece, int oldest) {
-    boolean old = piece.table().fileId() < firstNewFileId;
+    TableMeta table = piece.table();
+    // A second name of an old file is new, too.
+    boolean old = table.fileId() < firstNewFileId || table.fileId() != table.origin().fileId();
     return switch (work) {
       case MERGE -> piece.run() != oldest;
       case ALL -> piece.run() != oldest || old;
-      case DROP_ROWS -> piece.run() != oldest || !piece.table().properties().isResidue();
+      case DROP_ROWS -> piece.run() != oldest || !table.properties().isResidue();
       case RECLAIM, COOL -> old;
     };
   }

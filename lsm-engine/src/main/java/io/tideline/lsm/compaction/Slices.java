@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -68,6 +69,11 @@ public final class Slices {
     long bytesBelow(Piece piece, byte[] key) throws IOException;
   }
 
+  /** Tells whether the disk has room for what is written of a slice. */
+  public interface Room {
+    boolean fits(Slice slice) throws IOException;
+  }
+
   private Slices() {}
 
   /**
@@ -88,12 +94,11 @@ public final class Slices {
     List<Piece> open = new ArrayList<>();
     byte[] end = new byte[0];
     for (Piece piece : all) {
-      byte[] last = piece.table().lastKey();
-      if (!open.isEmpty() && Arrays.compareUnsigned(piece.table().firstKey(), end) > 0) {
+      if (!open.isEmpty() && !isBelow(piece.table().firstKey(), end)) {
         slices.add(new Slice(open, null));
         open.clear();
       }
-      end = open.isEmpty() ? last : KeyRanges.larger(last, end);
+      end = KeyRanges.larger(piece.table().endKey(), end);
       open.add(piece);
     }
     if (!open.isEmpty()) {
@@ -109,12 +114,7 @@ public final class Slices {
    * @param after the border lies behind this key
    */
   static Slice beginning(Slice slice, byte[] after, long bytesMax, Sizes sizes) throws IOException {
-    TreeSet<byte[]> borders = new TreeSet<>(Arrays::compareUnsigned);
-    for (Piece piece : slice.pieces()) {
-      borders.add(piece.table().firstKey());
-      borders.add(next(piece.table().lastKey()));
-    }
-    List<byte[]> ends = List.copyOf(borders.tailSet(after, false));
+    List<byte[]> ends = List.copyOf(borders(slice.pieces()).tailSet(after, false));
     int fits = 0;
     int tooLarge = ends.size();
     while (tooLarge - fits > 1) {
@@ -125,16 +125,54 @@ public final class Slices {
         tooLarge = middle;
       }
     }
-    byte[] end = ends.get(fits);
+    return below(slice.pieces(), ends.get(fits));
+  }
+
+  /** Keys at which some table begins or has ended. */
+  private static TreeSet<byte[]> borders(List<Piece> pieces) {
+    TreeSet<byte[]> borders = new TreeSet<>(Arrays::compareUnsigned);
+    for (Piece piece : pieces) {
+      borders.add(piece.table().firstKey());
+      borders.add(piece.table().endKey());
+    }
+    return borders;
+  }
+
+  private static Slice below(List<Piece> pieces, byte[] end) {
     return new Slice(
-        slice.pieces().stream().filter(piece -> isBelow(piece.table().firstKey(), end)).toList(),
-        end);
+        pieces.stream().filter(piece -> isBelow(piece.table().firstKey(), end)).toList(), end);
+  }
+
+  /**
+   * Where tables have to be cut in two so that a merge gets past a timeline that is too large for
+   * the disk: the first end of such a timeline that tables reach across, and behind which the next
+   * step fits.
+   *
+   * @param runs tables of each run in key order
+   */
+  public static Optional<byte[]> wayPast(List<List<TableMeta>> runs, Room room) throws IOException {
+    for (Slice slice : of(runs)) {
+      TreeSet<byte[]> ends = new TreeSet<>(Arrays::compareUnsigned);
+      slice.pieces().stream()
+          .map(Piece::table)
+          .filter(table -> Arrays.equals(table.properties().minKey(), table.properties().maxKey()))
+          .forEach(table -> ends.add(table.endKey()));
+      for (byte[] end : ends) {
+        List<Piece> behind =
+            slice.pieces().stream().filter(piece -> isBelow(end, piece.table().endKey())).toList();
+        if (behind.stream().anyMatch(piece -> piece.table().reachesAcross(end))
+            && room.fits(below(behind, borders(behind).higher(end)))) {
+          return Optional.of(end);
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   private static long bytesBelow(Slice slice, byte[] end, Sizes sizes) throws IOException {
     long bytes = 0;
     for (Piece piece : slice.pieces()) {
-      if (isBelow(piece.table().lastKey(), end)) {
+      if (!isBelow(end, piece.table().endKey())) {
         bytes += piece.table().liveBytes();
       } else if (isBelow(piece.table().firstKey(), end)) {
         bytes += sizes.bytesBelow(piece, end);
@@ -145,10 +183,5 @@ public final class Slices {
 
   private static boolean isBelow(byte[] key, byte[] end) {
     return Arrays.compareUnsigned(key, end) < 0;
-  }
-
-  /** The smallest key above a key. */
-  private static byte[] next(byte[] key) {
-    return Arrays.copyOf(key, key.length + 1);
   }
 }

@@ -92,6 +92,19 @@ public record TableMeta(
     return isVirtual() && bounds.endsAtOrBefore(last) ? bounds.list().getLast().high() : last;
   }
 
+  /** A key above all that count, at or below the first of the next timeline in its run. */
+  public byte[] endKey() {
+    byte[] last = properties.maxKey();
+    return isVirtual() && bounds.endsAtOrBefore(last)
+        ? bounds.list().getLast().high()
+        : Arrays.copyOf(last, last.length + 1);
+  }
+
+  /** Whether it may have keys both below {@code key} and from there on. */
+  public boolean reachesAcross(byte[] key) {
+    return Arrays.compareUnsigned(firstKey(), key) < 0 && Arrays.compareUnsigned(key, endKey()) < 0;
+  }
+
   /** Rows within the bounds: exact for a whole table, interpolated by bytes for a virtual one. */
   public long liveRows() {
     return isVirtual()

@@ -25,6 +25,9 @@ final class InboxPage {
    */
   private final Map<InboxReference, Entry> copies = new HashMap<>();
 
+  private final List<Item> items;
+  private final GapReads gaps;
+
   /** The last inbox id that is done with. */
   private long handled;
 
@@ -61,6 +64,17 @@ final class InboxPage {
     this.inbox = inbox;
     this.positions = new Positions(state);
     this.handled = state.inboxPosition();
+    items = inbox.entries().stream().map(entry -> Item.of(spec, entry)).toList();
+    List<InboxReference> references = new ArrayList<>();
+    for (Item item : items) {
+      if (item.reference() != null) {
+        references.add(item.reference());
+        if (item.reference().isCopy()) {
+          copies.putIfAbsent(item.reference(), item.entry());
+        }
+      }
+    }
+    gaps = new GapReads(conversations, spec, references, copies.keySet());
   }
 
   List<InboxEvent> events() {
@@ -77,13 +91,7 @@ final class InboxPage {
 
   /** Delivers the page, or its beginning if that and what it lacked are a pull's fill. */
   void deliver() {
-    List<Item> items = inbox.entries().stream().map(entry -> Item.of(spec, entry)).toList();
-    for (Item item : items) {
-      if (item.reference() != null && item.reference().isCopy()) {
-        copies.putIfAbsent(item.reference(), item.entry());
-      }
-    }
-    tellRestarts(items);
+    tellRestarts();
     for (Item item : items) {
       if (isFull() || !deliver(item)) {
         return;
@@ -99,7 +107,7 @@ final class InboxPage {
    * began anew and has come only so far, which its head tells. What cannot be asked now is asked
    * with the conversation's next such entry: whoever finds it reads from the beginning.
    */
-  private void tellRestarts(List<Item> items) {
+  private void tellRestarts() {
     Map<Identifier, Long> known = new LinkedHashMap<>();
     for (Item item : items) {
       if (item.reference() != null) {
@@ -168,7 +176,7 @@ final class InboxPage {
         long end = missingThrough(conversation, position, membership, id);
         Page page;
         try {
-          page = read(conversation, position, end);
+          page = gaps.read(conversation, position, end, room());
           sync.noteRead(conversation, position + 1);
         } catch (TidelineException e) {
           if (!sync.isLost(conversation, position + 1, e)) {
@@ -257,7 +265,7 @@ final class InboxPage {
 
   private boolean isReadable(Identifier conversation, long from, long end) {
     try {
-      read(conversation, from - 1, end);
+      gaps.scan(conversation, from - 1, end, room());
       return true;
     } catch (TidelineException e) {
       if (e.code() == ErrorCode.CORRUPTION) {
@@ -265,15 +273,6 @@ final class InboxPage {
       }
       throw e;
     }
-  }
-
-  private Page read(Identifier conversation, long after, long through) {
-    return conversations.scanPage(
-        ScanSpec.builder(spec.conversation(conversation))
-            .from(after + 1)
-            .to(through + 1)
-            .pageSize(room())
-            .build());
   }
 
   private static Entry withId(Entry copy, long sequenceId) {

@@ -32,7 +32,8 @@ import java.util.TreeMap;
  * With an id the device has, it is dropped: a copy, or one that arrived by another way. With a
  * later id something is missing that was written earlier: inboxes get concurrent messages in any
  * order, and a sender may have died between the conversation and the inboxes. Then what is missing
- * is read in the conversation before the entry is delivered.
+ * is read in the conversation before the entry is delivered. In a MONOTONIC store no id follows the
+ * one before, so a pull reads once in each conversation that it has entries of.
  *
  * <p><b>Falling back.</b> When entries that the device has not read are gone from the inbox, every
  * conversation is read from the device's position to its end. Whatever the lost inbox entries named

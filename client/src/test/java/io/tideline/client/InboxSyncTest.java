@@ -167,6 +167,36 @@ class InboxSyncTest {
     assertThat(pullAll()).containsExactly("lost a5..5", "a6=m6");
   }
 
+  /** As in a MONOTONIC store, where no id follows the one before. */
+  @Test
+  void allGapsOfAConversationAreReadAtOnce() {
+    List<String> expected = new ArrayList<>();
+    for (int id = 1; id < 20; id += 2) {
+      for (String name : List.of("a", "b")) {
+        world.append(name, "missing");
+        world.send(name, "copied");
+        expected.addAll(List.of(name + id + "=missing*", name + (id + 1) + "=copied"));
+      }
+    }
+
+    assertThat(pull()).isEqualTo(expected);
+    assertThat(scans()).hasSize(2);
+  }
+
+  @Test
+  void copiesBetweenGapsAreDeliveredThoughTheConversationHasLostThem() {
+    for (int id = 1; id <= 6; id += 2) {
+      world.append("a", "missing");
+      world.send("a", "copied");
+    }
+    world.trim("a", 4);
+
+    assertThat(pull())
+        .containsExactly(
+            "lost a1..1", "a2=copied", "lost a3..3", "a4=copied", "a5=missing*", "a6=copied");
+    assertThat(scans()).hasSize(1);
+  }
+
   /** However many ids that are, the limit counts entries. */
   @Test
   void aLongGapIsReadAndToldAtOnce() {

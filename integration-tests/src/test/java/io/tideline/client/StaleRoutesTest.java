@@ -3,12 +3,14 @@ package io.tideline.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grpc.StatusRuntimeException;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.PartitionDescriptor;
 import io.tideline.proto.v1.ReplicaDescriptor;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.SetBalanceRequest;
 import io.tideline.proto.v1.SplitPartitionRequest;
+import io.tideline.proto.v1.TransferLeaderRequest;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import java.io.IOException;
@@ -63,6 +65,7 @@ final class StaleRoutesTest {
           some.forEach(client -> client.caller().routes().refresh("im"));
           await().atMost(LONG).until(() -> some.stream().allMatch(StaleRoutesTest::knowsLeader));
         }
+        String known = await().atMost(LONG).until(() -> leader(node), id -> !id.isEmpty());
         var _ =
             node.admin()
                 .splitPartition(
@@ -72,7 +75,8 @@ final class StaleRoutesTest {
                         .build());
         await()
             .atMost(LONG)
-            .until(() -> cluster.nodes().stream().allMatch(StaleRoutesTest::isLedByTwo));
+            .ignoreException(StatusRuntimeException.class)
+            .until(() -> leadElsewhere(cluster, known));
 
         double before = questions(cluster);
         write(clients);
@@ -93,13 +97,30 @@ final class StaleRoutesTest {
         .getPartitionsList();
   }
 
-  private static boolean isLedByTwo(TestNode node) {
-    return partitions(node).stream()
-            .map(PartitionDescriptor::getLeaderNodeId)
-            .filter(leader -> !leader.isEmpty())
-            .distinct()
-            .count()
-        == 2;
+  /** Who leads the partition that is written to; empty if the node does not know. */
+  private static String leader(TestNode node) {
+    return partitions(node).getLast().getLeaderNodeId();
+  }
+
+  /**
+   * Whether all nodes know both parts, and that the second has another leader. On a busy machine
+   * the old leader may get both; with balancing off, it would keep them.
+   */
+  private static boolean leadElsewhere(TestCluster cluster, String old) {
+    if (!cluster.nodes().stream().allMatch(node -> partitions(node).size() == 2)) {
+      return false;
+    }
+    TestNode asked = cluster.node(0);
+    if (leader(asked).equals(old)) {
+      long part = partitions(asked).getLast().getPartitionId();
+      var _ =
+          asked
+              .admin()
+              .transferLeader(TransferLeaderRequest.newBuilder().setPartitionId(part).build());
+    }
+    return cluster.nodes().stream()
+        .map(StaleRoutesTest::leader)
+        .noneMatch(leader -> leader.isEmpty() || leader.equals(old));
   }
 
   private static Connection connect(

@@ -35,6 +35,11 @@ public interface StateMachine {
    */
   boolean leaveOut(LogPosition position, byte @Nullable [] configuration) throws IOException;
 
+  /** No row is newer than this, milliseconds since the epoch. Any thread. */
+  default long newestRowMillis() {
+    return Long.MIN_VALUE;
+  }
+
   /** What the partition's log has told last of merges. Any thread. */
   default SealRecord seal() {
     return SealRecord.NONE;

@@ -87,7 +87,7 @@ public final class TimelineStateMachine implements StateMachine {
     return seal;
   }
 
-  /** No row is newer than this, milliseconds since the epoch. Any thread. */
+  @Override
   public long newestRowMillis() {
     return newestRowMillis;
   }

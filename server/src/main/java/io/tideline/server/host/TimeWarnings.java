@@ -1,7 +1,7 @@
 package io.tideline.server.host;
 
 import io.tideline.server.cluster.ClusterClock;
-import io.tideline.server.replica.Replica;
+import io.tideline.server.replica.PartitionReplica;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +20,7 @@ final class TimeWarnings {
   /**
    * @param replicas of this node
    */
-  static List<String> of(ClusterClock clock, List<? extends Replica> replicas) {
+  static List<String> of(ClusterClock clock, List<PartitionReplica> replicas) {
     List<String> warnings = new ArrayList<>();
     long off = clock.aheadMillis();
     if (Math.abs(off) >= OFF_MILLIS_MIN) {
@@ -35,14 +35,15 @@ final class TimeWarnings {
       warnings.add(
           "the clock of its machine is "
               + seconds(lag)
-              + " ahead of the measured time. If it is wrong, correct it now, because entries"
-              + " expire by it. If the machine slept, there is nothing to do");
+              + " ahead of the measured time. If it is wrong, correct it now: entries expire"
+              + " by it, and timelines keep it for their next entries. If the machine slept, there"
+              + " is nothing to do");
     }
     long now = clock.millis();
     long most = 0;
     int count = 0;
-    for (Replica replica : replicas) {
-      long ahead = replica.status().applied().timeMillis() - now;
+    for (PartitionReplica replica : replicas) {
+      long ahead = replica.newestMillis() - now;
       if (ahead >= AHEAD_MILLIS_MIN) {
         most = Math.max(most, ahead);
         count++;
@@ -50,12 +51,12 @@ final class TimeWarnings {
     }
     if (count > 0) {
       warnings.add(
-          "the time of "
+          "times in "
               + count
-              + " partitions is up to "
+              + " partitions are up to "
               + seconds(most)
-              + " ahead, as a leader's clock was. Writes work; entries get that time until it has"
-              + " passed");
+              + " ahead, as a leader's clock was. Writes work. Times never fall within a timeline,"
+              + " so new entries may get that time until it has passed, and then expire later");
     }
     return warnings;
   }

@@ -361,6 +361,11 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     return failure.get() == null && damage().isEmpty();
   }
 
+  /** The partition's time, or that of its newest entry if that is later; since the epoch. */
+  public long newestMillis() {
+    return Math.max(engine.get().appliedState().timeMillis(), stateMachine.newestRowMillis());
+  }
+
   /** Bytes of table files, shared ones only as far as this partition sees them. */
   public long tableBytes() {
     return engine.get().liveBytes();

@@ -58,6 +58,10 @@ final class WrongClockTest {
           .noneMatch(what -> what.contains("the clock of its machine"));
       append(cluster.node(0), "after");
       assertThat(cluster.node(0).scanned("chat", "a")).isEqualTo(3);
+      // A single node had to believe its clock, and the timeline keeps that time.
+      assertThat(warnings(cluster.node(leader)))
+          .filteredOn(what -> what.contains("times in 1 partitions are up to 30 days ahead"))
+          .hasSize(size == 1 ? 1 : 0);
 
       // One that is wrong from its start on.
       if (size > 1) {

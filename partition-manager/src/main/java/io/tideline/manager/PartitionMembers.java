@@ -139,7 +139,7 @@ public record PartitionMembers(
    *
    * @param place of the successor among all, from 0
    */
-  PartitionMembers ofSuccessor(int place) {
+  public PartitionMembers ofSuccessor(int place) {
     List<String> rotated = new ArrayList<>(nodes);
     Collections.rotate(rotated, -place);
     return new PartitionMembers(rotated, incarnations, version, null, List.of());

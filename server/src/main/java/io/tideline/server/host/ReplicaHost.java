@@ -736,8 +736,9 @@ public final class ReplicaHost implements AutoCloseable {
   private void handOverToFirsts(Collection<PartitionReplica> replicas) {
     boolean isBalanced = stores.image().isBalanced();
     for (PartitionReplica replica : replicas) {
+      long id = replica.partitionId();
       handOver.toFirst(
-          replica, isBalanced ? partitions.first(replica.partitionId()) : Optional.empty());
+          replica, isBalanced ? partitions.first(id) : Optional.empty(), partitions.isYoung(id));
     }
   }
 

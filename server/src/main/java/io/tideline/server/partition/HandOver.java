@@ -44,6 +44,9 @@ public final class HandOver {
   /** Between two questions whether the one that should lead answers. */
   static final long ASK_MILLIS = 10_000;
 
+  /** The same for a partition that was just made: the other member is about to have it, too. */
+  static final long YOUNG_ASK_MILLIS = 500;
+
   /** Attempts at the same time; a node may lead a thousand partitions. */
   private static final int PARALLEL = 16;
 
@@ -117,8 +120,10 @@ public final class HandOver {
    * leaders are spread again after restarts.
    *
    * @param first the member that should lead; empty if that is this one, or nobody can say
+   * @param isYoung whether a split or a merge has just made the partition. Then this node leads
+   *     only because the other one was late, and it hands over at once, too
    */
-  public void toFirst(PartitionReplica replica, Optional<Member> first) {
+  public void toFirst(PartitionReplica replica, Optional<Member> first, boolean isYoung) {
     long id = replica.partitionId();
     if (!replica.leads() || replica.isSplit()) {
       firsts.remove(id);
@@ -128,11 +133,12 @@ public final class HandOver {
     long now = monotonicMillis.getAsLong();
     First before = firsts.get(id);
     if (before == null || !before.nodeId().equals(chosen)) {
-      before = new First(chosen, before == null ? now + SETTLED_MILLIS : AT_ONCE, now);
+      before = new First(chosen, before == null && !isYoung ? now + SETTLED_MILLIS : AT_ONCE, now);
       firsts.put(id, before);
     }
     if (first.isPresent() && now >= before.askMillis()) {
-      First asked = new First(chosen, before.untilMillis(), now + ASK_MILLIS);
+      First asked =
+          new First(chosen, before.untilMillis(), now + (isYoung ? YOUNG_ASK_MILLIS : ASK_MILLIS));
       firsts.put(id, asked);
       threads.execute(() -> toFirst(replica, first.get(), asked));
     }

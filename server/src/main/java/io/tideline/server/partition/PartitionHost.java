@@ -1,5 +1,6 @@
 package io.tideline.server.partition;
 
+import io.grpc.Deadline;
 import io.tideline.lsm.CompactionScheme;
 import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.Damage;
@@ -128,6 +129,9 @@ public final class PartitionHost {
 
   private static final long TURN_POLL_MILLIS = 20;
 
+  /** Within so long a new partition has its first leader, also after an election that failed. */
+  private static final long YOUNG_SECONDS = 15;
+
   /** Where an engine keeps tables that were found damaged. */
   private static final String QUARANTINE = "quarantine";
 
@@ -158,6 +162,9 @@ public final class PartitionHost {
 
   /** Partitions whose copy here was moved away, with the version of their members then. */
   private final Map<Long, Long> left = new ConcurrentHashMap<>();
+
+  /** Partitions that a split or a merge has made here, with the end of their youth. */
+  private final Map<Long, Deadline> young = new ConcurrentHashMap<>();
 
   /** Partitions that are on their way to another disk. */
   private final Set<Long> changingDisk = ConcurrentHashMap.newKeySet();
@@ -216,6 +223,12 @@ public final class PartitionHost {
         .filter(placed -> placed.move() == null && !placed.nodes().isEmpty())
         .flatMap(placed -> members.byId(placed.nodes().getFirst()))
         .filter(member -> !member.equals(members.self()));
+  }
+
+  /** Whether a split or a merge has just made a partition: whoever leads it is the first to. */
+  public boolean isYoung(long partitionId) {
+    Deadline end = young.get(partitionId);
+    return end != null && !end.isExpired();
   }
 
   /** The nodes that serve a replica. */
@@ -480,6 +493,7 @@ public final class PartitionHost {
       if (stopping.isDone() || damaged.containsKey(id)) {
         return;
       }
+      young.put(id, Deadline.after(YOUNG_SECONDS, TimeUnit.SECONDS));
       if (running.containsKey(id)) {
         // Whoever follows the catalog has found it first. What it has applied since is news for
         // those who watch the partition that was split.
@@ -703,10 +717,10 @@ public final class PartitionHost {
             holders(Objects.requireNonNull(placement.get())).stream().map(Member::nodeId).toList(),
         id -> splitHere.accept(id),
         id -> refusesSealed.apply(id),
-        (id, election) ->
+        (id, place, election) ->
             openSuccessor(
                 id,
-                Objects.requireNonNull(placement.get()),
+                Objects.requireNonNull(placement.get()).ofSuccessor(place),
                 Objects.requireNonNull(options.get()),
                 election));
   }
@@ -1154,6 +1168,7 @@ public final class PartitionHost {
   }
 
   private void stop(long partitionId) {
+    young.remove(partitionId);
     Running partition = running.remove(partitionId);
     if (partition != null) {
       closeQuietly(partition.replica());

@@ -33,10 +33,11 @@ final class SuccessorsHere implements Successors {
   /** Opens a successor whose files are there. */
   interface Opening {
     /**
+     * @param place of the successor among all, from 0
      * @param election how this node sees to it that the successor gets a leader; empty if it leaves
      *     that to others
      */
-    void open(long partitionId, Optional<FirstElection> election);
+    void open(long partitionId, int place, Optional<FirstElection> election);
   }
 
   /**
@@ -58,7 +59,7 @@ final class SuccessorsHere implements Successors {
   /**
    * @param self this node's id
    * @param path where a successor's engine goes
-   * @param holders asked for the ids of the nodes with a copy
+   * @param holders asked for the ids of the nodes with a copy, in the order of the catalog
    * @param splitHere told of the partition when it was split
    * @param refusesSealed asked about the partition as {@link Successors#refusesSealed} is
    */
@@ -115,7 +116,7 @@ final class SuccessorsHere implements Successors {
     splitHere.accept(partitionId);
     for (long id : ids(split)) {
       int place = Math.toIntExact(id - split.firstPartitionId());
-      context.answers().execute(() -> opening.open(id, election(leader, place)));
+      context.answers().execute(() -> opening.open(id, place, election(leader, place)));
     }
   }
 
@@ -126,16 +127,18 @@ final class SuccessorsHere implements Successors {
 
   /**
    * The node that has led so far has the successors elected, each on another node and the first on
-   * itself. The next one stands in for it.
+   * itself. If it leads as the catalog wants, so do they. The next node by id stands in for it.
    */
   private Optional<FirstElection> election(Optional<String> leader, int place) {
-    List<String> nodes = holders.get().stream().sorted().toList();
+    List<String> wanted = holders.get();
+    List<String> nodes = wanted.stream().sorted().toList();
     int leads = leader.map(nodes::indexOf).orElse(-1);
     if (leads < 0) {
       return Optional.empty();
     }
     if (nodes.get(leads).equals(self)) {
-      return Optional.of(new FirstElection(nodes.get((leads + place) % nodes.size()), 0));
+      String candidate = wanted.get((wanted.indexOf(self) + place) % wanted.size());
+      return Optional.of(new FirstElection(candidate, 0));
     }
     return nodes.get((leads + 1) % nodes.size()).equals(self)
         ? Optional.of(new FirstElection(self, STAND_IN_MILLIS))

@@ -50,20 +50,29 @@ class HandOverTest {
       int asks = Math.toIntExact(HandOver.SETTLED_MILLIS / HandOver.ASK_MILLIS);
       for (int ask = 0; ask < 3 * asks - 1; ask++) {
         answers.set(ask / asks != 1);
-        handOver.toFirst(replica, Optional.of(first));
+        handOver.toFirst(replica, Optional.of(first), false);
         assertThat(transfers).isEmpty();
         nowMillis.addAndGet(HandOver.ASK_MILLIS);
       }
-      handOver.toFirst(replica, Optional.of(first));
+      handOver.toFirst(replica, Optional.of(first), false);
       assertThat(transfers).containsExactly("n2");
 
-      handOver.toFirst(replica, Optional.empty());
+      handOver.toFirst(replica, Optional.empty(), false);
       answers.set(false);
-      handOver.toFirst(replica, Optional.of(first));
+      handOver.toFirst(replica, Optional.of(first), false);
       nowMillis.addAndGet(HandOver.ASK_MILLIS);
       answers.set(true);
-      handOver.toFirst(replica, Optional.of(first));
+      handOver.toFirst(replica, Optional.of(first), false);
       assertThat(transfers).containsExactly("n2", "n2");
+
+      // A part of a split partition, which the other member has a moment later.
+      HandOver ofPart = new HandOver(peers, Runnable::run, nowMillis::get);
+      answers.set(false);
+      ofPart.toFirst(replica, Optional.of(first), true);
+      nowMillis.addAndGet(HandOver.YOUNG_ASK_MILLIS);
+      answers.set(true);
+      ofPart.toFirst(replica, Optional.of(first), true);
+      assertThat(transfers).hasSize(3);
     } finally {
       server.shutdownNow();
     }

@@ -150,7 +150,8 @@ final class Compactor {
         return false;
       }
       long free = output.room();
-      Room room = slice -> bytesToWrite(plan, parts(runs, slice), durable.state()) <= free;
+      Room room =
+          (pieces, keys) -> bytesToWrite(plan, parts(runs, pieces, keys), durable.state()) <= free;
       List<List<TableMeta>> tables = runs.stream().map(run -> run.meta().tables()).toList();
       List<Slice> slices =
           plan.nextJob(
@@ -162,12 +163,16 @@ final class Compactor {
                           ? isCoolable(slice, durable.state())
                           : isReclaimable(slice, durable.state())),
               room,
-              (piece, key) -> below(runs, piece, key).map(TableMeta::liveBytes).orElse(0L));
+              (piece, key) ->
+                  parts(runs, List.of(piece), KeyRanges.below(key))
+                      .mapToLong(TableMeta::liveBytes)
+                      .sum());
       if (slices.isEmpty()) {
         return false;
       }
       Slice first = slices.getFirst();
-      boolean waits = runs.size() > 1 && !plan.isMove(first) && !room.fits(first);
+      // Without room for a single table, cuts would only lead to crumbs that take what is left.
+      boolean waits = free >= output.tableBytesMax() && !plan.isMove(first) && !room.fits(first);
       Optional<byte[]> wayPast = waits ? Slices.wayPast(tables, room) : Optional.empty();
       if (wayPast.isPresent()) {
         cut(runs, wayPast.get());
@@ -178,28 +183,23 @@ final class Compactor {
     }
   }
 
-  /** The tables of a slice, as far as they are of it. */
-  private static Stream<TableMeta> parts(List<Run> runs, Slice slice) throws IOException {
+  /** Some tables, as far as they have some keys. */
+  private static Stream<TableMeta> parts(List<Run> runs, List<Piece> pieces, KeyRanges keys)
+      throws IOException {
     List<TableMeta> parts = new ArrayList<>();
-    for (Piece piece : slice.pieces()) {
-      if (slice.end() == null) {
-        parts.add(piece.table());
-      } else {
-        below(runs, piece, slice.end()).ifPresent(parts::add);
+    for (Piece piece : pieces) {
+      TableMeta part = SplitJob.through(keys, runs.get(piece.run()).table(piece.table().fileId()));
+      if (part != null) {
+        parts.add(part);
       }
     }
     return parts.stream();
   }
 
-  private static Optional<TableMeta> below(List<Run> runs, Piece piece, byte[] key)
-      throws IOException {
-    Table table = runs.get(piece.run()).table(piece.table().fileId());
-    return Optional.ofNullable(SplitJob.through(KeyRanges.below(key), table));
-  }
-
   /**
    * Makes two tables of each one that reaches across a key, so that what lies behind the key can be
-   * merged before the rest. Both are the same file, under two names: this takes no space.
+   * merged before the rest. Both are the same file, under two names, which stays until both are
+   * merged.
    */
   private void cut(List<Run> runs, byte[] key) throws IOException {
     for (Run run : runs) {

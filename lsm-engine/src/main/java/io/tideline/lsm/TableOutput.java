@@ -65,6 +65,11 @@ final class TableOutput {
     return Math.clamp(room() / 2, 0, tables * tableBytesMax);
   }
 
+  /** Size at which tables are closed. */
+  long tableBytesMax() {
+    return tableBytesMax;
+  }
+
   /** Bytes that may be written now; below 0 if even the reserve is in use. */
   long room() throws IOException {
     return fileSystem.usableBytes(directory) - diskReserveBytes / 4;
@@ -118,6 +123,8 @@ final class TableOutput {
   Table link(Table table, TableMeta part) throws IOException {
     TableMeta meta = part.as(versions.newFileId(), part.bounds(), part.liveBytes());
     Path link = directory.resolve(FileNames.table(meta.fileId()));
+    // Damage is found under the name that stays.
+    EngineOpener.openTable(directory, engineId, table.meta(), resources).close();
     fileSystem.link(table.reader().path(), link);
     try {
       Syncs.directory(fileSystem, directory);

@@ -25,6 +25,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -365,11 +366,8 @@ final class WorldRun {
     return disk.usableBytes(Path.of("/")) - options.diskReserveBytes() / 4;
   }
 
-  /** A timeline that does not fit holds up nothing but itself. */
+  /** Tables that do not fit hold up no others. */
   private void mergeOnFullDisk() throws Exception {
-    if (largestTimelineBytes < ROOM_TABLES * options.memtableBytes()) {
-      return;
-    }
     fillDisk();
     Part part = parts.all().getFirst();
     CompletableFuture<Void> merged = beginMergingAll(part);
@@ -379,16 +377,28 @@ final class WorldRun {
     within("a merge of all runs", merged);
   }
 
-  /** Whether there is room to merge some tables, if need be those behind a large timeline. */
+  /**
+   * Whether a table waits for a merge though there is room for all that lies over each of its keys.
+   */
   private boolean canMerge(Part part) {
     long room = room();
-    List<List<TableMeta>> runs = runs(part).stream().map(RunMeta::tables).toList();
-    try {
-      return Slices.of(runs).stream().anyMatch(one -> !one.isOfOneRun() && one.bytes() <= room)
-          || Slices.wayPast(runs, slice -> slice.bytes() <= room).isPresent();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    List<RunMeta> runs = runs(part);
+    List<TableMeta> all = runs.stream().flatMap(run -> run.tables().stream()).toList();
+    List<byte[]> crowded =
+        all.stream().map(TableMeta::firstKey).filter(key -> bytesOver(key, all) > room).toList();
+    return room >= options.memtableBytes()
+        && runs.stream()
+            .limit(Math.max(0, runs.size() - 1))
+            .flatMap(run -> run.tables().stream())
+            .anyMatch(table -> crowded.stream().noneMatch(key -> isOver(key, table)));
+  }
+
+  private static long bytesOver(byte[] key, List<TableMeta> tables) {
+    return tables.stream().filter(table -> isOver(key, table)).mapToLong(TableMeta::size).sum();
+  }
+
+  private static boolean isOver(byte[] key, TableMeta table) {
+    return table.reachesAcross(key) || Arrays.equals(table.firstKey(), key);
   }
 
   /** What has expired is freed as far as there is room to rewrite it, then all of it. */

@@ -94,8 +94,8 @@ public record CompactionPlan(
 
   private boolean isDue(Piece piece, int oldest) {
     TableMeta table = piece.table();
-    // A second name of an old file is new, too.
-    boolean old = table.fileId() < firstNewFileId || table.fileId() != table.origin().fileId();
+    // A part of an old file that was cut in two has a new id.
+    boolean old = table.fileId() < firstNewFileId || table.isVirtual();
     return switch (work) {
       case MERGE -> piece.run() != oldest;
       case ALL -> piece.run() != oldest || old;

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -69,9 +70,14 @@ public final class Slices {
     long bytesBelow(Piece piece, byte[] key) throws IOException;
   }
 
-  /** Tells whether the disk has room for what is written of a slice. */
+  /** Tells whether the disk has room for what is written of some keys of some tables. */
   public interface Room {
-    boolean fits(Slice slice) throws IOException;
+    boolean fits(List<Piece> pieces, KeyRanges keys) throws IOException;
+
+    default boolean fits(Slice slice) throws IOException {
+      byte[] end = slice.end();
+      return fits(slice.pieces(), end == null ? KeyRanges.ALL : KeyRanges.below(end));
+    }
   }
 
   private Slices() {}
@@ -125,7 +131,10 @@ public final class Slices {
         tooLarge = middle;
       }
     }
-    return below(slice.pieces(), ends.get(fits));
+    byte[] end = ends.get(fits);
+    return new Slice(
+        slice.pieces().stream().filter(piece -> isBelow(piece.table().firstKey(), end)).toList(),
+        end);
   }
 
   /** Keys at which some table begins or has ended. */
@@ -138,31 +147,25 @@ public final class Slices {
     return borders;
   }
 
-  private static Slice below(List<Piece> pieces, byte[] end) {
-    return new Slice(
-        pieces.stream().filter(piece -> isBelow(piece.table().firstKey(), end)).toList(), end);
-  }
-
   /**
-   * Where tables have to be cut in two so that a merge gets past a timeline that is too large for
-   * the disk: the first end of such a timeline that tables reach across, and behind which the next
-   * step fits.
+   * Where tables have to be cut in two so that a merge gets past keys that are too large for the
+   * disk: the first border within a slice from which the step to the next border fits.
    *
    * @param runs tables of each run in key order
    */
   public static Optional<byte[]> wayPast(List<List<TableMeta>> runs, Room room) throws IOException {
     for (Slice slice : of(runs)) {
-      TreeSet<byte[]> ends = new TreeSet<>(Arrays::compareUnsigned);
-      slice.pieces().stream()
-          .map(Piece::table)
-          .filter(table -> Arrays.equals(table.properties().minKey(), table.properties().maxKey()))
-          .forEach(table -> ends.add(table.endKey()));
-      for (byte[] end : ends) {
-        List<Piece> behind =
-            slice.pieces().stream().filter(piece -> isBelow(end, piece.table().endKey())).toList();
-        if (behind.stream().anyMatch(piece -> piece.table().reachesAcross(end))
-            && room.fits(below(behind, borders(behind).higher(end)))) {
-          return Optional.of(end);
+      List<byte[]> borders = slice.isOfOneRun() ? List.of() : List.copyOf(borders(slice.pieces()));
+      for (int i = 1; i + 1 < borders.size(); i++) {
+        byte[] start = borders.get(i);
+        List<Piece> pieces =
+            slice.pieces().stream()
+                .filter(piece -> !isBelow(start, piece.table().firstKey()))
+                .filter(piece -> isBelow(start, piece.table().endKey()))
+                .toList();
+        KeyRanges step = KeyRanges.from(start).intersect(KeyRanges.below(borders.get(i + 1)));
+        if (room.fits(pieces, Objects.requireNonNull(step))) {
+          return Optional.of(start);
         }
       }
     }

@@ -65,7 +65,11 @@ class SlicesTest {
     CompactionPlan plan = new CompactionPlan(1, 9, work, Urgency.MERGE, 100);
     List<Slice> job =
         plan.nextJob(
-            parse(runs), bytesMax, SlicesTest::hasTable2, slice -> true, (piece, key) -> 5);
+            parse(runs),
+            bytesMax,
+            SlicesTest::hasTable2,
+            (pieces, keys) -> true,
+            (piece, key) -> 5);
     assertThat(describe(job)).isEqualTo(expected);
   }
 
@@ -78,7 +82,8 @@ class SlicesTest {
   void whatAPlanWroteItselfIsDone(Work work) throws IOException {
     CompactionPlan plan = new CompactionPlan(1, 9, work, Urgency.MERGE, 2);
     List<Slice> job =
-        plan.nextJob(parse("ab cd ef"), 1000, slice -> true, slice -> true, (piece, key) -> 5);
+        plan.nextJob(
+            parse("ab cd ef"), 1000, slice -> true, (pieces, keys) -> true, (piece, key) -> 5);
     assertThat(describe(job)).isEqualTo("1");
   }
 
@@ -95,8 +100,26 @@ class SlicesTest {
     CompactionPlan plan = new CompactionPlan(1, 9, work, Urgency.MERGE, 100);
     List<Slice> job =
         plan.nextJob(
-            parse(runs), 10, slice -> true, slice -> slice.bytes() <= 10, (piece, key) -> 5);
+            parse(runs),
+            10,
+            slice -> true,
+            (pieces, keys) -> pieces.size() == 1,
+            (piece, key) -> 5);
     assertThat(describe(job)).isEqualTo(expected);
+  }
+
+  /** Whatever has the key m does not fit. */
+  @ParameterizedTest
+  @CsvSource({
+    "mm mz | mm nz, ' <m+'",
+    "kn | ko | kz, ' <n+'",
+    "kz | kz, ''",
+    "mm mz, ''",
+  })
+  void tablesAreCutAtTheFirstBorderBehindWhatDoesNotFit(String runs, String expected)
+      throws IOException {
+    Slices.Room room = (pieces, keys) -> !keys.overlaps(key("m"), key("m"));
+    assertThat(end(Slices.wayPast(parse(runs), room).orElse(null))).isEqualTo(expected);
   }
 
   private static List<List<TableMeta>> parse(String text) {

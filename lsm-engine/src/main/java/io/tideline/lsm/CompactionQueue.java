@@ -42,6 +42,7 @@ final class CompactionQueue {
   // All guarded by lock.
   private final CompactionPlanner planner;
   private final Retries retries = new Retries();
+  private final RestCheck rest = new RestCheck();
   private final List<CompletableFuture<Void>> mergeAllWanted = new ArrayList<>();
   private final List<CompletableFuture<Void>> mergeAllRunning = new ArrayList<>();
   private CompactionThreads.@Nullable Ticket ticket;
@@ -86,7 +87,7 @@ final class CompactionQueue {
     if (!mergeAllWanted.isEmpty() && mergeAllRunning.isEmpty()) {
       startMergeAll(runs);
     }
-    Optional<CompactionPlan> plan = next(runs, durable);
+    Optional<CompactionPlan> plan = rest.isBroken(durable) ? Optional.empty() : next(runs, durable);
     CompactionThreads.Ticket waits = ticket;
     if (plan.isEmpty() || (waits != null && waits.urgency().compareTo(plan.get().urgency()) <= 0)) {
       return;
@@ -127,6 +128,7 @@ final class CompactionQueue {
     if (runs.isEmpty()) {
       mergeAllWanted.forEach(waiter -> waiter.complete(null));
     } else {
+      rest.reset();
       planner.wantAll(runs, versions.nextFileId());
       mergeAllRunning.addAll(mergeAllWanted);
     }
@@ -136,6 +138,9 @@ final class CompactionQueue {
   private void run() {
     CompactionPlan plan;
     Set<Long> damaged;
+    List<Run> runs = runs();
+    EngineState durable = versions.durableState();
+    long readBefore = compactor.bytesRead();
     lock.lock();
     try {
       ticket = null;
@@ -156,6 +161,11 @@ final class CompactionQueue {
     lock.lock();
     try {
       retries.note(outcome);
+      long bytes = runs.stream().mapToLong(run -> run.meta().size()).sum();
+      rest.count(durable, runs.size(), bytes, compactor.bytesRead() - readBefore);
+      if (rest.isBroken(durable)) {
+        faults.restless(plan);
+      }
       if (finished) {
         planner.done(plan);
         if (plan.work() == Work.ALL) {

@@ -1,6 +1,7 @@
 package io.tideline.lsm;
 
 import io.tideline.lsm.cache.FileCache;
+import io.tideline.lsm.compaction.CompactionPlan;
 import io.tideline.lsm.file.DurabilityException;
 import io.tideline.lsm.fs.DiskFullException;
 import java.io.IOException;
@@ -110,6 +111,15 @@ final class FaultHandler {
 
   void close() {
     closing = true;
+  }
+
+  /** Reports that {@link RestCheck} has paused compaction. */
+  void restless(CompactionPlan last) {
+    log.error(
+        "{}: the same tables are merged again and again, last by {}. This is a defect, please"
+            + " report it. Data is safe; compaction pauses until the next flush",
+        name,
+        last);
   }
 
   /** Stops the engine for good; the first cause stays. */

@@ -23,8 +23,12 @@ final class GapReads {
   /** What was read of a conversation, from the id behind {@code after} on. */
   private record Ahead(long after, Page page) {
 
+    /** Not below what is retained: only the server knows whether a gap there had entries. */
     boolean covers(long id) {
-      return id > after && id < page.coverage().nextSequenceId();
+      Coverage coverage = page.coverage();
+      return id > after
+          && id < coverage.nextSequenceId()
+          && (!coverage.isTrimmed() || id >= coverage.firstRetainedSequenceId());
     }
   }
 

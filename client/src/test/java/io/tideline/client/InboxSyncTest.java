@@ -194,7 +194,10 @@ class InboxSyncTest {
     assertThat(pull())
         .containsExactly(
             "lost a1..1", "a2=copied", "lost a3..3", "a4=copied", "a5=missing*", "a6=copied");
-    assertThat(scans()).hasSize(1);
+    assertThat(scans())
+        .as("each loss is the server's word")
+        .extracting(ScanRequest::getFromSequenceId)
+        .containsExactly(1L, 3L);
   }
 
   /** However many ids that are, the limit counts entries. */

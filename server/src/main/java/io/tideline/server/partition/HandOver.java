@@ -133,18 +133,19 @@ public final class HandOver {
     long now = monotonicMillis.getAsLong();
     First before = firsts.get(id);
     if (before == null || !before.nodeId().equals(chosen)) {
-      before = new First(chosen, before == null && !isYoung ? now + SETTLED_MILLIS : AT_ONCE, now);
+      long until = before != null ? AT_ONCE : isYoung ? now : now + SETTLED_MILLIS;
+      before = new First(chosen, until, now);
       firsts.put(id, before);
     }
     if (first.isPresent() && now >= before.askMillis()) {
       First asked =
           new First(chosen, before.untilMillis(), now + (isYoung ? YOUNG_ASK_MILLIS : ASK_MILLIS));
       firsts.put(id, asked);
-      threads.execute(() -> toFirst(replica, first.get(), asked));
+      threads.execute(() -> toFirst(replica, first.get(), asked, isYoung));
     }
   }
 
-  private void toFirst(PartitionReplica replica, Member first, First asked) {
+  private void toFirst(PartitionReplica replica, Member first, First asked, boolean isYoung) {
     long id = replica.partitionId();
     try {
       String unfit = peers.offers().unfitToLead(first, id).get();
@@ -158,7 +159,7 @@ public final class HandOver {
       }
     } catch (ExecutionException silent) {
       LOG.debug("partition {}: {} does not answer", id, first, silent);
-      if (asked.untilMillis() != AT_ONCE) {
+      if (asked.untilMillis() != AT_ONCE && !isYoung) {
         long until = monotonicMillis.getAsLong() + SETTLED_MILLIS;
         firsts.replace(id, asked, new First(asked.nodeId(), until, asked.askMillis()));
       }

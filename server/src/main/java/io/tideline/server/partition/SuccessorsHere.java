@@ -126,8 +126,8 @@ final class SuccessorsHere implements Successors {
   }
 
   /**
-   * The node that has led so far has the successors elected, each on another node and the first on
-   * itself. If it leads as the catalog wants, so do they. The next node by id stands in for it.
+   * The node that has led so far has the successors elected, each on the node that the catalog
+   * names. The next node by id stands in for it.
    */
   private Optional<FirstElection> election(Optional<String> leader, int place) {
     List<String> wanted = holders.get();
@@ -137,8 +137,7 @@ final class SuccessorsHere implements Successors {
       return Optional.empty();
     }
     if (nodes.get(leads).equals(self)) {
-      String candidate = wanted.get((wanted.indexOf(self) + place) % wanted.size());
-      return Optional.of(new FirstElection(candidate, 0));
+      return Optional.of(new FirstElection(wanted.get(place % wanted.size()), 0));
     }
     return nodes.get((leads + 1) % nodes.size()).equals(self)
         ? Optional.of(new FirstElection(self, STAND_IN_MILLIS))

@@ -73,6 +73,15 @@ class HandOverTest {
       answers.set(true);
       ofPart.toFirst(replica, Optional.of(first), true);
       assertThat(transfers).hasSize(3);
+
+      // One that comes much later has to answer for a while, as after any restart.
+      HandOver ofOldPart = new HandOver(peers, Runnable::run, nowMillis::get);
+      for (int ask = 0; ask < 4; ask++) {
+        answers.set(ask >= 2);
+        ofOldPart.toFirst(replica, Optional.of(first), ask == 0);
+        nowMillis.addAndGet(HandOver.ASK_MILLIS);
+      }
+      assertThat(transfers).hasSize(3);
     } finally {
       server.shutdownNow();
     }

@@ -6,6 +6,7 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandResult;
+import io.tideline.server.partition.CatalogFollower;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.Refusal;
 import io.tideline.server.replica.WriteOutcome;

@@ -19,6 +19,7 @@ import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandResult;
 import io.tideline.server.command.SealRecord;
 import io.tideline.server.failpoint.Failpoint;
+import io.tideline.server.partition.CatalogFollower;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.Refusal;

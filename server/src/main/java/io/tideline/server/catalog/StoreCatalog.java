@@ -37,6 +37,8 @@ import io.tideline.server.command.CommandResult;
 import io.tideline.server.command.FormatException;
 import io.tideline.server.command.ProtoFormat;
 import io.tideline.server.log.MonotonicClock;
+import io.tideline.server.partition.CatalogFollower;
+import io.tideline.server.partition.DiskMoves;
 import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.partition.PartitionFailure;
 import io.tideline.server.partition.PartitionHost;

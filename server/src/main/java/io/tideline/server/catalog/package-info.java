@@ -2,9 +2,11 @@
  * Partition 0 of a cluster: which stores exist and where their partitions are.
  *
  * <p>The metadata logic is pure and is in {@code io.tideline.manager}. This package stores and
- * replicates the metadata. It also opens and deletes this node's partitions as the catalog says.
- * Start reading at {@link io.tideline.server.catalog.Catalog}. {@code PartitionSplits}, {@code
- * PartitionMerges}, {@code ReplicaMoves} and {@code MoveScheduler} change where timelines are.
+ * replicates the metadata. {@code io.tideline.server.partition} opens and deletes this node's
+ * partitions accordingly. Start reading at {@link io.tideline.server.catalog.Catalog}. {@code
+ * PartitionSplits}, {@code PartitionMerges}, {@code ReplicaMoves} and {@code MoveScheduler} change
+ * where timelines are. {@code NodeJoins} and {@code CatalogGroup} add and remove nodes. {@code
+ * LoadReports} collects their load.
  *
  * <p>Each CHANGE_CATALOG command in partition 0's log contains a {@code CatalogChange}. Its result
  * is a {@code CatalogOutcome}. Record table {@code CATALOG} of its engine has {@code NextIds} under

@@ -1,10 +1,10 @@
 /**
  * Opens, finds, closes and deletes the partitions of one node. Repairs them from other members and
- * hands leadership over.
+ * hands leadership over. Moves them between disks, and makes the files of split and merged ones.
  *
- * <p>The catalog decides which partitions are open. This package does not depend on it. Start
- * reading at {@link io.tideline.server.partition.PartitionHost}. {@code ReplicaRepair} handles
- * damage.
+ * <p>The catalog decides which partitions are open, and {@code CatalogFollower} follows its image.
+ * This package does not know how the catalog is kept. Start reading at {@link
+ * io.tideline.server.partition.PartitionHost}. {@code ReplicaRepair} handles damage.
  */
 @NullMarked
 package io.tideline.server.partition;

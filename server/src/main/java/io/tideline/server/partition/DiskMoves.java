@@ -1,10 +1,8 @@
-package io.tideline.server.catalog;
+package io.tideline.server.partition;
 
 import io.tideline.manager.CatalogImage;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.proto.v1.StorageType;
-import io.tideline.server.partition.PartitionDisks;
-import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.PartitionReplica;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -22,7 +20,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threading: safe for many threads; one moves something at a time.
  */
-final class DiskMoves {
+public final class DiskMoves {
 
   /** After an attempt that did not succeed: what was in its way may last. */
   private static final long RETRY_MILLIS = 10_000;
@@ -37,14 +35,14 @@ final class DiskMoves {
   /** Until when partitions are left alone that could not be moved. The mover's. */
   private final Map<Long, Long> resting = new HashMap<>();
 
-  DiskMoves(PartitionHost partitions, String nodeId, InstantSource clock) {
+  public DiskMoves(PartitionHost partitions, String nodeId, InstantSource clock) {
     this.partitions = partitions;
     this.nodeId = nodeId;
     this.clock = clock;
   }
 
   /** Moves what is due; returns when nothing is. Cheap if nothing was. */
-  void look(CatalogImage image) throws InterruptedException {
+  public void look(CatalogImage image) throws InterruptedException {
     if (partitions.disks().all().size() == 1 || !busy.compareAndSet(false, true)) {
       return;
     }

@@ -1,4 +1,4 @@
-package io.tideline.server.catalog;
+package io.tideline.server.partition;
 
 import static io.tideline.server.partition.PartitionFixture.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,7 +11,6 @@ import io.tideline.manager.CatalogImage;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.StoreState;
-import io.tideline.server.partition.PartitionFixture;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,11 +1,10 @@
-package io.tideline.server.catalog;
+package io.tideline.server.partition;
 
 import io.tideline.manager.CatalogImage;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.command.PartitionOptions;
-import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.PartitionReplica;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -88,12 +87,12 @@ public final class CatalogFollower {
    * they are not taken for new. Those of later stores are, also if the others were faster and the
    * store lives before this node looks.
    */
-  void startWith(CatalogImage image) {
+  public void startWith(CatalogImage image) {
     firstSinceStart = image.nextStoreId();
   }
 
   /** How a partition is opened, or given its options if it runs. */
-  interface Opening {
+  public interface Opening {
     /**
      * @param isNew as in {@link PartitionHost#open}
      */
@@ -105,7 +104,7 @@ public final class CatalogFollower {
    * Begins to follow an image; returns at once. What fails is tried again at the next call. While
    * one is followed the newest waits, and those between are left out.
    */
-  void follow(CatalogImage image) {
+  public void follow(CatalogImage image) {
     if (next.getAndSet(image) == null && !thread.isShutdown()) {
       thread.execute(this::followNext);
     }
@@ -150,7 +149,7 @@ public final class CatalogFollower {
   }
 
   /** Opens this node's partitions of some stores, several at a time; returns when it has. */
-  void open(List<StoreDescriptor> stores, Opening opening)
+  public void open(List<StoreDescriptor> stores, Opening opening)
       throws IOException, InterruptedException {
     Semaphore slots = new Semaphore(OPEN_PARALLEL);
     List<Future<?>> opened = new ArrayList<>();
@@ -240,7 +239,7 @@ public final class CatalogFollower {
   }
 
   /** Stops this node's partitions of a store, all at once. */
-  void close(StoreDescriptor store) {
+  public void close(StoreDescriptor store) {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       store.allPartitions().forEach(p -> threads.execute(() -> close(p.partitionId())));
     }
@@ -269,7 +268,7 @@ public final class CatalogFollower {
   }
 
   /** Deletes this node's data of a store. */
-  void destroy(StoreDescriptor store) throws IOException {
+  public void destroy(StoreDescriptor store) throws IOException {
     destroy(here(store));
   }
 
@@ -325,7 +324,7 @@ public final class CatalogFollower {
     return forgotten;
   }
 
-  void stop() {
+  public void stop() {
     thread.shutdownNow();
     try {
       if (!thread.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {

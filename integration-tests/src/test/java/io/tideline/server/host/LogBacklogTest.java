@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.lsm.fs.RealFileSystem;
+import io.tideline.lsm.testing.FaultFileSystem;
+import io.tideline.lsm.testing.FaultRule;
+import io.tideline.lsm.testing.FaultRule.Fault;
+import io.tideline.lsm.testing.FaultRule.Operation;
 import io.tideline.server.command.AppendResult;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.PartitionStatus;
@@ -15,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -91,14 +96,43 @@ final class LogBacklogTest {
     }
   }
 
+  /** Its tables cannot be written, so nothing of the log can go. */
+  @Test
+  void aLogThatIsHeldBackIsNamedBeforeItIsFull() throws Exception {
+    FaultFileSystem disk = new FaultFileSystem(new RealFileSystem(), 1);
+    try (HostFixture node = new HostFixture(disk, settings(BACKLOG_BYTES_MAX), 1_000_000)) {
+      node.create("chat", HostFixture.DENSE);
+      disk.arm(
+          FaultRule.always(
+              Fault.NO_HANDLES,
+              Set.of(Operation.OPEN),
+              file -> file.startsWith(directory.resolve("partitions/1"))));
+      String value = "v".repeat(VALUE_BYTES);
+      while (node.host.logStats().logBytes() < BACKLOG_BYTES_MAX / 5 * 4) {
+        appendOnceThereIsRoom(node, value);
+      }
+      assertThat(String.join("\n", node.host.warnings()))
+          .contains("partition 1 of store chat holds back", "at " + BACKLOG_BYTES_MAX + " bytes");
+      disk.disarm();
+      await().atMost(Duration.ofSeconds(30)).until(() -> node.host.warnings().isEmpty());
+    }
+  }
+
   private HostSettings settings() throws IOException {
+    return settings(BACKLOG_BYTES_MAX / 8);
+  }
+
+  /**
+   * @param flushLogBytes what a partition may hold back before it is flushed
+   */
+  private HostSettings settings(long flushLogBytes) throws IOException {
     HostSettings defaults = HostFixture.settings(directory);
     return new HostSettings(
         defaults.dataDirectory(),
         defaults.raftAddress(),
         defaults.members(),
         defaults.electionTimeout(),
-        defaults.engineOptions().withFlushLogBytes(BACKLOG_BYTES_MAX / 8),
+        defaults.engineOptions().withFlushLogBytes(flushLogBytes),
         defaults.logSegmentBytes(),
         defaults.inFlightBytesMax(),
         defaults.diskReserveBytes(),

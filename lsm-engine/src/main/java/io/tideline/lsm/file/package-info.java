@@ -1,6 +1,6 @@
 /**
  * Header, footer, names and little-endian encoding of the engine's files. Other modules use only
- * {@code Syncs}. Does not interpret file contents.
+ * {@code Syncs} and {@code DurabilityException}. Does not interpret file contents.
  *
  * <h2>Layout</h2>
  *

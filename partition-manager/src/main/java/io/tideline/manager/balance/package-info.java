@@ -1,6 +1,6 @@
 /**
- * Where copies and leaders should be: what nodes tell of their load, and what follows from it.
- * Pure; times come from the caller.
+ * Decides where copies and leaders should be, from the load that nodes report. It does no I/O and
+ * reads no clock. Start reading at {@link io.tideline.manager.balance.Balancer}.
  */
 @NullMarked
 package io.tideline.manager.balance;

@@ -114,7 +114,7 @@ final class LoadReports implements LoadReceiver {
         answer.whenComplete(
             (told, error) -> {
               if (error != null) {
-                LOG.debug("{} was not told of this node's load", leader.get(), error);
+                LOG.debug("cannot report this node's load to {}", leader.get(), error);
               }
               if (error != null || told.getFull()) {
                 own.tellAll();

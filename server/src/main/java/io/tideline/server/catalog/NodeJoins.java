@@ -86,7 +86,7 @@ final class NodeJoins implements Joins {
       add(node);
       if (known(node.getNodeId()).filter(n -> n.getDataId().equals(node.getDataId())).isEmpty()) {
         throw Status.UNAVAILABLE
-            .withDescription("this node has yet to learn that the new one is in")
+            .withDescription("this node has not applied the join yet")
             .asException();
       }
     }

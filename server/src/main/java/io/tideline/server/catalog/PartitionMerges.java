@@ -296,7 +296,7 @@ final class PartitionMerges {
                     + id
                     + " on "
                     + holder.nodeId()
-                    + " did not say in time that it takes nothing more and can be merged");
+                    + " did not confirm in time that it has stopped taking writes");
           }
           TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
         }
@@ -391,7 +391,7 @@ final class PartitionMerges {
     Optional<StoreDescriptor> store = StoreCatalog.done(outcome);
     if (store.isEmpty()) {
       return new WriteOutcome.Unknown<>(
-          "the catalog does not tell whether the partitions are merged; they go on by themselves");
+          "the result of the merge is not known yet; the cluster finishes or cancels it by itself");
     }
     if (isMerged(outcome, merge)) {
       return finish(store.get(), merge, outcome);
@@ -614,7 +614,7 @@ final class PartitionMerges {
     } catch (IOException e) {
       if (late.add(merge.id())) {
         LOG.warn(
-            "partition {} is not made here of {} yet; this goes on: {}",
+            "partition {} is not yet built from {} on this node; retrying: {}",
             merge.id(),
             merge.partitionIds(),
             e.getMessage());
@@ -642,7 +642,7 @@ final class PartitionMerges {
     if (Boolean.TRUE.equals(
             await(catalog.current(), Deadline.after(SEAL_MILLIS, TimeUnit.MILLISECONDS)))
         && isForgotten(catalog.stored(), replica)) {
-      LOG.warn("partition {} was sealed for a merge that nobody knows of: it is opened again", id);
+      LOG.warn("partition {} was sealed for an unknown merge and is opened again", id);
       PartitionDescriptor partition = catalog.stored().partition(id).orElseThrow();
       var _ =
           write(

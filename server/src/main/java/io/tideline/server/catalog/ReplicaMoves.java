@@ -133,7 +133,7 @@ final class ReplicaMoves {
         case COPYING -> {
           if (progress(id, incarnation).isStuck(partitions.sentBytes(id))) {
             LOG.warn(
-                "the copy of partition {} {} does not get on, and is given up: see the log there",
+                "the move of partition {} {} makes no progress and is cancelled; see the target's log",
                 id,
                 move);
             tell(id, move, incarnation, MoveStage.CANCELLED);

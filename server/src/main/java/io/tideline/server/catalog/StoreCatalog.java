@@ -276,7 +276,7 @@ public final class StoreCatalog implements Catalog, SplitWatch {
                         Refusal.Reason.UNAVAILABLE,
                         "partition "
                             + partitionId
-                            + " is being merged, and the catalog does not tell whether that is over",
+                            + " is being merged, and the catalog cannot be reached to check the result",
                         READY_RETRY_MILLIS));
               }
               boolean isInUse =
@@ -875,7 +875,8 @@ public final class StoreCatalog implements Catalog, SplitWatch {
         // The others hear of it with the next message, up to a second later. This is one.
         var _ = current();
       } else if (outcome instanceof WriteOutcome.Applied && !isHere()) {
-        return new WriteOutcome.Unknown<>("the change was made; this node has yet to hear of it");
+        return new WriteOutcome.Unknown<>(
+            "the change was made, but this node has not applied it yet");
       }
       return switch (outcome) {
         case WriteOutcome.Applied<CommandResult> applied ->

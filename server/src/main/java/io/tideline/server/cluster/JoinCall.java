@@ -56,7 +56,7 @@ public final class JoinCall {
       TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
     }
     throw new IOException(
-        "no node of the cluster takes this one in: "
+        "no node of the cluster accepted this node: "
             + last
             + ". Check that cluster.join names gRPC addresses of running nodes");
   }

@@ -145,7 +145,7 @@ public final class PeerClocks {
             })
         .exceptionally(
             error -> {
-              LOG.debug("{} does not tell the time", member.nodeId(), error);
+              LOG.debug("cannot get the time of {}", member.nodeId(), error);
               return null;
             });
   }

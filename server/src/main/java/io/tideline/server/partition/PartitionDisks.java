@@ -192,7 +192,7 @@ public final class PartitionDisks {
           try {
             room.sampled(fileSystem.usableBytes(disk.directory()));
           } catch (IOException e) {
-            LOG.warn("{} does not tell how much is free", disk, e);
+            LOG.warn("cannot read the free space of {}", disk, e);
             room.sampled(0);
           }
         });

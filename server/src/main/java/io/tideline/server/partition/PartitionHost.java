@@ -624,7 +624,7 @@ public final class PartitionHost {
       }
       finishOnDisk(replica, move, to);
     } catch (ExecutionException e) {
-      throw new IOException("nobody else leads it: " + e.getCause(), e);
+      throw new IOException("no other replica took over the leadership: " + e.getCause(), e);
     } finally {
       move.clear();
     }

@@ -625,7 +625,7 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
     try {
       return !question.ask(member, node.getLastCommittedIndex() - 1).endsThere();
     } catch (IOException | IllegalStateException e) {
-      LOG.debug("{}: {} does not tell how far it is", name(), member, e);
+      LOG.debug("{}: cannot get the log position of {}", name(), member, e);
       return false;
     }
   }

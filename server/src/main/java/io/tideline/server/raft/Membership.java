@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * place for an address, of which the host is the id and the port always 0.
  *
  * <p>Format, version 1: {@code version u8}, then the four lists; a list is a varint count and that
- * many length-prefixed ASCII strings {@code nodeId:0:incarnation}. Version 1 had addresses.
+ * many length-prefixed ASCII strings {@code nodeId:0:incarnation}.
  *
  * @param peers voters
  * @param learners members without a vote

@@ -174,7 +174,7 @@ final class ClusterCalls {
     try {
       return catalog.disks().spaces();
     } catch (IOException e) {
-      LOG.warn("the disks with the partitions do not tell their size", e);
+      LOG.warn("cannot read the size of the partitions' disks", e);
       return List.of();
     }
   }

@@ -162,7 +162,7 @@ final class OperatorCalls {
   private static Operator deletion(CatalogImage image, PartitionDescriptor partition) {
     return about(image, partition, Kind.KIND_DELETE, "delete")
         .setFromNodeId(partition.members().left().getFirst())
-        .setStage("copies that nobody needs any more are deleted on " + partition.members().left())
+        .setStage("deleting unneeded copies on " + partition.members().left())
         .setCancel(ONLY_FORWARD + "they lack what was written since")
         .build();
   }

@@ -74,7 +74,7 @@ public final class OperatorCommands {
           "Look at what the cluster is changing: splits, merges, moves, nodes that leave.",
       footer = {
         "",
-        "An operator goes on whoever began it, and whichever node stops.",
+        "An operator continues even if its client or a node stops.",
         "",
         "Examples:",
         "  tideline operator list",

@@ -29,7 +29,7 @@ import picocli.CommandLine.Mixin;
     footer = {
       "",
       "FEW COPIES counts partitions of which fewer copies serve than their store asks for. 'cluster",
-      "health' says what is wrong and what to do, 'top' who has most to do. With --output json: one",
+      "health' says what is wrong and what to do, 'top' shows the load. With --output json: one",
       "object. The exit code is 0 whatever the state.",
       "",
       "Examples:",

@@ -1,6 +1,6 @@
 /**
- * {@code tideline node}, {@code partition} and {@code cluster}: show cluster state and move
- * leaders.
+ * {@code tideline node}, {@code partition}, {@code cluster}, {@code operator} and {@code top}. They
+ * show the cluster's state, drain and remove nodes, and split, merge and move partitions.
  */
 @NullMarked
 package io.tideline.tools.cluster;

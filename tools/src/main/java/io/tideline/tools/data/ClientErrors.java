@@ -63,7 +63,7 @@ public final class ClientErrors {
       case WRONG_CLUSTER ->
           "The address has passed to another cluster: correct --endpoint, or the node's settings.";
       case HOT_TIMELINE ->
-          "See who gets how much: 'tideline top --timelines'. partition.timeline_entries_max is the"
+          "'tideline top --timelines' shows the busiest. partition.timeline_entries_max is the"
               + " limit.";
       case DISK_FULL -> "Free space on the node's disk; it accepts writes again by itself.";
       case NOT_IMPLEMENTED -> "This version of the node cannot do it yet.";

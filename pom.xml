@@ -125,13 +125,16 @@
     <tideline.test.outputToFile>true</tideline.test.outputToFile>
     <!-- Most tests end before the second compiler has paid for itself: with both, they take nearly twice the CPU. -->
     <tideline.test.jit>-XX:TieredStopAtLevel=1</tideline.test.jit>
+    <!-- Each test JVM loads thousands of classes for a few seconds of work. Nodes in processes of their own still
+         verify them. -->
+    <tideline.test.loading>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</tideline.test.loading>
     <!-- Buffers of the network: several nodes and their clients share a test JVM, and the first to start would give all
          of them its own small budget. -->
     <tideline.test.network>-Dio.netty.maxDirectMemory=134217728</tideline.test.network>
     <!-- Assertions on, but not in JRaft: it trips over its own while shutting down. Native access and Unsafe are
          for zstd, lz4 and Netty; the agent flag keeps the JVM quiet when a test tool attaches to itself. Bolt, JRaft's
          transport, logs with us instead of setting up log files of its own. -->
-    <tideline.test.argLine>-ea -da:com.alipay.sofa... -Xmx${tideline.test.heap} -XX:+UseSerialGC ${tideline.test.jit} ${tideline.test.network} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading -Dsofa.middleware.log.disable=true</tideline.test.argLine>
+    <tideline.test.argLine>-ea -da:com.alipay.sofa... -Xmx${tideline.test.heap} -XX:+UseSerialGC ${tideline.test.jit} ${tideline.test.loading} ${tideline.test.network} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading -Dsofa.middleware.log.disable=true</tideline.test.argLine>
   </properties>
 
   <dependencyManagement>

@@ -77,9 +77,10 @@
             <id>default-compile</id>
             <configuration>
               <!-- All generated: nothing to gain from lint and Error Prone here. -->
-              <fork>false</fork>
               <compilerArgs combine.self="override">
                 <arg>-Xlint:none</arg>
+                <arg>${javac.jit}</arg>
+                <arg>${javac.collector}</arg>
               </compilerArgs>
               <annotationProcessorPaths combine.self="override"/>
               <showWarnings>false</showWarnings>

@@ -38,6 +38,8 @@ class ArchitectureTest {
       new ClassFileImporter()
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
           .withImportOption(location -> !location.contains("-tests.jar"))
+          // Generated, and half of all code.
+          .withImportOption(location -> !location.contains("/io/tideline/proto/"))
           .importPackages("io.tideline");
 
   private static final String LSM = "io.tideline.lsm..";

@@ -84,6 +84,7 @@ class EngineMoveTest {
     }
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @EnumSource(Move.class)
   void anySingleFailureLeavesWhatCanBeDoneAgain(Move move) throws Exception {

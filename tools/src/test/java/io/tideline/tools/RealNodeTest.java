@@ -286,6 +286,7 @@ class RealNodeTest {
         .contains("\"trimmed_conversations\":1", "\"messages\":1998");
   }
 
+  @Tag("slow")
   @Test
   void anotherImportLeavesWhatIsThere() throws Exception {
     Path log = chatLog(1);

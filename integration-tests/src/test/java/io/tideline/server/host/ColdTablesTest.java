@@ -9,10 +9,12 @@ import io.tideline.server.replica.Replica;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The age after which tables are recompressed reaches the engines of stores whose rows stay. */
+@Tag("slow")
 final class ColdTablesTest {
 
   private static final long COLD_AFTER_MILLIS = 60_000;

@@ -32,6 +32,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Power cuts, failing syncs and full disks under a whole node in this process. */
@@ -156,6 +157,7 @@ final class HostCrashTest {
     }
   }
 
+  @Tag("slow")
   @Test
   void aStoreWhoseCreationWasCutIsFinishedOrGoneAfterTheRestart() throws Exception {
     long seed = Seeds.seedOr(5);

@@ -20,6 +20,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -86,6 +87,7 @@ final class HostLoadTest {
     }
   }
 
+  @Tag("slow")
   @Test
   void thirtyPartitionsStartQuicklyAndCostLittleWhileIdle() throws Exception {
     int partitions = 30;

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Damage that is not seen when a partition is opened but when the log is applied to it again. */
+@Tag("slow")
 final class ReplicaDamageTest {
 
   private static final Path DIRECTORY = Path.of("/data");

@@ -31,12 +31,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Damage in one partition's files is that partition's alone; damage of the log is the node's. */
+@Tag("slow")
 final class DamagedPartitionTest {
 
   @TempDir private Path directory;

@@ -25,10 +25,12 @@ import java.time.InstantSource;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A disk that fails a sync ends the process, with its exit code and its reason. */
+@Tag("slow")
 final class FatalDiskTest {
 
   private static final long PATIENCE_SECONDS = 60;

@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A node that finds something of its data gone, or another's in its place, either says so or has
  * everything it has acknowledged.
  */
+@Tag("slow")
 final class MissingPartsTest {
 
   private static final List<String> PARTS = List.of("log", "partitions");
@@ -125,7 +126,6 @@ final class MissingPartsTest {
   }
 
   /** Its disk is lost, or only was not mounted that day. */
-  @Tag("slow")
   @ParameterizedTest
   @EnumSource(names = {"SEQUENCE_MODE_DENSE", "SEQUENCE_MODE_MONOTONIC"})
   void aNodeOnItsOwnWithoutItsLogGoesOnWithWhatWasFlushedWhenItIsTold(SequenceMode mode)
@@ -162,7 +162,6 @@ final class MissingPartsTest {
     assertThatThrownBy(() -> TestNode.start(data).close()).hasMessageContaining("an old copy");
   }
 
-  @Tag("slow")
   @Test
   void aDamagedLogIsGivenUpForWhatWasFlushedWhenTheNodeIsTold() throws Exception {
     write(data, false);
@@ -201,7 +200,6 @@ final class MissingPartsTest {
     readAndGoOn(data);
   }
 
-  @Tag("slow")
   @Test
   void aMemberWithoutItsLogRejoinsWhenItIsTold() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 3)) {
@@ -235,7 +233,6 @@ final class MissingPartsTest {
   }
 
   /** Meanwhile the member has voted and acknowledged with what it copied from the others. */
-  @Tag("slow")
   @Test
   void aDirectoryThatWasNotMountedForOneStartIsAnOldCopy() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 3)) {
@@ -255,7 +252,6 @@ final class MissingPartsTest {
   }
 
   /** The other members know the store; nobody knows what was in it. */
-  @Tag("slow")
   @Test
   void anOnlyCopyThatIsLostWithItsDiskDoesNotBeginAgain() throws Exception {
     List<String> timelines = List.of("a", "h", "p");

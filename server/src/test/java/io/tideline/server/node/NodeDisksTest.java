@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node with an SSD and an HDD, one of which may be gone one day. */
+@Tag("slow")
 final class NodeDisksTest {
 
   private static final Duration LONG = Duration.ofSeconds(30);
@@ -146,7 +147,6 @@ final class NodeDisksTest {
     assertThat(DataCheck.problems(config(disks))).singleElement().asString().contains(why);
   }
 
-  @Tag("slow")
   @Test
   void aFullDiskStopsItsOwnPartitionsAlone() throws Exception {
     write();

@@ -44,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Damage that comes while a node runs: one read meets it, then everybody can see it. */
+@Tag("slow")
 final class TableDamageTest {
 
   /** So many rows of so many letters make several blocks, of which a start reads one. */
@@ -219,7 +220,6 @@ final class TableDamageTest {
    * Of three copies two are damaged, and the one that has everything is the first to go. It was
    * away when the others wanted to be repaired, so they try again only later.
    */
-  @Tag("slow")
   @Test
   void noGoodCopyGoesWhileOthersAreDamaged() throws Exception {
     ListAppender<ILoggingEvent> repairs = new ListAppender<>();

@@ -38,6 +38,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -220,6 +221,7 @@ final class JRaftGroupsTest {
   }
 
   /** However often it is flushed: a member that was away goes on with the log. */
+  @Tag("slow")
   @Test
   void theLogKeepsWhatItHasRoomFor() throws Exception {
     String payload = "v".repeat(64 << 10);

@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 final class FirstLeader {
 
   /** How often a member that is to run the group soon is asked whether it does, and how long. */
-  private static final long PAUSE_MILLIS = 2;
+  private static final long PAUSE_MILLIS = 5;
 
   private static final long RUNNING_MILLIS_MAX = 5_000;
 

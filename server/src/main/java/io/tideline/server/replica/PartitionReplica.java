@@ -76,6 +76,11 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   /** The successors elect their leaders within some tens of milliseconds. */
   private static final long SPLIT_RETRY_MILLIS = 10;
 
+  /**
+   * When others are told that the last entry is committed; a member answers within milliseconds.
+   */
+  private static final List<Long> COMMIT_NEWS_MILLIS = List.of(0L, 5L, 15L, 40L, 100L, 250L);
+
   /** A merge takes some hundred milliseconds. */
   private static final long SEALED_RETRY_MILLIS = 50;
 
@@ -982,11 +987,15 @@ public final class PartitionReplica implements Replica, AutoCloseable {
 
     /**
      * Others learn with the next message that an entry is committed, which may come a second later
-     * if no more entries follow.
+     * if no more entries follow. A read index sends one at once. It says nothing to a member whose
+     * answer to the entry has not arrived, as is usual for the slower one, so more follow.
      */
     private void tellOthers() {
       if (leads()) {
-        context.answers().execute(() -> joined.join().readIndex(problem -> {}));
+        for (long millis : COMMIT_NEWS_MILLIS) {
+          CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, context.answers())
+              .execute(() -> joined.join().readIndex(problem -> {}));
+        }
       }
     }
 

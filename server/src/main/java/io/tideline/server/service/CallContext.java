@@ -44,7 +44,7 @@ final class CallContext {
   private static final int MOMENTS_SHARE = 4;
 
   /** Each pause is twice as long as the one before, up to this. */
-  private static final long PAUSE_MILLIS_MAX = 80;
+  private static final long PAUSE_MILLIS_MAX = 40;
 
   /** Tells whether the caller has gone. */
   private final Context caller = Context.current();

@@ -75,8 +75,8 @@ final class BusyCluster {
   private static final class Led {
     final Partition partition;
 
-    /** Those of each second. */
-    final Deque<List<LoadSample>> samples = new ArrayDeque<>();
+    /** Those of each second, by timeline: samples are drawn from them when they are needed. */
+    final Deque<NavigableMap<byte[], Double>> writes = new ArrayDeque<>();
 
     LoadHistory history;
     long lookedMillis;
@@ -186,6 +186,10 @@ final class BusyCluster {
     return led.values().stream().mapToLong(one -> one.history.load(true)).sum();
   }
 
+  Set<String> nodeIds() {
+    return cluster.nodes.keySet();
+  }
+
   int partitions() {
     return cluster.partitions.size();
   }
@@ -237,7 +241,7 @@ final class BusyCluster {
     if (one.leader != one.partition.leader) {
       // As a follower it has counted nothing.
       one.leader = one.partition.leader;
-      one.samples.clear();
+      one.writes.clear();
       one.lookedMillis = Math.max(one.lookedMillis, one.partition.ledSinceMillis);
       one.history = new LoadHistory(List.of(), one.history.restsUntilMillis());
       for (int i = 0; i < 3; i++) {
@@ -252,7 +256,10 @@ final class BusyCluster {
           perSecond < SAMPLES_PER_SECOND ? perSecond : perSecond * random.nextGaussian(1, NOISE);
       one.history = one.history.with(new LoadHistory.Second(Math.round(told), 0));
       one.lookedMillis = now;
-      sample(one, written, sum);
+      one.writes.addLast(written);
+      if (one.writes.size() > LoadHistory.SECONDS) {
+        one.writes.removeFirst();
+      }
     }
   }
 
@@ -281,8 +288,9 @@ final class BusyCluster {
     return writes;
   }
 
-  /** Takes some of the writes by lot, in the place of the oldest. */
-  private void sample(Led one, NavigableMap<byte[], Double> writes, double sum) {
+  /** Takes some of the writes of a second by lot. */
+  private List<LoadSample> sample(NavigableMap<byte[], Double> writes) {
+    double sum = writes.values().stream().mapToDouble(Double::doubleValue).sum();
     int taken = (int) Math.min(Math.ceil(sum), SAMPLES_PER_SECOND);
     double[] lots = random.doubles(taken).map(lot -> lot * sum).sorted().toArray();
     long each = Math.round(100 * sum / Math.max(1, taken));
@@ -295,10 +303,7 @@ final class BusyCluster {
         samples.add(new LoadSample(timeline.getKey(), each));
       }
     }
-    one.samples.addLast(samples);
-    if (one.samples.size() > LoadHistory.SECONDS) {
-      one.samples.removeFirst();
-    }
+    return samples;
   }
 
   /** Returns whether it is being split. */
@@ -308,7 +313,7 @@ final class BusyCluster {
             one.history.load(true),
             splitLoad,
             cluster.nodes.size(),
-            one.samples.stream().flatMap(List::stream).toList());
+            one.writes.stream().flatMap(second -> sample(second).stream()).toList());
     if (found.isEmpty()) {
       return false;
     }

@@ -84,7 +84,7 @@ public final class HotRangeBenchCommand extends LabCommand {
   @Option(
       names = "--rate",
       paramLabel = "N",
-      defaultValue = "4",
+      defaultValue = "" + HotRanges.RATE,
       description =
           "Messages a second to each of 90 timelines that are hot, and to each of 10 that are not"
               + " (default: ${DEFAULT-VALUE}).")
@@ -93,7 +93,7 @@ public final class HotRangeBenchCommand extends LabCommand {
   @Option(
       names = "--split-load",
       paramLabel = "N",
-      defaultValue = "150",
+      defaultValue = "" + HotRanges.SPLIT_LOAD,
       description = "Load above which a partition is split (default: ${DEFAULT-VALUE}).")
   private int splitLoad;
 

@@ -26,6 +26,16 @@ public final class HotRanges {
   /** Timelines of all ranges; one that is not hot comes before each range. */
   public static final int TIMELINES_MAX = RANGES_MAX * (TIMELINES + 1);
 
+  /**
+   * Messages a second to each timeline that is written to, unless another rate is asked for. It is
+   * little, for small machines. But with 4 a node of five that has one and a half times the mean
+   * has only 40 a second more, and the balancer leaves differences below 50.
+   */
+  public static final int RATE = 6;
+
+  /** With it a hot range at that rate is split into five. */
+  public static final int SPLIT_LOAD = 225;
+
   public static final int POLL_MILLIS = 250;
 
   /**

@@ -62,8 +62,6 @@ public final class SplitBenchCommand extends LabCommand {
 
   // As the defaults of `bench hot-range`.
   private static final int HOT_SECONDS = 30;
-  private static final double HOT_RATE = 4;
-  private static final int HOT_SPLIT_LOAD = 150;
 
   /** After a change: what waits a second time right away belongs to it. */
   private static final long AFTER_CHANGE_MILLIS = 1_000;
@@ -343,11 +341,12 @@ public final class SplitBenchCommand extends LabCommand {
     int count = Math.max(nodes, COPIES);
     try (WorkDirectory where = new WorkDirectory(context, null);
         LocalCluster cluster =
-            where.cluster(count, List.of("partition.split_load=" + HOT_SPLIT_LOAD))) {
+            where.cluster(count, List.of("partition.split_load=" + HotRanges.SPLIT_LOAD))) {
       cluster.startAll();
       var _ = BenchStore.create(cluster.endpoints(), COPIES, 1, HotRanges.TIMELINES_MAX);
       HotRangeRun run =
-          new HotRangeRun(cluster, count, HOT_SECONDS, HOT_RATE, context.nanoClock(), this::tell);
+          new HotRangeRun(
+              cluster, count, HOT_SECONDS, HotRanges.RATE, context.nanoClock(), this::tell);
       List<HotRanges.Range> ranges = run.run(hotRanges);
       report.put(
           "relief_seconds",

@@ -42,7 +42,7 @@ final class ClusterState {
    * split: the new leaders need two seconds to measure it, and one to tell. Without this, what was
    * just handed over would look idle, and its new leader would get more and more.
    */
-  private static final long HELD_MILLIS = 4_000;
+  static final long HELD_MILLIS = 4_000;
 
   /**
    * Though nothing says that something is due about them, all partitions are looked at in so many
@@ -102,6 +102,9 @@ final class ClusterState {
   /** Of the last minutes, the oldest first. */
   final Deque<HandedOver> handedOver = new ArrayDeque<>();
 
+  /** Partitions that have just taken the place of others, and whose leaders nobody has changed. */
+  final Set<PartitionState> parts = new LinkedHashSet<>();
+
   /** Partitions about which something was decided: what came of it shows in the next image. */
   private final Set<Long> decided = new HashSet<>();
 
@@ -159,6 +162,7 @@ final class ClusterState {
     image = newest;
     List<NodeState> turned = updateNodes(load, all, alive);
     updatePartitions(before, load);
+    parts.removeIf(part -> !part.isNew(now) || part.ledAnewMillis >= part.madeMillis);
     for (NodeState node : turned) {
       List.copyOf(node.copies).forEach(this::judge);
     }
@@ -316,7 +320,7 @@ final class ClusterState {
     for (long id : measured) {
       PartitionState partition = partitions.get(id);
       if (partition != null) {
-        measure(partition, load.partition(id));
+        measure(partition, load);
       }
     }
   }
@@ -358,14 +362,15 @@ final class ClusterState {
     for (PartitionDescriptor one : successors) {
       PartitionState successor = partitions.get(one.partitionId());
       if (successor != null && successor.toldBy.isEmpty()) {
-        int parts = successors.size();
+        int count = successors.size();
         addMeasured(successor, -1);
-        successor.bytes += ended.bytes / parts;
-        successor.writes += ended.writes / parts;
-        successor.reads += ended.reads / parts;
+        successor.bytes += ended.bytes / count;
+        successor.writes += ended.writes / count;
+        successor.reads += ended.reads / count;
         addMeasured(successor, 1);
         hold(successor);
-        successor.madeMillis = nowMillis;
+        successor.made(nowMillis);
+        parts.add(successor);
       }
     }
   }
@@ -375,7 +380,9 @@ final class ClusterState {
     partition.heldWrites = partition.writes;
     partition.heldReads = partition.reads;
     partition.heldUntilMillis = nowMillis + HELD_MILLIS;
+    held.add(new Held(partition.id, partition.heldUntilMillis - HELD_MILLIS / 2));
     held.add(new Held(partition.id, partition.heldUntilMillis));
+    held.add(new Held(partition.id, partition.heldUntilMillis + HELD_MILLIS));
   }
 
   private void countOnNodes(PartitionState partition) {
@@ -456,7 +463,8 @@ final class ClusterState {
     return serving.getFirst();
   }
 
-  private void measure(PartitionState partition, ClusterLoad.OfPartition now) {
+  private void measure(PartitionState partition, ClusterLoad load) {
+    ClusterLoad.OfPartition now = load.partition(partition.id);
     if (!now.leader().isEmpty() && !now.leader().equals(partition.toldBy)) {
       if (partition.toldBy.isEmpty()) {
         told++;
@@ -466,12 +474,35 @@ final class ClusterState {
       partition.toldBy = now.leader();
     }
     partition.leader = now.leader();
-    boolean isHeld = nowMillis < partition.heldUntilMillis;
+    boolean isHeld = isHeld(partition, now, load);
     addMeasured(partition, -1);
     partition.bytes = now.bytes();
     partition.writes = isHeld ? Math.max(now.writes(), partition.heldWrites) : now.writes();
     partition.reads = isHeld ? Math.max(now.reads(), partition.heldReads) : now.reads();
     addMeasured(partition, 1);
+    if (!partition.toldBy.isEmpty()) {
+      partition.measured(nowMillis);
+    }
+  }
+
+  /**
+   * Whether what a former leader has told counts on. It ends early if the new one has told again
+   * after a second, and not of a quarter of it: the load has gone elsewhere. That is not said of a
+   * part, whose first leader may come late. It lasts twice as long if reports are missing, of which
+   * only the third has all the load.
+   */
+  private boolean isHeld(PartitionState partition, ClusterLoad.OfPartition now, ClusterLoad load) {
+    if (nowMillis >= partition.heldUntilMillis + HELD_MILLIS || partition.heldUntilMillis == 0) {
+      return false;
+    }
+    long sinceMillis = partition.heldUntilMillis - HELD_MILLIS;
+    boolean isGone =
+        !partition.isNew(nowMillis)
+            && 4 * (now.writes() + now.reads()) < partition.heldWrites + partition.heldReads
+            && load.hasHeard(now.leader(), sinceMillis + 1_000);
+    return !isGone
+        && (nowMillis < partition.heldUntilMillis
+            || !load.hasHeard(now.leader(), sinceMillis + 2_000));
   }
 
   private static void countMeasured(PartitionState partition, int sign) {

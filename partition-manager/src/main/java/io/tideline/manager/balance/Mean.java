@@ -19,6 +19,12 @@ record Mean(double fill, double load, double served) {
    */
   private static final double SERVED_MORE = 1.15;
 
+  /**
+   * A node that serves so much more than the mean is swamped. A hot range counts as relieved at one
+   * and a half, and what nodes tell may be a tenth too little.
+   */
+  private static final double SWAMPED = 1.35;
+
   static Mean of(Collection<NodeState> nodes) {
     double size = 0;
     double load = 0;
@@ -41,11 +47,26 @@ record Mean(double fill, double load, double served) {
    * many times the mean.
    */
   double burden(double nodeLoad, double nodeServed) {
-    double much = nodeServed - LoadBalance.FLOOR;
-    return much <= 0 ? nodeLoad : Math.max(nodeLoad, much * load / (SERVED_MORE * served));
+    return nodeServed <= served + LoadBalance.FLOOR
+        ? nodeLoad
+        : Math.max(nodeLoad, nodeServed * load / (SERVED_MORE * served));
   }
 
   double burden(NodeState node) {
     return burden(node.load, node.served);
+  }
+
+  /** The most that a node serves without being swamped: then it is relieved within seconds. */
+  double bearableServed() {
+    return Math.max(SWAMPED * served, served + LoadBalance.FLOOR);
+  }
+
+  /**
+   * Whether a node would be swamped in the place of another one, and serve more than that does.
+   *
+   * @param taken what it would serve for the other one
+   */
+  boolean swamps(NodeState to, double taken, NodeState from) {
+    return taken > 0 && to.served + taken > Math.max(bearableServed(), from.served - taken);
   }
 }

@@ -100,6 +100,9 @@ final class NodeState {
   /** Of those on their way from here, until they are deleted. */
   long leavingBytes;
 
+  /** Since when it has served more than is {@link Mean#bearableServed bearable}; 0 if not. */
+  long swampedSinceMillis;
+
   /** Since when it has had too much load; 0 if it has not. */
   long hotSinceMillis;
 

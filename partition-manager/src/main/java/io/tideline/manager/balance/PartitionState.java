@@ -42,7 +42,7 @@ final class PartitionState {
   private record Rest(NodeState from, NodeState to, long sinceMillis, long load) {}
 
   /** A copy that has just come to a node stays there for so long. */
-  private static final long COPY_RESTS_MILLIS = 10 * 60_000;
+  static final long COPY_RESTS_MILLIS = 10 * 60_000;
 
   /** No copy goes back to where one has left for so long, unless the load has doubled. */
   private static final long NO_RETURN_MILLIS = 30 * 60_000;
@@ -53,8 +53,11 @@ final class PartitionState {
   /** After a split or merge its copies cannot move before all nodes have made theirs. */
   private static final long NEW_MILLIS = 10_000;
 
-  /** A node does not lead again for so long what it gave up, unless the load has doubled. */
-  private static final long NO_RETURN_LEADER_MILLIS = 60_000;
+  /**
+   * Load that has neither doubled nor halved for so long is steady. What comes and goes more often
+   * is not followed: it takes up to ten seconds to measure it and to move something.
+   */
+  private static final long STEADY_MILLIS = 15_000;
 
   final long id;
 
@@ -99,6 +102,14 @@ final class PartitionState {
   /** When it took the place of others; long ago if that is not known. */
   long madeMillis = -NEW_MILLIS;
 
+  /** Its load when that last doubled or halved, and when that was; 0 until it is known. */
+  private long level;
+
+  private long levelMillis = -STEADY_MILLIS;
+
+  /** When it was made, or its load last doubled after it had been steady. */
+  long newLoadMillis = Long.MIN_VALUE;
+
   /** Why a copy is on its way; empty if none is, or that was not decided here. */
   String reason = "";
 
@@ -107,6 +118,9 @@ final class PartitionState {
 
   /** Until when it keeps its leader, whatever the load is. */
   private long leaderRestsUntilMillis = Long.MIN_VALUE;
+
+  /** When another node was last chosen to lead it. */
+  long ledAnewMillis = Long.MIN_VALUE;
 
   /** Changes of the node that should lead. */
   private List<Rest> ledRests = List.of();
@@ -158,6 +172,51 @@ final class PartitionState {
     return nowMillis - madeMillis < NEW_MILLIS;
   }
 
+  /** Takes note that it has taken the place of others, and of their load. */
+  void made(long nowMillis) {
+    madeMillis = nowMillis;
+    newLoadMillis = nowMillis;
+    level = leading();
+    levelMillis = nowMillis;
+  }
+
+  /** Takes note of the load that its leader has told. */
+  void measured(long nowMillis) {
+    if (level == 0) {
+      level = leading(); // Nothing says that it was another one before.
+    } else if (isDouble(leading(), level) || isDouble(level, leading())) {
+      if (leading() > level && isSteady(nowMillis)) {
+        newLoadMillis = nowMillis;
+        forgetBefore(nowMillis);
+      }
+      level = leading();
+      levelMillis = nowMillis;
+    }
+  }
+
+  boolean isSteady(long nowMillis) {
+    return nowMillis - levelMillis >= STEADY_MILLIS;
+  }
+
+  private static boolean isDouble(long load, long of) {
+    return load > 2 * of + LoadBalance.FLOOR;
+  }
+
+  /**
+   * Lets it go back to where it was before new load came: it left because of another load. Large
+   * copies stay all the same, or they would follow a hot range for ever.
+   */
+  void forgetBefore(long millis) {
+    ledRests = since(ledRests, millis);
+    if (isSmall()) {
+      rests = since(rests, millis);
+    }
+  }
+
+  private static List<Rest> since(List<Rest> all, long millis) {
+    return all.isEmpty() ? all : all.stream().filter(rest -> rest.sinceMillis() >= millis).toList();
+  }
+
   /** Whether something is being changed about it. */
   boolean isBusy() {
     return partition.split() != null
@@ -188,7 +247,8 @@ final class PartitionState {
 
   /** Takes note that another node is to lead because of load. */
   void ledAnew(NodeState from, NodeState to, long nowMillis) {
-    ledRests = with(ledRests, NO_RETURN_LEADER_MILLIS, from, to, nowMillis);
+    ledAnewMillis = nowMillis;
+    ledRests = with(ledRests, COPY_RESTS_MILLIS, from, to, nowMillis);
   }
 
   /** Takes note that it keeps its leader: the one that was to lead does not. */
@@ -202,17 +262,21 @@ final class PartitionState {
 
   /** Whether that was decided in this look. */
   boolean isLedAnew(long nowMillis) {
-    return ledRests.stream().anyMatch(rest -> rest.sinceMillis() == nowMillis);
+    return ledAnewMillis == nowMillis;
   }
 
-  /** Whether a node that has a copy may lead because of load. */
-  boolean mayBeLedBy(NodeState node, long nowMillis) {
-    return mayReturn(ledRests, NO_RETURN_LEADER_MILLIS, node, nowMillis);
+  /**
+   * Whether a node that has a copy may lead because of load.
+   *
+   * @param noReturnMillis how long it does not lead again what it gave up
+   */
+  boolean mayBeLedBy(NodeState node, long noReturnMillis, long nowMillis) {
+    return mayReturn(ledRests, noReturnMillis, node, nowMillis);
   }
 
   /** Then what was decided about it earlier counts no more. */
   private boolean hasDoubledSince(long load) {
-    return leading() > 2 * load + LoadBalance.FLOOR;
+    return isDouble(leading(), load);
   }
 
   /** Takes note that a copy moves because of load or size. */

@@ -112,11 +112,19 @@ final class Proposals {
   // --- Limits ---
 
   boolean maySend(PartitionState partition, Due due) {
-    return state.sender(partition).sending < (due.isUrgent() ? SENDING_MAX : SENDING_EVENING_MAX);
+    return maySend(partition, due.isUrgent());
+  }
+
+  boolean maySend(PartitionState partition, boolean isUrgent) {
+    return state.sender(partition).sending < (isUrgent ? SENDING_MAX : SENDING_EVENING_MAX);
   }
 
   static boolean mayReceive(NodeState node, Due due) {
-    return node.receiving < (due.isUrgent() ? RECEIVING_MAX : RECEIVING_EVENING_MAX);
+    return mayReceive(node, due.isUrgent());
+  }
+
+  static boolean mayReceive(NodeState node, boolean isUrgent) {
+    return node.receiving < (isUrgent ? RECEIVING_MAX : RECEIVING_EVENING_MAX);
   }
 
   /** Whether a node could have a copy, be it now or later. */

@@ -321,6 +321,7 @@ final class SizeBalance {
       if (size > difference / 2
           || (onlySmall && !partition.isSmall())
           || burdenWith(partition, from, to) > loadMax
+          || (partition.isLedBy(from) && state.mean().swamps(to, partition.served(), from))
           || !mayMove(partition, from, to)) {
         continue;
       }

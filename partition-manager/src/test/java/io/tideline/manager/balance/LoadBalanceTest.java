@@ -101,6 +101,113 @@ final class LoadBalanceTest {
     }
   }
 
+  /** The floor is for the difference to the mean, not for all that a node serves. */
+  @Test
+  void aNodeThatServesJustMoreThanTheFloorAboveTheMeanIsRelieved() {
+    TestCluster cluster = new TestCluster("n1", "n2", "n3");
+    cluster.create("chat", 3, 30);
+    ledBy(cluster, "n1").subList(0, 2).forEach(id -> writes.put(id, 60L));
+    writes.put(ledBy(cluster, "n2").getFirst(), 60L);
+    assertThat(pass(cluster, 3))
+        .singleElement()
+        .matches(decision -> decision instanceof Decision.Lead lead && lead.to().equals("n3"));
+  }
+
+  private static List<Long> ledBy(TestCluster cluster, String node) {
+    return cluster.partitions("chat").stream()
+        .filter(one -> one.replicas().getFirst().equals(node))
+        .map(PartitionDescriptor::partitionId)
+        .toList();
+  }
+
+  /** Nodes tell and the balancer looks for so many seconds; returns what it has decided. */
+  private List<Decision> pass(TestCluster cluster, int seconds) {
+    List<Decision> all = new ArrayList<>();
+    for (int i = 0; i < seconds; i++) {
+      report(cluster);
+      List<Decision> decisions = cluster.look().decisions();
+      decisions.forEach(cluster::begin);
+      decisions.forEach(cluster::end);
+      all.addAll(decisions);
+    }
+    return all;
+  }
+
+  @Test
+  void smallDifferencesAreEvenedOutOnlyWhenLoadIsSteady() {
+    TestCluster cluster = new TestCluster("n1", "n2", "n3");
+    cluster.create("chat", 3, 60);
+    assertThat(pass(cluster, 20)).isEmpty();
+    cluster.partitions("chat").forEach(one -> writes.put(one.partitionId(), 1_000L));
+    ledBy(cluster, "n1").forEach(id -> writes.put(id, 1_550L));
+    assertThat(pass(cluster, 15)).isEmpty();
+    assertThat(pass(cluster, 2)).isNotEmpty();
+  }
+
+  @Test
+  void aLeaderGoesBackForNewLoadButNotForLoadThatFlips() {
+    TestCluster cluster = new TestCluster("n1", "n2");
+    cluster.create("chat", 2, 4);
+    long shared = ledBy(cluster, "n1").getFirst();
+    long ofFirst = ledBy(cluster, "n1").getLast();
+    long ofSecond = ledBy(cluster, "n2").getFirst();
+    // Only the shared one helps, and whoever leads it has too much half of the time.
+    writes.put(shared, 1_000L);
+    List<Decision> flipping = new ArrayList<>();
+    for (int turn = 0; turn < 40; turn++) {
+      writes.put(ofFirst, turn % 2 == 0 ? 3_000L : 0);
+      writes.put(ofSecond, turn % 2 == 0 ? 0 : 3_000L);
+      List<Decision> decisions = pass(cluster, 5);
+      flipping.addAll(turn < 4 ? List.of() : decisions);
+    }
+    assertThat(flipping).isEmpty();
+
+    writes.put(ofFirst, 0L);
+    writes.put(ofSecond, 0L);
+    assertThat(pass(cluster, 20)).isEmpty();
+    String leader = cluster.partition(shared).replicas().getFirst();
+    writes.put(leader.equals("n1") ? ofFirst : ofSecond, 3_000L);
+    assertThat(pass(cluster, 3)).singleElement().matches(one -> one.partitionId() == shared);
+  }
+
+  /** If the node that should lead a part is late, the one that led the whole does. */
+  @Test
+  void aBusyPartThatIsNotTakenOverCountsWhereItIsLed() {
+    TestCluster cluster = new TestCluster("n1", "n2", "n3");
+    cluster.create("chat", 3, 1);
+    String leader = cluster.partition(1).replicas().getFirst();
+    writes.putAll(Map.of(1L, 2_000L, 2L, 1_000L, 3L, 1_000L));
+    assertThat(pass(cluster, 1)).isEmpty();
+    cluster.split(1, "00000x");
+    cluster.stubborn.put(3L, leader);
+    assertThat(pass(cluster, 4)).as("it may be about to").isEmpty();
+    assertThat(pass(cluster, 1))
+        .anyMatch(one -> one.partitionId() == 3 && one.reason().contains("does not take over"));
+    assertThat(cluster.partition(2).replicas().getFirst())
+        .as("the other part goes instead")
+        .isNotEqualTo(leader);
+  }
+
+  @Test
+  void loadThatEndsWhileItIsHandedOverIsSoonForgotten() {
+    TestCluster cluster = new TestCluster("n1", "n2", "n3");
+    cluster.create("chat", 3, 1);
+    ClusterState state = new ClusterState(0);
+    writes.put(1L, 5_000L);
+    report(cluster);
+    update(state, cluster);
+    List<String> nodes = cluster.partition(1).replicas();
+    cluster.begin(new Decision.Lead(1, nodes.getFirst(), nodes.getLast(), ""));
+    writes.put(1L, 0L);
+    report(cluster);
+    update(state, cluster);
+    assertThat(state.node(nodes.getLast()).served).isEqualTo(5_000);
+    cluster.nowMillis += 2_000;
+    report(cluster);
+    update(state, cluster);
+    assertThat(state.node(nodes.getLast()).served).isZero();
+  }
+
   /** A new leader measures for some seconds before it knows the load. */
   @Test
   void aPartitionThatWasJustHandedOverIsNotTakenForIdle() {
@@ -208,6 +315,23 @@ final class LoadBalanceTest {
     }
     assertThat(given).anyMatch(decision -> decision.reason().contains("does not take over"));
     assertThat(cluster.led(hot)).as("as it is").isEqualTo(4);
+  }
+
+  @Test
+  void anEarlierDecisionDoesNotTakeBackALaterOneForTheSameNode() {
+    TestCluster cluster = new TestCluster("n1", "n2");
+    cluster.create("chat", 2, 4);
+    long shared = ledBy(cluster, "n1").getFirst();
+    long ofFirst = ledBy(cluster, "n1").getLast();
+    long ofSecond = ledBy(cluster, "n2").getFirst();
+    writes.putAll(Map.of(shared, 1_000L, ofFirst, 3_000L));
+    assertThat(pass(cluster, 60)).hasSize(1);
+    writes.putAll(Map.of(ofFirst, 0L, ofSecond, 3_000L));
+    assertThat(pass(cluster, 59)).hasSize(1);
+    // It goes to n2 once more, a moment before the first time is two minutes ago.
+    writes.putAll(Map.of(ofFirst, 3_000L, ofSecond, 0L));
+    cluster.stubborn.put(shared, "n1");
+    assertThat(pass(cluster, 10)).hasSize(1);
   }
 
   @Test

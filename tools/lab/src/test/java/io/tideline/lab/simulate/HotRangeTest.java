@@ -3,7 +3,8 @@ package io.tideline.lab.simulate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.lab.bench.replication.HotRanges;
-import java.util.List;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,25 +19,59 @@ class HotRangeTest {
   /** Each tenth of the timelines is hot twice; the second time there are boundaries already. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
-  void hotRangesAreRelievedWithinTenSecondsButForOneInTwenty(long seed) {
-    HotRangeReplay.Scenario scenario = HotRangeSimulateCommand.scenario(seed, SPLIT_MILLIS);
-    List<HotRanges.Range> ranges = new HotRangeReplay(scenario, seed).run();
-    assertThat(ranges).hasSize(2 * HotRanges.RANGES_MAX);
-    assertThat(ranges).filteredOn(range -> range.relief() > 10).hasSizeLessThan(2);
-    assertThat(new HotRangeReplay(scenario, seed).run()).as("the same again").isEqualTo(ranges);
+  void hotRangesAreRelievedWithinTenSeconds(long seed) {
+    assertRelieved(HotRangeSimulateCommand.scenario(seed, SPLIT_MILLIS), seed);
+  }
+
+  @Test
+  void theLoadOfTheBenchmarkIsEnoughForThat() {
+    assertRelieved(
+        new HotRangeReplay.Scenario(
+            5,
+            HotRangeSimulateCommand.ranges(1),
+            30,
+            HotRanges.RATE,
+            HotRanges.SPLIT_LOAD,
+            SPLIT_MILLIS),
+        1);
+  }
+
+  private static void assertRelieved(HotRangeReplay.Scenario scenario, long seed) {
+    assertThat(new HotRangeReplay(scenario, seed).run())
+        .hasSize(2 * HotRanges.RANGES_MAX)
+        .allMatch(range -> range.relief() <= HotRangeSimulateCommand.RELIEF_SECONDS_MAX);
+  }
+
+  @Test
+  void theSameSeedGivesTheSameRun() {
+    HotRangeReplay.Scenario scenario = HotRangeSimulateCommand.scenario(1, SPLIT_MILLIS);
+    assertThat(new HotRangeReplay(scenario, 1).run())
+        .isEqualTo(new HotRangeReplay(scenario, 1).run());
   }
 
   /** Two halves have all the load in turns of five seconds, for ten minutes. */
   @ParameterizedTest
-  @ValueSource(longs = {1, 2})
-  void loadThatFlipsSplitsFewPartitions(long seed) {
+  @ValueSource(longs = {1, 2, 3, 4})
+  void loadThatFlipsMovesNothingBackAndForth(long seed) {
     BusyCluster cluster = new BusyCluster(5, SPLIT_LOAD, SPLIT_MILLIS, seed);
+    Map<String, Course> courses = new HashMap<>();
     for (int turn = 0; turn < 60; turn++) {
       write(cluster, 0, 5_000);
+      // The load of each node over both halves: it changes only if something moves.
+      Map<String, Integer> written = new HashMap<>(cluster.written());
       write(cluster, 1, 5_000);
+      cluster.written().forEach((node, count) -> written.merge(node, count, Integer::sum));
+      for (String node : cluster.nodeIds()) {
+        courses.computeIfAbsent(node, id -> new Course()).add(written.getOrDefault(node, 0));
+      }
     }
     assertThat(cluster.splits()).isBetween(1, 4);
     assertThat(cluster.merges()).isZero();
+    double least = courses.values().stream().mapToDouble(Course::least).min().orElseThrow();
+    double most = courses.values().stream().mapToDouble(Course::most).max().orElseThrow();
+    assertThat(courses.values())
+        .as("thrashing")
+        .allMatch(course -> course.backwards() < most - least);
   }
 
   /** Has one half of the timelines written to for a while. */

@@ -476,7 +476,9 @@ final class ClusterState {
     partition.leader = now.leader();
     boolean isHeld = isHeld(partition, now, load);
     addMeasured(partition, -1);
-    partition.bytes = now.bytes();
+    if (!partition.toldBy.isEmpty()) { // Else a part has its share of what was split.
+      partition.bytes = now.bytes();
+    }
     partition.writes = isHeld ? Math.max(now.writes(), partition.heldWrites) : now.writes();
     partition.reads = isHeld ? Math.max(now.reads(), partition.heldReads) : now.reads();
     addMeasured(partition, 1);

@@ -63,6 +63,9 @@ final class LoadBalance {
    */
   private static final long TAKE_OVER_MILLIS = 120_000;
 
+  /** How long a node that did not take over is passed over, so that others are tried first. */
+  private static final long PASSED_OVER_MILLIS = 10_000;
+
   private final ClusterState state;
   private final Proposals proposals;
   private final List<NodeState> nodes;
@@ -135,6 +138,7 @@ final class LoadBalance {
 
   /** Returns whether the node that leads a partition is the one that should from now on. */
   private boolean keep(PartitionState partition, NodeState leader) {
+    partition.nodes.getFirst().leadsAgainMillis = state.nowMillis() + PASSED_OVER_MILLIS;
     String first = partition.nodes.getFirst().id;
     String reason = "%s still leads it: %s does not take over".formatted(leader.id, first);
     return proposals.decide(new Decision.Lead(partition.id, first, leader.id, reason)).isEmpty();
@@ -161,8 +165,10 @@ final class LoadBalance {
     for (NodeState node : relief.hottest(swamped)) {
       forgetBeforeNewLoad(node);
       // Copies only when no more leaders can go.
-      if (relief.giveLeaders(node) < Relief.LEADERS_MAX && isSwamped(node)) {
-        var _ = relief.giveCopy(node);
+      int given = relief.giveLeaders(node);
+      boolean hasSent = given < Relief.LEADERS_MAX && isSwamped(node) && relief.giveCopy(node);
+      if (given == 0 && !hasSent && !proposals.isFull()) {
+        noteStuck(node, relief);
       }
     }
   }
@@ -220,13 +226,17 @@ final class LoadBalance {
       }
     }
     for (NodeState node : nodes) {
-      if (node.isStuck && node.givesCopies) {
-        proposals.note(
-            ("%s, but none of its %d partitions can go now: they have just moved, or another node"
-                    + " would then have as much")
-                .formatted(relief.tooMuch(node), node.copies.size()));
+      if (node.isStuck && node.givesCopies && !isSwamped(node)) {
+        noteStuck(node, relief);
       }
     }
+  }
+
+  private void noteStuck(NodeState node, Relief relief) {
+    proposals.note(
+        ("%s, but none of its %d partitions can go now: they have just moved, or another node"
+                + " would then have as much")
+            .formatted(relief.tooMuch(node), node.copies.size()));
   }
 
   private boolean isSteady(NodeState node) {

@@ -54,6 +54,9 @@ final class NodeState {
 
   boolean isDrained;
 
+  /** Until when it gets no leaders because of load: it has just failed to take one over. */
+  long leadsAgainMillis = Long.MIN_VALUE;
+
   /** Of its disks with partitions; 0 if the node has not told. */
   ClusterLoad.Space disks = ClusterLoad.Space.UNKNOWN;
 

@@ -126,7 +126,8 @@ final class Relief {
 
   /**
    * Partitions that a node leads and others could. Not those with little load beside the rest: many
-   * would go, and it would hardly help, unless a swamped node lacks only a few of them.
+   * would go, and it would hardly help, unless a swamped node lacks only a few of them, or would
+   * else send their copies.
    */
   private List<PartitionState> mayBeGiven(NodeState node) {
     List<PartitionState> led = new ArrayList<>();
@@ -139,7 +140,9 @@ final class Relief {
     }
     double little = led.isEmpty() ? 0 : load / led.size() / 2;
     double least =
-        isSwamped() && excess(node) > 0 ? Math.min(little, excess(node) / LEADERS_MAX) : little;
+        isSwamped() && excess(node) > 0
+            ? Math.min(little, Math.min(excess(node) / LEADERS_MAX, leastOfCopies(node)))
+            : little;
     led.removeIf(
         partition ->
             partition.leading() < least
@@ -150,7 +153,8 @@ final class Relief {
   }
 
   private boolean mayLead(PartitionState partition, NodeState node) {
-    return partition.mayBeLedBy(node, cause.noReturnMillis, state.nowMillis());
+    return state.nowMillis() >= node.leadsAgainMillis
+        && partition.mayBeLedBy(node, cause.noReturnMillis, state.nowMillis());
   }
 
   private boolean lead(Transfer transfer, NodeState from) {
@@ -268,10 +272,11 @@ final class Relief {
       return false;
     }
     double tooMuch = burden(hot) - (isSwamped() ? state.mean().served() : hot.dueLoad);
-    long mean = hot.load / hot.copies.size(); // With less than that, too many copies would go.
+    long least = leastOfCopies(hot);
     List<Copy> copies = new ArrayList<>();
     for (PartitionState partition : hot.copies) {
-      if (partition.leading() >= mean
+      if (partition.leading() >= least
+          && state.isLed(partition)
           && partition.isCalm()
           && partition.mayLeave(hot, Due.LOAD, state.nowMillis())
           && proposals.maySend(partition, isSwamped())) {
@@ -290,6 +295,11 @@ final class Relief {
       }
     }
     return false;
+  }
+
+  /** With less load than the mean of a node's copies, too many of them would go. */
+  private static long leastOfCopies(NodeState node) {
+    return node.load / Math.max(1, node.copies.size());
   }
 
   /** The coolest node that may have a copy. */

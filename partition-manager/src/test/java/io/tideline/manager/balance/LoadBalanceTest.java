@@ -73,7 +73,7 @@ final class LoadBalanceTest {
       assertThat(TestCluster.moves(plan.decisions())).isEmpty();
     }
     String leader = cluster.partition(1).replicas().getFirst();
-    assertThat(plan.notes()).anyMatch(note -> note.startsWith(leader + " has a load of"));
+    assertThat(plan.notes()).anyMatch(note -> note.startsWith(leader + " serves a load of"));
   }
 
   @Test
@@ -175,7 +175,8 @@ final class LoadBalanceTest {
   void aBusyPartThatIsNotTakenOverCountsWhereItIsLed() {
     TestCluster cluster = new TestCluster("n1", "n2", "n3");
     cluster.create("chat", 3, 1);
-    String leader = cluster.partition(1).replicas().getFirst();
+    List<String> whole = cluster.partition(1).replicas();
+    String leader = whole.getFirst();
     writes.putAll(Map.of(1L, 2_000L, 2L, 1_000L, 3L, 1_000L));
     assertThat(pass(cluster, 1)).isEmpty();
     cluster.split(1, "00000x");
@@ -184,8 +185,30 @@ final class LoadBalanceTest {
     assertThat(pass(cluster, 1))
         .anyMatch(one -> one.partitionId() == 3 && one.reason().contains("does not take over"));
     assertThat(cluster.partition(2).replicas().getFirst())
-        .as("the other part goes instead")
-        .isNotEqualTo(leader);
+        .as("the other part goes instead, and not to the node that did not take over")
+        .isEqualTo(whole.getLast());
+  }
+
+  @Test
+  void aPartIsNotTakenForEmptyBeforeItsLeaderHasReported() {
+    TestCluster cluster = new TestCluster("n1", "n2", "n3");
+    cluster.create("chat", 3, 1);
+    ClusterState state = new ClusterState(0);
+    bytes.put(1L, 8 * GIB);
+    report(cluster);
+    update(state, cluster);
+    cluster.split(1, "00000x");
+    update(state, cluster);
+    assertThat(state.node("n1").size).isGreaterThanOrEqualTo(8 * GIB);
+  }
+
+  @Test
+  void aSwampedNodeSendsNoCopyWhoseLeaderCouldGo() {
+    TestCluster cluster = new TestCluster("n1", "n2", "n3", "n4", "n5");
+    cluster.create("chat", 3, 50);
+    cluster.partitions("chat").forEach(one -> writes.put(one.partitionId(), 800L));
+    writes.put(ledBy(cluster, "n1").getFirst(), 10_000L);
+    assertThat(pass(cluster, 3)).isNotEmpty().allMatch(Decision.Lead.class::isInstance);
   }
 
   @Test

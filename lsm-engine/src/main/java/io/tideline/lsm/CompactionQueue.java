@@ -158,14 +158,13 @@ final class CompactionQueue {
     FaultHandler.Outcome outcome = faults.compact(() -> more.set(compactor.run(plan, damaged)));
     boolean finished = outcome == FaultHandler.Outcome.DONE && !more.get();
     List<CompletableFuture<Void>> merged = List.of();
+    boolean isRestless;
     lock.lock();
     try {
       retries.note(outcome);
       long bytes = runs.stream().mapToLong(run -> run.meta().size()).sum();
       rest.count(durable, runs.size(), bytes, compactor.bytesRead() - readBefore);
-      if (rest.isBroken(durable)) {
-        faults.restless(plan);
-      }
+      isRestless = rest.isBroken(durable);
       if (finished) {
         planner.done(plan);
         if (plan.work() == Work.ALL) {
@@ -184,6 +183,10 @@ final class CompactionQueue {
       lock.unlock();
     }
     merged.forEach(waiter -> waiter.complete(null));
+    if (isRestless) {
+      faults.restless(plan);
+      giveUpMergeAll(new IOException("compaction does not come to an end; see the log"));
+    }
   }
 
   /**

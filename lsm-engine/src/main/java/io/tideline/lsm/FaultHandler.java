@@ -117,7 +117,7 @@ final class FaultHandler {
   void restless(CompactionPlan last) {
     log.error(
         "{}: the same tables are merged again and again, last by {}. This is a defect, please"
-            + " report it. Data is safe; compaction pauses until the next flush",
+            + " report it. Data is safe; compaction pauses until the next flush or restart",
         name,
         last);
   }

@@ -137,7 +137,9 @@ final class SuccessorsHere implements Successors {
       return Optional.empty();
     }
     if (nodes.get(leads).equals(self)) {
-      return Optional.of(new FirstElection(wanted.get(place % wanted.size()), 0));
+      // If the catalog's first choice does not lead, there is a reason: this node stands for it.
+      int choice = place % wanted.size();
+      return Optional.of(new FirstElection(choice == 0 ? self : wanted.get(choice), 0));
     }
     return nodes.get((leads + 1) % nodes.size()).equals(self)
         ? Optional.of(new FirstElection(self, STAND_IN_MILLIS))

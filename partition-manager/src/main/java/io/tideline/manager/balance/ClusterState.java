@@ -102,7 +102,10 @@ final class ClusterState {
   /** Of the last minutes, the oldest first. */
   final Deque<HandedOver> handedOver = new ArrayDeque<>();
 
-  /** Partitions that have just taken the place of others, and whose leaders nobody has changed. */
+  /**
+   * Partitions that have just taken the place of others, and whose leaders and copies are the
+   * first.
+   */
   final Set<PartitionState> parts = new LinkedHashSet<>();
 
   /** Partitions about which something was decided: what came of it shows in the next image. */
@@ -162,7 +165,9 @@ final class ClusterState {
     image = newest;
     List<NodeState> turned = updateNodes(load, all, alive);
     updatePartitions(before, load);
-    parts.removeIf(part -> !part.isNew(now) || part.ledAnewMillis >= part.madeMillis);
+    // A copy that has just come needs a moment to take over: that is not a late first leader.
+    parts.removeIf(
+        part -> !part.isNew(now) || part.ledAnewMillis >= part.madeMillis || part.receiver != null);
     for (NodeState node : turned) {
       List.copyOf(node.copies).forEach(this::judge);
     }

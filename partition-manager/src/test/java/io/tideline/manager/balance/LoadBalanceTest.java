@@ -3,6 +3,7 @@ package io.tideline.manager.balance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.manager.PartitionDescriptor;
+import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.NodeReport;
 import io.tideline.proto.internal.v1.PartitionReport;
 import java.util.ArrayList;
@@ -187,6 +188,23 @@ final class LoadBalanceTest {
     assertThat(cluster.partition(2).replicas().getFirst())
         .as("the other part goes instead, and not to the node that did not take over")
         .isEqualTo(whole.getLast());
+  }
+
+  @Test
+  void aPartThatHasJustMovedIsNotTakenBack() {
+    TestCluster cluster = new TestCluster("n1", "n2", "n3", "n4");
+    cluster.create("chat", 3, 1, List.of("n1", "n2", "n3"));
+    writes.putAll(Map.of(1L, 2_000L, 2L, 1_000L, 3L, 1_000L));
+    assertThat(pass(cluster, 1)).isEmpty();
+    cluster.split(1, "00000x");
+    cluster.apply(CatalogChange.newBuilder().setForgetPartition(1));
+    List<String> nodes = cluster.partition(3).replicas();
+    Decision move = new Decision.Move(3, nodes.getFirst(), "n4", Due.LOAD, "");
+    cluster.begin(move);
+    cluster.stubborn.put(3L, nodes.getLast());
+    var _ = pass(cluster, 4);
+    cluster.end(move);
+    assertThat(pass(cluster, 2)).noneMatch(one -> one.reason().contains("does not take over"));
   }
 
   @Test

@@ -43,6 +43,9 @@ final class AppendQueue {
   /** The same lanes; of those equally due the first is served, and then goes last. */
   private final Deque<Lane> rotation = new ArrayDeque<>();
 
+  /** Lanes with batches on their way. */
+  private int lanesInFlight;
+
   /** Items up to this one do not linger. */
   private long flushedThrough = -1;
 
@@ -139,7 +142,11 @@ final class AppendQueue {
     boolean full =
         lane.items >= options.maxBatchItems()
             || lane.bytes + requestBytes >= options.maxBatchBytes();
-    return full ? 0 : lane.dueNanos;
+    if (full) {
+      return 0;
+    }
+    // Leaders share the batches that are not full. Else each more of them makes all smaller.
+    return lane.inFlight * lanesInFlight >= options.maxInFlight() ? NEVER : lane.dueNanos;
   }
 
   /** Sends what was added so far without lingering. */
@@ -172,13 +179,17 @@ final class AppendQueue {
         batch.add(item);
       }
     }
-    lane.inFlight++;
+    if (lane.inFlight++ == 0) {
+      lanesInFlight++;
+    }
     return new Batch(this, lane, batch);
   }
 
   /** A batch is not on its way any more. */
   void answered(Batch batch) {
-    batch.lane().inFlight--;
+    if (--batch.lane().inFlight == 0) {
+      lanesInFlight--;
+    }
   }
 
   private Lane dueFirst() {

@@ -37,7 +37,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p><b>When a batch is sent.</b> When the items that may be sent fill one, or when the first of
  * them has lingered, provided that fewer than {@link BatchingOptions#maxInFlight} batches of the
- * store are on their way to the node that leads them.
+ * store are on their way to the node that leads them. Batches that are not full share that number
+ * among the leaders, each of which may have at least one: few large batches cost servers less.
  *
  * <p><b>Bounds.</b> Items not yet answered take at most {@link BatchingOptions#maxPendingBytes}, by
  * their encoded size and 256 bytes each (the heap in use is about three times that). When that is

@@ -11,7 +11,8 @@ import java.util.function.Consumer;
  * @param linger how long an item may wait for company before its batch is sent
  * @param maxBatchItems items per batch, 1 to 1,000
  * @param maxBatchBytes encoded bytes per batch, 1 KiB to 4 MiB; a larger single item goes alone
- * @param maxInFlight batches of one store on their way at once to one leader
+ * @param maxInFlight batches of one store on their way at once to one leader; of batches that are
+ *     not full, its share of so many
  * @param maxPendingBytes memory for items added and not yet answered
  * @param maxBlock how long {@code add} waits for memory; zero fails at once
  * @param deliveryTimeout from {@code add} to the answer, retries included

@@ -3,6 +3,7 @@ package io.tideline.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -66,6 +67,25 @@ class AppendQueueTest {
     routed.flushThrough(sequence);
     assertThat(routed.take().items()).as("now led by two").containsExactly(later);
     assertThat(routed.take().items()).as("of no known leader").containsExactly(other);
+  }
+
+  /** With as many for each, a cluster of three got batches a third as large. */
+  @Test
+  void leadersShareTheBatchesThatAreNotFull() {
+    AppendQueue routed =
+        new AppendQueue(
+            "chats",
+            BatchingOptions.defaults().withMaxInFlight(4).withMaxBatchItems(2),
+            id -> ServerAddress.parse(id.toString().contains("x") ? "one:1" : "two:2"));
+    for (String timeline : List.of("x1", "y1", "x2", "y2")) {
+      add(routed, timeline);
+      assertThat(routed.dueNanos()).isLessThan(AppendQueue.NEVER);
+      routed.take();
+    }
+    add(routed, "x3");
+    assertThat(routed.dueNanos()).isEqualTo(AppendQueue.NEVER);
+    add(routed, "x4");
+    assertThat(routed.dueNanos()).as("a full one").isZero();
   }
 
   private PendingAppend add(String timeline) {

@@ -1,6 +1,7 @@
 package io.tideline.server.catalog;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.PartitionMerge;
@@ -32,7 +33,7 @@ public final class MergeSteps {
   /** Plans a merge, and no more. */
   public static MergeSteps plan(Catalog catalog, BeginMerge request) throws Exception {
     StoreCatalog stores = (StoreCatalog) catalog;
-    StoreDescriptor store = done(stores.change(CatalogChange.newBuilder().setBeginMerge(request)));
+    StoreDescriptor store = record(stores, CatalogChange.newBuilder().setBeginMerge(request));
     PartitionDescriptor left = store.partition(request.getLeftPartitionId()).orElseThrow();
     return new MergeSteps(stores, store, Objects.requireNonNull(left.merge()));
   }
@@ -68,13 +69,23 @@ public final class MergeSteps {
   /** Records that the merged partition takes the place of both. */
   public void end() throws Exception {
     var _ =
-        done(
-            catalog.change(
-                CatalogChange.newBuilder()
-                    .setEndMerge(
-                        PlannedMerge.newBuilder()
-                            .setPartitionId(merge.leftPartitionId())
-                            .setMergedPartitionId(merge.id()))));
+        record(
+            catalog,
+            CatalogChange.newBuilder()
+                .setEndMerge(
+                    PlannedMerge.newBuilder()
+                        .setPartitionId(merge.leftPartitionId())
+                        .setMergedPartitionId(merge.id())));
+  }
+
+  /** Asks until the change is recorded: a node that was just stopped may have led the catalog. */
+  private static StoreDescriptor record(StoreCatalog catalog, CatalogChange.Builder change) {
+    return done(
+        await()
+            .atMost(1, TimeUnit.MINUTES)
+            .pollDelay(0, TimeUnit.MILLISECONDS)
+            .pollInterval(20, TimeUnit.MILLISECONDS)
+            .until(() -> catalog.change(change.clone()), WriteOutcome.Applied.class::isInstance));
   }
 
   private static StoreDescriptor done(WriteOutcome<Changed> outcome) {

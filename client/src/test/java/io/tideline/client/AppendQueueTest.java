@@ -69,7 +69,6 @@ class AppendQueueTest {
     assertThat(routed.take().items()).as("of no known leader").containsExactly(other);
   }
 
-  /** With as many for each, a cluster of three got batches a third as large. */
   @Test
   void leadersShareTheBatchesThatAreNotFull() {
     AppendQueue routed =

@@ -30,6 +30,7 @@ import io.tideline.server.partition.PartitionFailure;
 import io.tideline.server.replica.ReadSettings;
 import io.tideline.server.service.CallMemory;
 import io.tideline.server.service.CallRunner;
+import io.tideline.server.service.CallThreads;
 import io.tideline.server.service.ClusterGuard;
 import io.tideline.server.service.GrpcServices;
 import io.tideline.server.service.InboundBudget;
@@ -451,7 +452,6 @@ public final class TidelineServer implements AutoCloseable {
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("call-", 0).factory());
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address)
-            .executor(threads)
             .maxInboundMessageSize(Limits.TRANSPORT_MESSAGE_BYTES_MAX)
             .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
             .withChildOption(
@@ -471,6 +471,7 @@ public final class TidelineServer implements AutoCloseable {
             .addService(
                 ServerInterceptors.intercept(
                     ProtoReflectionServiceV1.newInstance(), new InboundGuard()));
+    CallThreads.use(builder, threads);
     ScheduledThreadPoolExecutor heartbeats =
         new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().daemon().name("tail-heartbeats").factory());

@@ -166,6 +166,9 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
 
     private void refuse(Failure why) {
       failure = why;
+      // Its memory is free within one turn of the event loop. Counted until then, it would have the
+      // calls that arrive beside it refused, too: all of them, each time.
+      release();
       runRefusal();
     }
 
@@ -212,7 +215,7 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
           .withRetryAfterMillis(RETRY_AFTER_MILLIS);
     }
 
-    /** The whole request is in the call's own memory now. */
+    /** The whole request is in the call's own memory now, or is not wanted. */
     synchronized void release() {
       taken = true;
       usedBytes.addAndGet(-heldBytes);

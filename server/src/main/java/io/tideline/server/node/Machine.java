@@ -13,6 +13,8 @@ final class Machine {
 
   private static final String NETTY_LIMIT = "io.netty.maxDirectMemory";
 
+  private static final String NETTY_LEAK_DETECTION = "io.netty.leakDetection.level";
+
   private Machine() {}
 
   /** The program's version, from the jar's manifest. */
@@ -47,6 +49,14 @@ final class Machine {
           jvmLimit,
           bytes);
     }
+  }
+
+  /**
+   * Netty takes the stack traces of some buffers to find leaks, which costs a node two percent of
+   * its processor time. Before Netty is first used; a level given on the command line stays.
+   */
+  static void stopLeakDetection() {
+    System.getProperties().putIfAbsent(NETTY_LEAK_DETECTION, "disabled");
   }
 
   /** -XX:MaxDirectMemorySize; 0 stands for the heap limit. */

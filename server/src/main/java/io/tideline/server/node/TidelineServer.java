@@ -185,6 +185,7 @@ public final class TidelineServer implements AutoCloseable {
     MemoryPlan memory = MemoryPlan.of(config, Machine.heapLimitBytes(), Machine.memoryBytes());
     config.requireRoomInLog();
     Machine.limitNetworkMemory(memory.networkBytes());
+    Machine.stopLeakDetection();
     log.info(
         "starting Tideline {} on Java {}, {} processors, pid {}",
         Machine.version(),

@@ -207,6 +207,11 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
   }
 
   @Override
+  public boolean isAloneAndCurrent() {
+    return running.node().isAloneAndCurrent(state.ledTerm());
+  }
+
+  @Override
   public long appliedIndex() {
     try {
       return running.node().getLastAppliedLogIndex();

@@ -2,6 +2,7 @@ package io.tideline.server.raft;
 
 import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.Status;
+import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.conf.ConfigurationEntry;
 import com.alipay.sofa.jraft.core.NodeFacts;
 import com.alipay.sofa.jraft.core.NodeImpl;
@@ -250,6 +251,28 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
   }
 
   // --- Reads ---
+
+  /**
+   * As {@link io.tideline.server.replica.RaftGroup#isAloneAndCurrent}.
+   *
+   * @param ledTerm in which it has committed an entry; before that its commit index may be too low
+   */
+  boolean isAloneAndCurrent(long ledTerm) {
+    if (getNodeState() != State.STATE_LEADER) {
+      return false;
+    }
+    NodeFacts now = NodeFacts.of(this);
+    Configuration voters = now.membership().getConf();
+    try {
+      return now.term() == ledTerm
+          && now.membership().isStable()
+          && voters.size() == 1
+          && voters.contains(getServerId())
+          && getLastCommittedIndex() <= getLastAppliedLogIndex();
+    } catch (IllegalStateException stoppedMeanwhile) {
+      return false;
+    }
+  }
 
   @Override
   public void handleReadIndexRequest(

@@ -36,6 +36,9 @@ final class SupervisedState implements ReplicatedState {
   /** When leading began; 0 while not leading. */
   private volatile long leadingSinceMillis;
 
+  /** The last term in which this member began to lead, with all earlier entries applied. */
+  private volatile long ledTerm;
+
   // Confined to the apply thread; nodes follow each other with a join between them.
   private LogPosition applied;
   private byte[] membership;
@@ -103,6 +106,7 @@ final class SupervisedState implements ReplicatedState {
   @Override
   public void leaderStarted(long term) {
     leadingSinceMillis = clock.getAsLong();
+    ledTerm = term;
     state.leaderStarted(term);
     leaderKnown.run();
   }
@@ -169,6 +173,10 @@ final class SupervisedState implements ReplicatedState {
   /** What JRaft's node stopped of, null while it runs. */
   @Nullable RaftException nodeError() {
     return failed ? null : nodeError.get();
+  }
+
+  long ledTerm() {
+    return ledTerm;
   }
 
   long leadingSinceMillis() {

@@ -38,6 +38,12 @@ public interface RaftGroup extends AutoCloseable {
   void readIndexByLease(Consumer<@Nullable String> done);
 
   /**
+   * Whether {@link #readIndex} would have nobody to ask and nothing to wait for: this member leads,
+   * is the only voter, and has applied all that is committed. Cheap.
+   */
+  boolean isAloneAndCurrent();
+
+  /**
    * Index of the last applied entry, entries without a command included; 0 once shut down. Cheap.
    */
   long appliedIndex();

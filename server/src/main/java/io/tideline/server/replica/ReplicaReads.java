@@ -122,6 +122,9 @@ final class ReplicaReads {
               "partition " + partitionId + " is starting or electing",
               RETRY_MILLIS));
     }
+    if (group.isAloneAndCurrent()) {
+      return CompletableFuture.completedFuture(view(dueIndex));
+    }
     CompletableFuture<ReadOutcome> result = new CompletableFuture<>();
     gate.enter(
         problem -> {

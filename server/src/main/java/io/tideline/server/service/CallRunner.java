@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
  * handler gets a readable request and either returns a reply or throws; how that reaches the caller
  * is decided here alone.
  *
- * <p>Threading: gRPC calls back on virtual threads, so handlers may block. Only the beginning of a
- * call ({@link CallThreads}) and its refusal for want of memory ({@link InboundBudget}) run on
- * Netty's event loop.
+ * <p>Threading: gRPC calls back on virtual threads, so handlers may block. Only the beginning and
+ * the end of a call ({@link CallThreads}) and its refusal for want of memory ({@link
+ * InboundBudget}) run on Netty's event loop.
  */
 public final class CallRunner {
 

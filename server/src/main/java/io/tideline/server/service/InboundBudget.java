@@ -92,6 +92,7 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
   final class Arriving extends ServerStreamTracer {
     private final AtomicReference<@Nullable Runnable> refusal = new AtomicReference<>();
     private volatile @Nullable Failure failure;
+    private volatile boolean answered;
     private final boolean isStream;
 
     /** Set before the call begins, if it is answered by a stream. */
@@ -222,8 +223,14 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
       heldBytes = 0;
     }
 
+    /** Whether the call has ended with OK, and the network has taken its reply. */
+    boolean isAnswered() {
+      return answered;
+    }
+
     @Override
     public void streamClosed(Status status) {
+      answered = status.isOk();
       release();
     }
   }

@@ -32,6 +32,9 @@ final class FakeState implements ReplicatedState {
   /** A flush is advised once the entry with this payload is applied. */
   volatile String flushAfter = "";
 
+  /** Entries are applied once this is complete. */
+  volatile CompletableFuture<Void> mayApply = CompletableFuture.completedFuture(null);
+
   volatile long term;
   volatile @Nullable Thread applier;
   private volatile byte[] membership = {};
@@ -66,6 +69,7 @@ final class FakeState implements ReplicatedState {
       membership = configuration;
     }
     applier = Thread.currentThread();
+    mayApply.join();
     applied.add(new Applied(position, payload));
     if (proposal != null) {
       proposal.applied(position.index(), List.of());

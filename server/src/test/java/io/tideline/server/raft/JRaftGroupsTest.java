@@ -327,6 +327,21 @@ final class JRaftGroupsTest {
   }
 
   @Test
+  void anOnlyMemberNeedsNoReadIndexUnlessItHasYetToApplySomething() throws Exception {
+    await().until(group::isAloneAndCurrent);
+    state.mayApply = new CompletableFuture<>();
+    CompletableFuture<Long> applied = propose("one");
+    try {
+      await().until(() -> state.applier != null);
+      assertThat(group.isAloneAndCurrent()).isFalse();
+    } finally {
+      state.mayApply.complete(null);
+    }
+    applied.get(10, TimeUnit.SECONDS);
+    await().until(group::isAloneAndCurrent);
+  }
+
+  @Test
   void aFailingStateStopsTheGroupAndTheProposerHearsThatTheOutcomeIsUnknown() throws Exception {
     state.failApply = new IllegalStateException("broken on purpose");
     CompletableFuture<Long> proposal = propose("one");

@@ -118,6 +118,7 @@ final class ReplicatedGroupsTest {
     for (Host host : cluster.hosts) {
       assertThat(readIndex(host)).isEqualTo("ok");
       assertThat(RaftHosts.applied(host, 1)).contains("written");
+      assertThat(host.groups.get(1L).isAloneAndCurrent()).isFalse();
     }
   }
 
@@ -140,6 +141,7 @@ final class ReplicatedGroupsTest {
     node.changePeers(new Configuration(List.of(Membership.first(leader.name()))), status -> {});
     await().atMost(SOON).until(() -> !NodeFacts.of(node).membership().isStable());
     assertThat(readIndex(leader)).contains("members of the group are being changed");
+    assertThat(leader.groups.get(1L).isAloneAndCurrent()).isFalse();
   }
 
   private static String readIndex(Host host) throws Exception {

@@ -50,6 +50,11 @@ public final class FakeGroup implements RaftGroup {
   }
 
   @Override
+  public boolean isAloneAndCurrent() {
+    return false;
+  }
+
+  @Override
   public long appliedIndex() {
     return appliedIndex;
   }

@@ -268,7 +268,7 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
           && now.membership().isStable()
           && voters.size() == 1
           && voters.contains(getServerId())
-          && getLastCommittedIndex() <= getLastAppliedLogIndex();
+          && NodeFacts.committedIndex(this) <= getLastAppliedLogIndex();
     } catch (IllegalStateException stoppedMeanwhile) {
       return false;
     }

@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * and every call on it. With it, the call whose bytes do not fit is refused, alone and by name. So
  * is one whose request is larger than any may be, once that much of it is there.
  *
+ * <p>The bytes of a refused request are free as soon as the refusal is sent. A caller that takes no
+ * answers prevents that. So they are counted apart, and beyond the same limit a call is broken off.
+ *
  * <p>Threading: safe for many threads.
  */
 public final class InboundBudget extends ServerStreamTracer.Factory {
@@ -49,6 +52,9 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
   private final long reserve;
 
   private final AtomicLong usedBytes = new AtomicLong();
+
+  /** Of refused requests. As part of the above, they would have all beside them refused, too. */
+  private final AtomicLong refusedBytes = new AtomicLong();
 
   /**
    * @param networkBytes Netty's memory
@@ -132,45 +138,60 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     @Override
     public void inboundWireSize(long bytes) {
       hold(bytes);
+      if (isRefused() && refusedBytes.get() > limitBytes) {
+        // gRPC then frees the stream's buffers and resets it, behind the refusal.
+        throw ErrorMapper.toStatus(failure());
+      }
     }
 
     /** With each part that is read, decompressed if need be; on the call's thread then. */
     @Override
     public void inboundUncompressedSize(long bytes) {
+      long read;
       long growth;
       synchronized (this) {
         readBytes += bytes;
+        read = readBytes;
         growth = readBytes - heldBytes;
       }
       if (growth > 0) {
         hold(growth);
       }
+      // CallRunner stops reading by itself. The parsers of other services do not.
+      if (read > 2L * Limits.REQUEST_BYTES_MAX) {
+        throw ErrorMapper.toStatus(tooLarge());
+      }
     }
 
     private void hold(long bytes) {
-      long held;
-      long used;
       synchronized (this) {
-        if (taken || isRefused()) {
+        if (taken) {
           return;
         }
         heldBytes += bytes;
-        held = heldBytes;
-        used = usedBytes.addAndGet(bytes);
+        long used = account().addAndGet(bytes);
+        Failure why = isRefused() ? null : excess(used);
+        if (why == null) {
+          return;
+        }
+        usedBytes.addAndGet(-heldBytes);
+        refusedBytes.addAndGet(heldBytes);
+        failure = why;
       }
-      if (held > Limits.REQUEST_BYTES_MAX) {
-        refuse(tooLarge());
-      } else if (used > limitBytes && !(CallMemory.isSmall(held) && used <= limitBytes + reserve)) {
-        refuse(full());
-      }
+      runRefusal();
     }
 
-    private void refuse(Failure why) {
-      failure = why;
-      // Its memory is free within one turn of the event loop. Counted until then, it would have the
-      // calls that arrive beside it refused, too: all of them, each time.
-      release();
-      runRefusal();
+    private AtomicLong account() {
+      return isRefused() ? refusedBytes : usedBytes;
+    }
+
+    /** Why the request cannot be held; null if it can. */
+    private @Nullable Failure excess(long used) {
+      if (heldBytes > Limits.REQUEST_BYTES_MAX) {
+        return tooLarge();
+      }
+      boolean fits = used <= limitBytes + (CallMemory.isSmall(heldBytes) ? reserve : 0);
+      return fits ? null : full();
     }
 
     /**
@@ -216,11 +237,17 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
           .withRetryAfterMillis(RETRY_AFTER_MILLIS);
     }
 
-    /** The whole request is in the call's own memory now, or is not wanted. */
+    /** The whole request is in the call's own memory now. */
     synchronized void release() {
       taken = true;
-      usedBytes.addAndGet(-heldBytes);
+      releaseOne();
+    }
+
+    /** One of a stream of requests has been taken; the next is counted from nothing. */
+    synchronized void releaseOne() {
+      account().addAndGet(-heldBytes);
       heldBytes = 0;
+      readBytes = 0;
     }
 
     /** Whether the call has ended with OK, and the network has taken its reply. */

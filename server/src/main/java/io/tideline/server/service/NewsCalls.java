@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -46,13 +47,14 @@ final class NewsCalls extends NewsServiceGrpc.NewsServiceImplBase {
 
   @Override
   public StreamObserver<FollowRequest> follow(StreamObserver<FollowResponse> answers) {
-    InboundBudget.Arriving arriving = InboundBudget.current();
-    if (arriving != null) {
-      // The stream's requests are small, and taken one by one: they never add up to a large one.
-      arriving.release();
-    }
-    Follower follower = new Follower((ServerCallStreamObserver<FollowResponse>) answers);
+    InboundBudget.Arriving arriving =
+        Objects.requireNonNull(InboundBudget.current(), "the server has no InboundBudget");
+    Follower follower = new Follower((ServerCallStreamObserver<FollowResponse>) answers, arriving);
     followers.add(follower);
+    arriving.onRefused(
+        () ->
+            threads.execute(
+                () -> follower.end(ErrorMapper.toStatus(arriving.failure()).getStatus())));
     return follower;
   }
 
@@ -83,6 +85,7 @@ final class NewsCalls extends NewsServiceGrpc.NewsServiceImplBase {
   /** One node that follows timelines here. */
   private final class Follower implements StreamObserver<FollowRequest>, TimelineWatchers.Watcher {
     private final ServerCallStreamObserver<FollowResponse> out;
+    private final InboundBudget.Arriving arriving;
     private final AtomicBoolean awake = new AtomicBoolean();
 
     /** Guarded by itself, for the threads that apply the log add to it. */
@@ -99,16 +102,18 @@ final class NewsCalls extends NewsServiceGrpc.NewsServiceImplBase {
       int deaf;
     }
 
-    Follower(ServerCallStreamObserver<FollowResponse> out) {
+    Follower(ServerCallStreamObserver<FollowResponse> out, InboundBudget.Arriving arriving) {
       this.out = out;
+      this.arriving = arriving;
       out.setOnReadyHandler(this::wake);
       out.setOnCancelHandler(() -> end(Status.CANCELLED));
     }
 
     @Override
     public void onNext(FollowRequest request) {
+      arriving.releaseOne();
       synchronized (this) {
-        if (ended) {
+        if (ended || arriving.isRefused()) {
           return;
         }
         asked = true;

@@ -2,6 +2,7 @@ package io.tideline.server.service;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.ManagedChannel;
@@ -20,10 +21,10 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Requests that arrive while no thread is free for them, through real gRPC. */
@@ -32,46 +33,57 @@ final class CallThreadsTest {
   private static final Duration LONG = Duration.ofSeconds(60);
   private static final int NETWORK_BYTES = 16 << 20;
   private static final int CALLS = 20;
+  private static final int REQUEST_BYTES = 1_000_000;
 
   private final InboundBudget budget = new InboundBudget(NETWORK_BYTES);
   private final CompletableFuture<Void> threadsAreFree = new CompletableFuture<>();
 
-  @Test
-  void areCountedAndRefusedByName() throws Exception {
-    Server server = start();
-    ManagedChannel channel =
-        NettyChannelBuilder.forAddress(server.getListenSockets().getFirst()).usePlaintext().build();
-    try {
-      AppendRequest large = AppendRequest.newBuilder().setStore("x".repeat(1_000_000)).build();
-      List<? extends Future<AppendResponse>> calls =
-          Stream.generate(() -> TimelineServiceGrpc.newFutureStub(channel).append(large))
-              .limit(CALLS)
-              .toList();
-      long fit = budget.limitBytes() / large.getSerializedSize();
+  private Server server;
+  private ManagedChannel channel;
 
-      await()
-          .atMost(LONG)
-          .until(() -> calls.stream().filter(Future::isDone).count() >= CALLS - fit);
-      threadsAreFree.complete(null);
-
-      int served = 0;
-      for (Future<AppendResponse> call : calls) {
-        try {
-          call.get(LONG.toSeconds(), TimeUnit.SECONDS);
-          served++;
-        } catch (ExecutionException refused) {
-          assertThat(Refusals.detail((StatusRuntimeException) refused.getCause()).getReason())
-              .isEqualTo(ERROR_REASON_IN_FLIGHT_BYTES);
-        }
-      }
-      assertThat(served).isPositive();
-    } finally {
-      channel.shutdownNow();
-      server.shutdownNow();
-    }
+  @AfterEach
+  void stop() {
+    channel.shutdownNow();
+    server.shutdownNow();
   }
 
-  private Server start() throws Exception {
+  @Test
+  void areCountedAndRefusedByName() {
+    List<Future<AppendResponse>> calls =
+        Stream.generate(() -> send(REQUEST_BYTES)).limit(CALLS).toList();
+    long fit = budget.limitBytes() / REQUEST_BYTES;
+
+    await().atMost(LONG).until(() -> calls.stream().filter(Future::isDone).count() >= CALLS - fit);
+    threadsAreFree.complete(null);
+
+    await().atMost(LONG).until(() -> calls.stream().allMatch(Future::isDone));
+    assertThat(calls).anyMatch(call -> call.state() == Future.State.SUCCESS);
+    calls.stream()
+        .filter(call -> call.state() != Future.State.SUCCESS)
+        .forEach(CallThreadsTest::assertRefused);
+  }
+
+  @Test
+  void oneThatIsBrokenOffIsRefusedByNameFirst() {
+    Future<AppendResponse> call = send((int) budget.limitBytes() + REQUEST_BYTES);
+
+    await().atMost(LONG).until(call::isDone);
+    assertRefused(call);
+  }
+
+  private Future<AppendResponse> send(int bytes) {
+    return TimelineServiceGrpc.newFutureStub(channel)
+        .append(AppendRequest.newBuilder().setStore("x".repeat(bytes)).build());
+  }
+
+  private static void assertRefused(Future<?> call) {
+    Throwable refusal = catchThrowable(call::get).getCause();
+    assertThat(Refusals.detail((StatusRuntimeException) refusal).getReason())
+        .isEqualTo(ERROR_REASON_IN_FLIGHT_BYTES);
+  }
+
+  @BeforeEach
+  void start() throws Exception {
     CallRunner runner =
         new CallRunner(
             new CallMemory(64 << 20),
@@ -80,6 +92,7 @@ final class CallThreadsTest {
             NETWORK_BYTES);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .maxInboundMessageSize(Limits.TRANSPORT_MESSAGE_BYTES_MAX)
             .addStreamTracerFactory(budget)
             .addService(
                 new ServiceTable(TimelineServiceGrpc.getServiceDescriptor(), runner, true)
@@ -92,6 +105,8 @@ final class CallThreadsTest {
         step -> {
           var _ = threadsAreFree.thenRunAsync(step);
         });
-    return builder.build().start();
+    server = builder.build().start();
+    channel =
+        NettyChannelBuilder.forAddress(server.getListenSockets().getFirst()).usePlaintext().build();
   }
 }

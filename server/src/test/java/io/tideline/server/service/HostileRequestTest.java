@@ -2,6 +2,7 @@ package io.tideline.server.service;
 
 import static io.tideline.server.node.TestNode.timeline;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Message;
@@ -16,6 +17,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.ClientCalls;
+import io.tideline.proto.internal.v1.NewsServiceGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.BatchAppendItem;
@@ -217,6 +219,17 @@ final class HostileRequestTest {
     Refusals.assertRefused(
         ErrorReason.ERROR_REASON_TOO_LARGE,
         () -> HealthGrpc.newBlockingStub(node.channel()).check(large));
+    HealthCheckRequest bomb =
+        HealthCheckRequest.newBuilder().setService("x".repeat(20 << 20)).build();
+    Refusals.assertRefused(
+        ErrorReason.ERROR_REASON_TOO_LARGE,
+        () -> HealthGrpc.newBlockingStub(node.channel()).withCompression("gzip").check(bomb));
+  }
+
+  @Test
+  void aStreamOfRequestsEndsAtOneThatIsTooLarge() {
+    assertThatThrownBy(() -> call(NewsServiceGrpc.getFollowMethod(), new byte[9 << 20]))
+        .hasMessageContaining("the request has more than 8388608 bytes");
   }
 
   @Test

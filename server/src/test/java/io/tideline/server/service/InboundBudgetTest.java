@@ -1,6 +1,7 @@
 package io.tideline.server.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -41,6 +42,44 @@ final class InboundBudgetTest {
     assertThat(second.failure().reason()).isEqualTo(ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES);
     second.streamClosed(Status.RESOURCE_EXHAUSTED);
     assertThat(budget.usedBytes()).isEqualTo(400_000);
+  }
+
+  @Test
+  void aRefusedCallThatCannotBeEndedIsBrokenOffWhenItGoesOnSending() {
+    InboundBudget.Arriving admitted = arriving();
+    admitted.inboundWireSize(400_000);
+    InboundBudget.Arriving deaf = arriving();
+    deaf.inboundWireSize(200_000);
+    deaf.inboundWireSize(300_000);
+    assertThat(budget.usedBytes()).isEqualTo(400_000);
+
+    assertThatThrownBy(() -> deaf.inboundWireSize(1)).hasMessageContaining("RESOURCE_EXHAUSTED");
+    admitted.inboundWireSize(1);
+    deaf.streamClosed(Status.CANCELLED);
+    arriving().inboundWireSize(200_000);
+  }
+
+  @Test
+  void aParserIsStoppedThatDecompressesWithoutEnd() {
+    InboundBudget.Arriving bomb = arriving();
+    bomb.inboundWireSize(1_000);
+    bomb.inboundUncompressedSize(Limits.REQUEST_BYTES_MAX + 1);
+
+    assertThatThrownBy(() -> bomb.inboundUncompressedSize(Limits.REQUEST_BYTES_MAX))
+        .hasMessageContaining("the request has more than");
+  }
+
+  @Test
+  void requestsOfAStreamDoNotAddUp() {
+    InboundBudget.Arriving stream = arriving();
+    for (int i = 0; i < 100; i++) {
+      stream.inboundWireSize(400_000);
+      stream.inboundUncompressedSize(400_000);
+      stream.releaseOne();
+    }
+
+    assertThat(stream.isRefused()).isFalse();
+    assertThat(budget.usedBytes()).isZero();
   }
 
   @Test
@@ -94,8 +133,9 @@ final class InboundBudgetTest {
 
   @Test
   void aRefusalBeforeTheCallIsKnownWaitsForIt() {
+    arriving().inboundWireSize(400_000);
     InboundBudget.Arriving call = arriving();
-    call.inboundWireSize(500_001);
+    call.inboundWireSize(100_001);
 
     call.onRefused(refusals::incrementAndGet);
 

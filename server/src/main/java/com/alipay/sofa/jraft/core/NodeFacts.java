@@ -17,6 +17,14 @@ public record NodeFacts(long term, ConfigurationEntry membership) {
     return new NodeFacts(node.getCurrentTerm(), node.getConf());
   }
 
+  /**
+   * What a leader has committed, and may have told the others. {@link
+   * NodeImpl#getLastCommittedIndex} is only what its applying thread has heard of.
+   */
+  public static long committedIndex(NodeImpl node) {
+    return node.getBallotBox().getLastCommittedIndex();
+  }
+
   /** Has a node begin to wait for a leader, which JRaft leaves out for one that was a learner. */
   public static void startElections(NodeImpl node) {
     node.increaseTermTo(

@@ -23,6 +23,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +39,7 @@ import picocli.CommandLine.Option;
       "",
       "Starts server processes on this machine with a store of one partition. Writers append to a",
       "timeline each, one message at a time at a fixed pace, with the Java client's retries. Again and",
-      "again the largest partition is split in the middle, and a copy of one is moved to another node.",
+      "again the partition with most writers is split in the middle, and a copy is moved to another node.",
       "A gap is the longest any writer waited from beginning an append until it was acknowledged,",
       "retries included; a second without any change before each shows what the machine itself adds.",
       "Then, in another cluster, some timelines get most of the load: see",
@@ -46,7 +48,7 @@ import picocli.CommandLine.Option;
       "",
       "Examples:",
       "  tideline bench split",
-      "  tideline bench split --splits 100 --moves 100 --output json",
+      "  tideline bench split --splits 100 --moves 100 --writers 101 --output json",
       "  tideline bench split --nodes 3 --hot-ranges 0",
     })
 public final class SplitBenchCommand extends LabCommand {
@@ -153,6 +155,13 @@ public final class SplitBenchCommand extends LabCommand {
       description = "Where the nodes keep data and logs (default: a temporary one, removed).")
   private @Nullable Path directory;
 
+  /** A partition with the writers from {@code from} to before {@code to}. */
+  private record Written(long partitionId, int from, int to) {}
+
+  /** The one with most writers first. */
+  private final Queue<Written> partitions =
+      new PriorityQueue<>(Comparator.comparingInt(one -> one.from() - one.to()));
+
   private final List<Double> gaps = new ArrayList<>();
   private final List<Double> calls = new ArrayList<>();
   private final List<Double> moveGaps = new ArrayList<>();
@@ -174,6 +183,9 @@ public final class SplitBenchCommand extends LabCommand {
     require(moves == 0 || nodes > COPIES, "--moves " + moves + " need more than three --nodes");
     requireInRange("--hot-ranges", hotRanges, 0, HotRanges.RANGES_MAX);
     requireInRange("--writers", writerCount, 2, COUNT_MAX);
+    require(
+        splits < writerCount,
+        "--splits " + splits + " need more --writers than " + writerCount + ": one for each part");
     require(rate > 0 && rate <= 1_000, "--rate " + rate + " is not above 0 and at most 1000");
     ObjectNode report;
     try (WorkDirectory where = new WorkDirectory(context, directory);
@@ -202,6 +214,8 @@ public final class SplitBenchCommand extends LabCommand {
                 context.nanoClock());
         TidelineClient operator = cluster.connect(Duration.ofMinutes(1))) {
       operator.admin().setBalance(false);
+      PartitionInfo only = operator.stores().describe(BenchStore.NAME).partitions().getFirst();
+      partitions.add(new Written(only.partitionId(), 0, writerCount));
       writers.start();
       tell(writerCount + " writers write");
       TimeUnit.SECONDS.sleep(warmUpSeconds);
@@ -220,17 +234,16 @@ public final class SplitBenchCommand extends LabCommand {
   }
 
   private void split(TidelineClient operator, PacedWriters writers) throws InterruptedException {
-    // Sizes are those of files.
-    var _ = operator.admin().flushPartitions();
-    PartitionStatus largest =
-        operator.admin().replicas(BenchStore.NAME).replicas().stream()
-            .max(Comparator.comparingLong(PartitionStatus::tableBytes))
-            .orElseThrow();
-    long id = largest.partition().partitionId();
+    Written widest = partitions.remove();
+    long id = widest.partitionId();
+    int middle = (widest.from() + widest.to()) / 2;
     beCalm(writers);
     long begun = context.nanoClock().getAsLong();
-    List<PartitionInfo> parts = operator.admin().splitPartition(id, null);
+    List<PartitionInfo> parts =
+        operator.admin().splitPartition(id, BenchStore.timeline(middle).identifier());
     long done = context.nanoClock().getAsLong();
+    partitions.add(new Written(parts.get(0).partitionId(), widest.from(), middle));
+    partitions.add(new Written(parts.get(1).partitionId(), middle, widest.to()));
     while (!PacedWriters.haveWrittenSince(writers.writers(), done)) {
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }

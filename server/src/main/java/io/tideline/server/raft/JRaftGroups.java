@@ -225,7 +225,8 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
               + RpcFactoryHelper.rpcFactory().getClass()
               + " instead of ours: is META-INF/services complete in this distribution?");
     }
-    OrderedAppendProcessor append = new OrderedAppendProcessor(JRaftProcess.executor(), open::mute);
+    OrderedAppendProcessor append =
+        new OrderedAppendProcessor(JRaftProcess.executor(), open::mute, open::awaitStart);
     server.registerProcessor(append);
     server.registerProcessor(new MemberProcessors.Votes(JRaftProcess.executor(), open));
     server.registerProcessor(new MemberProcessors.TakeOver(JRaftProcess.executor(), open));

@@ -53,6 +53,9 @@ final class MemberProcessors {
 
     /** Whether the group's node has started and takes part. */
     boolean runs(String groupId);
+
+    /** Blocks for a moment if the group's node has not started, in case it is about to. */
+    void awaitStart(String groupId);
   }
 
   /** Last log term of the question whether a group runs. */
@@ -110,7 +113,7 @@ final class MemberProcessors {
       if (request.getPreVote() && request.getTerm() == 0) {
         Answer answer =
             request.getLastLogTerm() == WHETHER_IT_RUNS
-                ? new Answer(0, groups.runs(groupId))
+                ? new Answer(0, runsSoon(groupId, asked))
                 : groups.answer(groupId, request.getLastLogIndex());
         return RequestVoteResponse.newBuilder()
             .setTerm(answer.term())
@@ -120,6 +123,11 @@ final class MemberProcessors {
       return groups.refusesVotes(groupId)
           ? muted(defaultResp())
           : super.processRequest(request, done);
+    }
+
+    private boolean runsSoon(String groupId, PeerId member) {
+      groups.awaitStart(groupId);
+      return groups.runs(groupId) && groups.isFor(groupId, member);
     }
   }
 

@@ -5,7 +5,9 @@ import io.tideline.server.log.GroupLog;
 import io.tideline.server.log.LogGroup;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,10 +23,19 @@ final class OpenGroups implements MemberProcessors.Groups {
    */
   private record Open(Rejoin rejoin, @Nullable LongSupplier lastIndex) {}
 
+  /**
+   * How long a message waits for a group that is not open. The members of a new group open it
+   * within this of each other, as a rule; it is below the time that senders wait for an answer.
+   */
+  static final long START_MILLIS_MAX = 700;
+
   private final GroupLog log;
   private final GroupNames names;
   private final String nodeId;
   private final Map<String, Open> groups = new ConcurrentHashMap<>();
+
+  /** Groups that messages wait for; completed when they start, or at the end of the wait. */
+  private final Map<String, CompletableFuture<Void>> awaited = new ConcurrentHashMap<>();
 
   OpenGroups(GroupLog log, GroupNames names, String nodeId) {
     this.log = log;
@@ -42,6 +53,33 @@ final class OpenGroups implements MemberProcessors.Groups {
    */
   void started(String groupId, Rejoin rejoin, LongSupplier lastIndex) {
     groups.put(groupId, new Open(rejoin, lastIndex));
+    CompletableFuture<Void> start = awaited.get(groupId);
+    if (start != null) {
+      start.complete(null);
+    }
+  }
+
+  @Override
+  public void awaitStart(String groupId) {
+    if (hasStarted(groupId) || !isOfCluster(groupId)) {
+      return;
+    }
+    CompletableFuture<Void> start =
+        awaited.computeIfAbsent(
+            groupId,
+            id ->
+                new CompletableFuture<Void>()
+                    .completeOnTimeout(null, START_MILLIS_MAX, TimeUnit.MILLISECONDS));
+    if (hasStarted(groupId)) {
+      start.complete(null);
+    }
+    start.join();
+    awaited.remove(groupId, start);
+  }
+
+  private boolean hasStarted(String groupId) {
+    Open open = groups.get(groupId);
+    return open != null && open.lastIndex() != null;
   }
 
   /**
@@ -87,8 +125,7 @@ final class OpenGroups implements MemberProcessors.Groups {
 
   @Override
   public boolean runs(String groupId) {
-    Open open = groups.get(groupId);
-    return open != null && open.lastIndex() != null && !open.rejoin().withholdsVotes();
+    return hasStarted(groupId) && !withholdsVotes(groupId);
   }
 
   @Override

@@ -10,6 +10,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequestHeader;
 import com.alipay.sofa.jraft.rpc.impl.core.AppendEntriesRequestProcessor;
 import com.google.protobuf.Message;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
@@ -26,15 +27,18 @@ final class OrderedAppendProcessor extends AppendEntriesRequestProcessor {
   private record Lane(String groupId, String receiver, String sender) {}
 
   private final Predicate<String> muted;
+  private final Consumer<String> awaitStart;
   private final Executor unordered;
   private final OrderedExecutors<Lane> lanes;
 
   /**
    * @param muted whether a group, by its id, must not hear of this
+   * @param awaitStart as {@link MemberProcessors.Groups#awaitStart}
    */
-  OrderedAppendProcessor(Executor executor, Predicate<String> muted) {
+  OrderedAppendProcessor(Executor executor, Predicate<String> muted, Consumer<String> awaitStart) {
     super(executor);
     this.muted = muted;
+    this.awaitStart = awaitStart;
     this.unordered = executor;
     this.lanes = new OrderedExecutors<>(executor);
   }
@@ -46,9 +50,20 @@ final class OrderedAppendProcessor extends AppendEntriesRequestProcessor {
 
   @Override
   public Message processRequest(AppendEntriesRequest request, RpcRequestClosure done) {
+    if (isProbe(request)) {
+      // A leader that is told "no such group" asks again only a heartbeat later. Until then a
+      // member
+      // that has opened a new group a moment after the others would know no leader.
+      awaitStart.accept(request.getGroupId());
+    }
     return muted.test(request.getGroupId())
         ? MemberProcessors.muted(defaultResp())
         : super.processRequest(request, done);
+  }
+
+  /** A leader's first message to a member, which looks for the end of its log; no heartbeat. */
+  private static boolean isProbe(AppendEntriesRequest request) {
+    return request.getEntriesCount() == 0 && request.hasData();
   }
 
   @Override

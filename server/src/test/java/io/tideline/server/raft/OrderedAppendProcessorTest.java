@@ -33,7 +33,8 @@ class OrderedAppendProcessorTest {
 
   @Test
   void anAnswerDoesNotWaitForThoseOfEarlierRequests() {
-    OrderedAppendProcessor processor = new OrderedAppendProcessor(Runnable::run, group -> false);
+    OrderedAppendProcessor processor =
+        new OrderedAppendProcessor(Runnable::run, group -> false, group -> {});
     RaftServerService never = service(null);
     RaftServerService atOnce = service(ANSWER);
     assertThat(processor.processRequest0(never, REQUEST, done(processor))).isNull();

@@ -2,6 +2,7 @@ package io.tideline.server.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.ReplicatorGroup;
@@ -14,6 +15,7 @@ import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.error.RaftException;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
 import com.alipay.sofa.jraft.rpc.RpcResponseClosure;
+import io.grpc.Deadline;
 import io.tideline.server.FreePorts;
 import io.tideline.server.raft.RaftHosts.Host;
 import io.tideline.server.replica.PartitionStatus.Role;
@@ -142,6 +144,28 @@ final class ReplicatedGroupsTest {
     await().atMost(SOON).until(() -> !NodeFacts.of(node).membership().isStable());
     assertThat(readIndex(leader)).contains("members of the group are being changed");
     assertThat(leader.groups.get(1L).isAloneAndCurrent()).isFalse();
+  }
+
+  /** As after a split. Heartbeats are twelve seconds apart here. */
+  @Test
+  void aMemberThatOpensANewGroupJustAfterTheElectionFollowsAtOnce() throws Exception {
+    cluster = new RaftHosts(directory, 3, 0, Duration.ofSeconds(60));
+    List<String> members = cluster.hosts.stream().map(Host::name).toList();
+    Host first = cluster.hosts.get(0);
+    Host late = cluster.hosts.get(2);
+    first.open(1, members);
+    cluster.hosts.get(1).open(1, members);
+    Deadline soonAfter = Deadline.after(OpenGroups.START_MILLIS_MAX, TimeUnit.MILLISECONDS);
+    first.groups.get(1L).elect(new RaftGroup.FirstElection(first.name(), 0));
+    await()
+        .atMost(SOON)
+        .pollInterval(Duration.ofMillis(5))
+        .until(() -> first.groups.get(1L).leader().isPresent());
+
+    late.open(1, members);
+
+    assumeFalse(soonAfter.isExpired(), "this machine is too busy");
+    await().atMost(Duration.ofSeconds(5)).until(() -> late.groups.get(1L).leader().isPresent());
   }
 
   private static String readIndex(Host host) throws Exception {

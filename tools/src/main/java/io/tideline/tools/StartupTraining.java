@@ -1,5 +1,6 @@
 package io.tideline.tools;
 
+import io.tideline.client.TidelineClient;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.TidelineServer;
 import io.tideline.tools.chat.ChatGenerator;
@@ -20,13 +21,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the build runs once to record the JVM's ahead-of-time cache (JEP 483, JEP 515): a node and
- * the everyday commands in one process. A JVM with that cache finds the classes seen here loaded
- * and linked, and knows which methods are worth compiling.
+ * What the build runs once to record the JVM's ahead-of-time cache (JEP 483): a node and the
+ * everyday commands in one process. A JVM with that cache finds the classes seen here loaded and
+ * linked.
  */
 final class StartupTraining {
 
-  /** Enough for the profiles of the paths that each call takes; a second or two. */
+  /** Enough to take the usual paths of an import; a second or two. */
   private static final int MESSAGES = 3_000;
 
   private static final ChatShape CHAT = new ChatShape(50, 40, 0.5, 5);
@@ -91,6 +92,16 @@ final class StartupTraining {
     run(endpoint, "node", "list");
     run(endpoint, "partition", "list");
     run(endpoint, "cluster", "health");
+    split(endpoint);
+  }
+
+  /** Writers wait during a split, also for the classes that a node's first one loads. */
+  private static void split(String endpoint) {
+    try (TidelineClient client = TidelineClient.builder().addresses(endpoint).build()) {
+      long id = client.stores().describe("notes").partitions().getFirst().partitionId();
+      run(endpoint, "partition", "split", Long.toString(id), "--at", "b");
+    }
+    run(endpoint, "timeline", "append", "notes", "ana", "--field", "text=again");
   }
 
   private static void run(String endpoint, String... arguments) {

@@ -232,7 +232,7 @@ public final class CallRunner {
     @Override
     public void onMessage(InputStream message) {
       tooManyRequests = request != null;
-      request = read(message);
+      request = read(message, arriving);
     }
 
     @Override
@@ -301,10 +301,19 @@ public final class CallRunner {
   /**
    * The bytes of a request, decompressed. Of one that is larger than {@link
    * Limits#REQUEST_BYTES_MAX} one byte more than that, by which {@link #accept} knows it.
+   *
+   * @return null if the call is refused: it may stay open for as long as its caller likes
    */
-  private static byte[] read(InputStream request) {
+  private static byte @Nullable [] read(
+      InputStream request, InboundBudget.@Nullable Arriving arriving) {
     try {
-      return ByteStreams.toByteArray(ByteStreams.limit(request, Limits.REQUEST_BYTES_MAX + 1L));
+      byte[] bytes =
+          ByteStreams.toByteArray(ByteStreams.limit(request, Limits.REQUEST_BYTES_MAX + 1L));
+      if (arriving != null && arriving.isRefused()) {
+        arriving.releaseOne();
+        return null;
+      }
+      return bytes;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -421,7 +430,7 @@ public final class CallRunner {
     @Override
     public void onMessage(InputStream message) {
       tooManyRequests = request != null;
-      request = read(message);
+      request = read(message, arriving);
     }
 
     @Override

@@ -243,7 +243,7 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
       releaseOne();
     }
 
-    /** One of a stream of requests has been taken; the next is counted from nothing. */
+    /** One request has been taken, or dropped; the next is counted from nothing. */
     synchronized void releaseOne() {
       account().addAndGet(-heldBytes);
       heldBytes = 0;

@@ -1,6 +1,5 @@
 package io.tideline.server.service;
 
-import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Context;
@@ -16,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -60,8 +60,14 @@ final class NewsElsewhere {
   /** A node that leaves so many looks unanswered hangs: two seconds, as a busy one may take one. */
   private static final int UNANSWERED_MAX = 4;
 
-  /** Timelines in one request: with the longest names it stays below what a node takes. */
-  private static final int TIMELINES_PER_REQUEST = 1_000;
+  /**
+   * A request is sent when it has so many bytes. With the longest name more it still counts as
+   * small, and a node that is full of large ones takes it: a refusal would end the whole stream.
+   */
+  private static final long REQUEST_BYTES = CallMemory.SMALL_BYTES_MAX / 2;
+
+  /** Of a timeline in a request, beside its key: an id, tags and lengths. */
+  private static final int TIMELINE_BYTES = 16;
 
   private static final Logger log = LoggerFactory.getLogger(NewsElsewhere.class);
 
@@ -338,10 +344,14 @@ final class NewsElsewhere {
         Followed followed,
         Collection<Timeline> all,
         BiConsumer<FollowRequest.Builder, Timeline> what) {
-      for (List<Timeline> part : Iterables.partition(all, TIMELINES_PER_REQUEST)) {
+      for (Iterator<Timeline> left = all.iterator(); left.hasNext(); ) {
         FollowRequest.Builder request =
             FollowRequest.newBuilder().setPartitionId(followed.partition.partitionId());
-        part.forEach(one -> what.accept(request, one));
+        for (long bytes = 0; left.hasNext() && bytes < REQUEST_BYTES; ) {
+          Timeline one = left.next();
+          what.accept(request, one);
+          bytes += TIMELINE_BYTES + one.key.length;
+        }
         requests.onNext(request.build());
       }
     }

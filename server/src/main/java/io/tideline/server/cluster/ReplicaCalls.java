@@ -46,7 +46,11 @@ import java.util.stream.Stream;
 /** What other nodes ask of this one's replicas. gRPC calls it on threads that may block. */
 final class ReplicaCalls extends ReplicaServiceGrpc.ReplicaServiceImplBase {
 
-  private static final long RETRY_AFTER_MILLIS = 100;
+  /**
+   * For a partition that does not run here. As a rule it is being opened after a split, so the hint
+   * is short enough for the node that asks to wait for it.
+   */
+  private static final long RETRY_AFTER_MILLIS = 20;
 
   private final LongFunction<Optional<PartitionReplica>> replicas;
   private final LongFunction<Optional<String>> lost;

@@ -1,8 +1,12 @@
 package io.tideline.server.raft;
 
 import com.alipay.sofa.jraft.entity.PeerId;
+import com.google.common.collect.HashMultimap;
+import com.google.common.collect.Multimap;
+import com.google.common.collect.Multimaps;
 import io.tideline.server.log.GroupLog;
 import io.tideline.server.log.LogGroup;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -34,8 +38,9 @@ final class OpenGroups implements MemberProcessors.Groups {
   private final String nodeId;
   private final Map<String, Open> groups = new ConcurrentHashMap<>();
 
-  /** Groups that messages wait for; completed when they start, or at the end of the wait. */
-  private final Map<String, CompletableFuture<Void>> awaited = new ConcurrentHashMap<>();
+  /** One for each message that waits for a group to start. */
+  private final Multimap<String, CompletableFuture<Void>> awaited =
+      Multimaps.synchronizedMultimap(HashMultimap.create());
 
   OpenGroups(GroupLog log, GroupNames names, String nodeId) {
     this.log = log;
@@ -53,10 +58,11 @@ final class OpenGroups implements MemberProcessors.Groups {
    */
   void started(String groupId, Rejoin rejoin, LongSupplier lastIndex) {
     groups.put(groupId, new Open(rejoin, lastIndex));
-    CompletableFuture<Void> start = awaited.get(groupId);
-    if (start != null) {
-      start.complete(null);
+    List<CompletableFuture<Void>> woken;
+    synchronized (awaited) {
+      woken = List.copyOf(awaited.get(groupId));
     }
+    woken.forEach(start -> start.complete(null));
   }
 
   @Override
@@ -64,16 +70,11 @@ final class OpenGroups implements MemberProcessors.Groups {
     if (hasStarted(groupId) || !isOfCluster(groupId)) {
       return;
     }
-    CompletableFuture<Void> start =
-        awaited.computeIfAbsent(
-            groupId,
-            id ->
-                new CompletableFuture<Void>()
-                    .completeOnTimeout(null, START_MILLIS_MAX, TimeUnit.MILLISECONDS));
-    if (hasStarted(groupId)) {
-      start.complete(null);
+    CompletableFuture<Void> start = new CompletableFuture<>();
+    awaited.put(groupId, start);
+    if (!hasStarted(groupId)) {
+      start.completeOnTimeout(null, START_MILLIS_MAX, TimeUnit.MILLISECONDS).join();
     }
-    start.join();
     awaited.remove(groupId, start);
   }
 

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeoutException;
 /** Finds stores by name and partitions by identifier, or says why not. */
 final class Stores {
 
-  /** A partition that is not here yet is being made or opened. */
+  /** For a catalog that cannot be read: a part of what an election takes. */
   private static final long RETRY_AFTER_MILLIS = 100;
 
   /** Longest wait for what the others know: less than most deadlines. */
@@ -152,7 +152,7 @@ final class Stores {
                 + " of store "
                 + store.name()
                 + " is not running on this node (yet); retry")
-        .withRetryAfterMillis(RETRY_AFTER_MILLIS)
+        .withRetryAfterMillis(CallContext.MOMENT_MILLIS)
         .withPartition(protos.partition(store.name(), descriptor));
   }
 

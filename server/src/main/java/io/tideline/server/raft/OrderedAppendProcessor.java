@@ -51,9 +51,8 @@ final class OrderedAppendProcessor extends AppendEntriesRequestProcessor {
   @Override
   public Message processRequest(AppendEntriesRequest request, RpcRequestClosure done) {
     if (isProbe(request)) {
-      // A leader that is told "no such group" asks again only a heartbeat later. Until then a
-      // member
-      // that has opened a new group a moment after the others would know no leader.
+      // A leader that is told "no such group" asks again only a heartbeat later. A member that
+      // opens a new group a moment after the others would know no leader until then.
       awaitStart.accept(request.getGroupId());
     }
     return muted.test(request.getGroupId())

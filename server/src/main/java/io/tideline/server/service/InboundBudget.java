@@ -32,11 +32,16 @@ import org.jspecify.annotations.Nullable;
 public final class InboundBudget extends ServerStreamTracer.Factory {
 
   /**
-   * Share of Netty's memory that arriving requests may take: the rest is for replies, for what
-   * flow-control windows let in unasked, for what refused callers send until they know, and for the
-   * allocator's waste (a chunk is kept as long as any part of it is).
+   * A frame keeps the whole buffer in which Netty has put it together, and that is up to so many
+   * times as large; 3.4 on average, measured with frames of 16 KiB.
    */
-  private static final int NETWORK_SHARE = 4;
+  private static final int BUFFER_FACTOR = 4;
+
+  /**
+   * Share of Netty's memory for the buffers of arriving requests: the rest is for replies, and for
+   * what refused callers send until they know.
+   */
+  private static final int NETWORK_SHARE = 2;
 
   /** About as long as requests of this size take to arrive. */
   private static final long RETRY_AFTER_MILLIS = 100;
@@ -60,7 +65,9 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
    * @param networkBytes Netty's memory
    */
   public InboundBudget(long networkBytes) {
-    limitBytes = networkBytes / NETWORK_SHARE;
+    long fits = networkBytes / BUFFER_FACTOR;
+    // A small node takes more than its share, or the largest request would be refused for ever.
+    limitBytes = Math.max(fits / NETWORK_SHARE, Math.min(fits, Limits.REQUEST_BYTES_MAX));
     reserve = limitBytes / CallMemory.SMALL_SHARE;
   }
 

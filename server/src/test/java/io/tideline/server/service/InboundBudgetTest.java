@@ -19,7 +19,9 @@ final class InboundBudgetTest {
   }
 
   @Test
-  void requestsTakeAtMostAQuarterOfTheNetworkMemory() {
+  void requestsTakeAnEighthOfTheNetworkMemoryAndOnSmallNodesUpToAQuarter() {
+    assertThat(new InboundBudget(128 << 20).limitBytes()).isEqualTo(16 << 20);
+    assertThat(new InboundBudget(48 << 20).limitBytes()).isEqualTo(Limits.REQUEST_BYTES_MAX);
     assertThat(budget.limitBytes()).isEqualTo(500_000);
   }
 

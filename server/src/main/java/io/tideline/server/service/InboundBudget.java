@@ -11,7 +11,6 @@ import io.tideline.proto.v1.TimelineServiceGrpc;
 import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,7 +102,7 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
 
   /** The request of one call. */
   final class Arriving extends ServerStreamTracer {
-    private final AtomicReference<@Nullable Runnable> refusal = new AtomicReference<>();
+    private volatile Runnable refusal = () -> {};
     private volatile @Nullable Failure failure;
     private volatile boolean answered;
     private final boolean isStream;
@@ -185,7 +184,7 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
         refusedBytes.addAndGet(heldBytes);
         failure = why;
       }
-      runRefusal();
+      refusal.run();
     }
 
     private AtomicLong account() {
@@ -202,26 +201,16 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     }
 
     /**
-     * Says how to refuse the call; done at once if it was refused already. The call's handler is
-     * not running then: its request has not arrived whole.
+     * Says how to refuse the call, when it begins: that is before any of its bytes are counted
+     * ({@link CallThreads}). The action runs once at most, and before the request has been taken.
      */
     void onRefused(Runnable action) {
-      refusal.set(action);
-      if (isRefused()) {
-        runRefusal();
-      }
+      refusal = action;
     }
 
     /** Whether the call was refused; its request may have arrived whole all the same. */
     boolean isRefused() {
       return failure != null;
-    }
-
-    private void runRefusal() {
-      Runnable action = refusal.getAndSet(null);
-      if (action != null) {
-        action.run();
-      }
     }
 
     /** Why the call was refused. */

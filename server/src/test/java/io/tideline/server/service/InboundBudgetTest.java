@@ -1,6 +1,7 @@
 package io.tideline.server.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Metadata;
@@ -57,8 +58,12 @@ final class InboundBudgetTest {
 
     assertThatThrownBy(() -> deaf.inboundWireSize(1)).hasMessageContaining("RESOURCE_EXHAUSTED");
     admitted.inboundWireSize(1);
+    assertThat(admitted.isRefused()).isFalse();
+
     deaf.streamClosed(Status.CANCELLED);
-    arriving().inboundWireSize(200_000);
+    assertThatCode(() -> arriving().inboundWireSize(200_000))
+        .as("the next one is only refused")
+        .doesNotThrowAnyException();
   }
 
   @Test
@@ -131,17 +136,6 @@ final class InboundBudgetTest {
     compressed.streamClosed(Status.CANCELLED);
     compressed.inboundUncompressedSize(100_000);
     assertThat(budget.usedBytes()).as("read after the caller has gone").isEqualTo(100_000);
-  }
-
-  @Test
-  void aRefusalBeforeTheCallIsKnownWaitsForIt() {
-    arriving().inboundWireSize(400_000);
-    InboundBudget.Arriving call = arriving();
-    call.inboundWireSize(100_001);
-
-    call.onRefused(refusals::incrementAndGet);
-
-    assertThat(refusals).hasValue(1);
   }
 
   @Test

@@ -232,7 +232,7 @@ public final class CallRunner {
     @Override
     public void onMessage(InputStream message) {
       tooManyRequests = request != null;
-      request = read(message, arriving);
+      request = read(message);
     }
 
     @Override
@@ -301,19 +301,10 @@ public final class CallRunner {
   /**
    * The bytes of a request, decompressed. Of one that is larger than {@link
    * Limits#REQUEST_BYTES_MAX} one byte more than that, by which {@link #accept} knows it.
-   *
-   * @return null if the call is refused: it may stay open for as long as its caller likes
    */
-  private static byte @Nullable [] read(
-      InputStream request, InboundBudget.@Nullable Arriving arriving) {
+  private static byte[] read(InputStream request) {
     try {
-      byte[] bytes =
-          ByteStreams.toByteArray(ByteStreams.limit(request, Limits.REQUEST_BYTES_MAX + 1L));
-      if (arriving != null && arriving.isRefused()) {
-        arriving.releaseOne();
-        return null;
-      }
-      return bytes;
+      return ByteStreams.toByteArray(ByteStreams.limit(request, Limits.REQUEST_BYTES_MAX + 1L));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -430,7 +421,7 @@ public final class CallRunner {
     @Override
     public void onMessage(InputStream message) {
       tooManyRequests = request != null;
-      request = read(message, arriving);
+      request = read(message);
     }
 
     @Override

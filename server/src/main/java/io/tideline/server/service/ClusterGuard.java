@@ -54,6 +54,10 @@ public final class ClusterGuard implements ServerInterceptor {
                 .withValue(clusterId));
     call.close(
         refusal.getStatus(), Objects.requireNonNullElseGet(refusal.getTrailers(), Metadata::new));
+    InboundBudget.Arriving arriving = InboundBudget.current();
+    if (arriving != null) {
+      arriving.reset(); // Or the caller keeps what it has not sent of a large request.
+    }
     return new ServerCall.Listener<>() {};
   }
 

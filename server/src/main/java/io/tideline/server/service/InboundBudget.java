@@ -7,7 +7,6 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
-import io.tideline.proto.v1.TimelineServiceGrpc;
 import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -23,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * and every call on it. With it, the call whose bytes do not fit is refused, alone and by name. So
  * is one whose request is larger than any may be, once that much of it is there.
  *
- * <p>The bytes of a refused request are free as soon as the refusal is sent. A caller that takes no
- * answers prevents that. So they are counted apart, and beyond the same limit a call is broken off.
+ * <p>The stream of a refused call is reset behind the refusal. gRPC does not do that, and takes no
+ * more of the request either: the caller would keep the stream and its unsent bytes for ever.
  *
  * <p>Threading: safe for many threads.
  */
@@ -47,18 +46,12 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
 
   private static final Context.Key<Arriving> ARRIVING = Context.key("tideline-arriving-request");
 
-  /** The method that answers with a stream. */
-  private static final String TAIL = TimelineServiceGrpc.getTailMethod().getFullMethodName();
-
   private final long limitBytes;
 
   /** What small requests may take beyond the limit when large ones have reached it. */
   private final long reserve;
 
   private final AtomicLong usedBytes = new AtomicLong();
-
-  /** Of refused requests. As part of the above, they would have all beside them refused, too. */
-  private final AtomicLong refusedBytes = new AtomicLong();
 
   /**
    * @param networkBytes Netty's memory
@@ -80,7 +73,7 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
 
   @Override
   public ServerStreamTracer newServerStreamTracer(String fullMethodName, Metadata headers) {
-    return new Arriving(fullMethodName.equals(TAIL));
+    return new Arriving();
   }
 
   /** The request of the call that runs in this context, null outside a server with a budget. */
@@ -105,49 +98,38 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     private volatile Runnable refusal = () -> {};
     private volatile @Nullable Failure failure;
     private volatile boolean answered;
-    private final boolean isStream;
 
-    /** Set before the call begins, if it is answered by a stream. */
-    private Context.@Nullable CancellableContext stream;
+    /** Parent of the call's context; set before the call begins. */
+    private Context.@Nullable CancellableContext parent;
 
     // Guarded by this.
     private long heldBytes;
     private long readBytes;
     private boolean taken;
 
-    Arriving(boolean isStream) {
-      this.isStream = isStream;
-    }
-
     @Override
     public Context filterContext(Context context) {
-      if (isStream) {
-        stream = context.withCancellation();
-      }
-      return (stream == null ? context : stream).withValue(ARRIVING, this);
+      parent = context.withCancellation();
+      return parent.withValue(ARRIVING, this);
     }
 
     /**
-     * Ends the stream that answers at once, with all that its caller has not taken; again, and at
-     * any time. The end that {@link io.grpc.ServerCall#close} sends waits behind that, and so does
-     * the memory it is in.
+     * Ends the call's stream at once, with all that is on its way in either direction; again, and
+     * at any time. A status that was sent before reaches the caller, unless it waits behind replies
+     * that the caller has not taken.
      *
      * <p>gRPC has no method for it, but resets a stream whose deadline passes while it is served.
-     * So the context of such a call has a parent that can be cancelled with that cause.
+     * So the context of a call has a parent that can be cancelled with that cause.
      */
     void reset() {
-      Objects.requireNonNull(stream, "not a stream")
-          .cancel(new TimeoutException("the caller takes nothing"));
+      Objects.requireNonNull(parent, "the call has not begun")
+          .cancel(new TimeoutException("the node has ended the call"));
     }
 
     /** On Netty's thread, with each part of the request. */
     @Override
     public void inboundWireSize(long bytes) {
       hold(bytes);
-      if (isRefused() && refusedBytes.get() > limitBytes) {
-        // gRPC then frees the stream's buffers and resets it, behind the refusal.
-        throw ErrorMapper.toStatus(failure());
-      }
     }
 
     /** With each part that is read, decompressed if need be; on the call's thread then. */
@@ -175,20 +157,17 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
           return;
         }
         heldBytes += bytes;
-        long used = account().addAndGet(bytes);
-        Failure why = isRefused() ? null : excess(used);
+        Failure why = excess(usedBytes.addAndGet(bytes));
         if (why == null) {
           return;
         }
-        usedBytes.addAndGet(-heldBytes);
-        refusedBytes.addAndGet(heldBytes);
         failure = why;
+        // They are free within one turn of the event loop. Counted until then, they would have all
+        // calls beside this one refused, too.
+        release();
       }
       refusal.run();
-    }
-
-    private AtomicLong account() {
-      return isRefused() ? refusedBytes : usedBytes;
+      reset();
     }
 
     /** Why the request cannot be held; null if it can. */
@@ -233,15 +212,16 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
           .withRetryAfterMillis(RETRY_AFTER_MILLIS);
     }
 
-    /** The whole request is in the call's own memory now. */
+    /** The whole request is in the call's own memory now, or is not wanted. */
     synchronized void release() {
       taken = true;
-      releaseOne();
+      usedBytes.addAndGet(-heldBytes);
+      heldBytes = 0;
     }
 
-    /** One request has been taken, or dropped; the next is counted from nothing. */
+    /** One of a stream of requests has been taken; the next is counted from nothing. */
     synchronized void releaseOne() {
-      account().addAndGet(-heldBytes);
+      usedBytes.addAndGet(-heldBytes);
       heldBytes = 0;
       readBytes = 0;
     }

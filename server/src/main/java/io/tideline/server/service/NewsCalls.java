@@ -51,10 +51,6 @@ final class NewsCalls extends NewsServiceGrpc.NewsServiceImplBase {
         Objects.requireNonNull(InboundBudget.current(), "the server has no InboundBudget");
     Follower follower = new Follower((ServerCallStreamObserver<FollowResponse>) answers, arriving);
     followers.add(follower);
-    arriving.onRefused(
-        () ->
-            threads.execute(
-                () -> follower.end(ErrorMapper.toStatus(arriving.failure()).getStatus())));
     return follower;
   }
 

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 final class CallThreadsTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);
+  private static final Duration SOON = Duration.ofSeconds(20);
   private static final int NETWORK_BYTES = 16 << 20;
   private static final int CALLS = 20;
   private static final int REQUEST_BYTES = 1_000_000;
@@ -63,12 +64,17 @@ final class CallThreadsTest {
         .forEach(CallThreadsTest::assertRefused);
   }
 
+  /** A caller that is only told so keeps the stream, and what it has not sent, for ever. */
   @Test
-  void oneThatIsBrokenOffIsRefusedByNameFirst() {
-    Future<AppendResponse> call = send((int) budget.limitBytes() + REQUEST_BYTES);
+  void refusedOnesLeaveTheConnectionFreeForOthers() {
+    var _ = send((int) budget.limitBytes() - REQUEST_BYTES);
+    await().atMost(LONG).until(() -> budget.usedBytes() > budget.limitBytes() - REQUEST_BYTES);
 
-    await().atMost(LONG).until(call::isDone);
-    assertRefused(call);
+    for (int i = 0; i <= CALLS; i++) {
+      Future<AppendResponse> call = send(4 * REQUEST_BYTES);
+      await().atMost(SOON).pollInterval(Duration.ofMillis(5)).until(call::isDone);
+      assertRefused(call);
+    }
   }
 
   private Future<AppendResponse> send(int bytes) {
@@ -93,6 +99,8 @@ final class CallThreadsTest {
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .maxInboundMessageSize(Limits.TRANSPORT_MESSAGE_BYTES_MAX)
+            .maxConcurrentCallsPerConnection(CALLS)
+            .flowControlWindow(REQUEST_BYTES)
             .addStreamTracerFactory(budget)
             .addService(
                 new ServiceTable(TimelineServiceGrpc.getServiceDescriptor(), runner, true)

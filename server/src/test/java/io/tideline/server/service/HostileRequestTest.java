@@ -229,7 +229,7 @@ final class HostileRequestTest {
   @Test
   void aStreamOfRequestsEndsAtOneThatIsTooLarge() {
     assertThatThrownBy(() -> call(NewsServiceGrpc.getFollowMethod(), new byte[9 << 20]))
-        .hasMessageContaining("the request has more than 8388608 bytes");
+        .hasMessageContaining("CANCELLED: RST_STREAM");
   }
 
   @Test

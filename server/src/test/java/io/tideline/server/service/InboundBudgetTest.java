@@ -1,9 +1,9 @@
 package io.tideline.server.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.tideline.proto.v1.ErrorReason;
@@ -16,7 +16,14 @@ final class InboundBudgetTest {
   private final AtomicInteger refusals = new AtomicInteger();
 
   private InboundBudget.Arriving arriving() {
-    return (InboundBudget.Arriving) budget.newServerStreamTracer("any", new Metadata());
+    return arriving(budget);
+  }
+
+  private static InboundBudget.Arriving arriving(InboundBudget of) {
+    InboundBudget.Arriving call =
+        (InboundBudget.Arriving) of.newServerStreamTracer("any", new Metadata());
+    var _ = call.filterContext(Context.ROOT);
+    return call;
   }
 
   @Test
@@ -45,25 +52,6 @@ final class InboundBudgetTest {
     assertThat(second.failure().reason()).isEqualTo(ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES);
     second.streamClosed(Status.RESOURCE_EXHAUSTED);
     assertThat(budget.usedBytes()).isEqualTo(400_000);
-  }
-
-  @Test
-  void aRefusedCallThatCannotBeEndedIsBrokenOffWhenItGoesOnSending() {
-    InboundBudget.Arriving admitted = arriving();
-    admitted.inboundWireSize(400_000);
-    InboundBudget.Arriving deaf = arriving();
-    deaf.inboundWireSize(200_000);
-    deaf.inboundWireSize(300_000);
-    assertThat(budget.usedBytes()).isEqualTo(400_000);
-
-    assertThatThrownBy(() -> deaf.inboundWireSize(1)).hasMessageContaining("RESOURCE_EXHAUSTED");
-    admitted.inboundWireSize(1);
-    assertThat(admitted.isRefused()).isFalse();
-
-    deaf.streamClosed(Status.CANCELLED);
-    assertThatCode(() -> arriving().inboundWireSize(200_000))
-        .as("the next one is only refused")
-        .doesNotThrowAnyException();
   }
 
   @Test
@@ -100,8 +88,7 @@ final class InboundBudgetTest {
   @Test
   void aRequestLargerThanAnyMayBeIsRefusedForThatAlone() {
     InboundBudget large = new InboundBudget(16L * Limits.REQUEST_BYTES_MAX);
-    InboundBudget.Arriving call =
-        (InboundBudget.Arriving) large.newServerStreamTracer("any", new Metadata());
+    InboundBudget.Arriving call = arriving(large);
     call.onRefused(refusals::incrementAndGet);
 
     call.inboundWireSize(Limits.REQUEST_BYTES_MAX);

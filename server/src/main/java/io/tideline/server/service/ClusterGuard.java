@@ -56,7 +56,7 @@ public final class ClusterGuard implements ServerInterceptor {
         refusal.getStatus(), Objects.requireNonNullElseGet(refusal.getTrailers(), Metadata::new));
     InboundBudget.Arriving arriving = InboundBudget.current();
     if (arriving != null) {
-      arriving.reset(); // Or the caller keeps what it has not sent of a large request.
+      arriving.endRefused();
     }
     return new ServerCall.Listener<>() {};
   }

@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
  * is one whose request is larger than any may be, once that much of it is there.
  *
  * <p>The stream of a refused call is reset behind the refusal. gRPC does not do that, and takes no
- * more of the request either: the caller would keep the stream and its unsent bytes for ever.
+ * more of the request either: the caller would keep the stream and its unsent bytes for ever. Only
+ * clients of gRPC's C core (Python, C++, Ruby) reset it themselves, and would report a reset by the
+ * node instead of the refusal.
  *
  * <p>Threading: safe for many threads.
  */
@@ -45,6 +47,12 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
   private static final long RETRY_AFTER_MILLIS = 100;
 
   private static final Context.Key<Arriving> ARRIVING = Context.key("tideline-arriving-request");
+
+  private static final Metadata.Key<String> USER_AGENT =
+      Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER);
+
+  /** Two flow-control windows: a caller that sends more after its refusal does not read answers. */
+  private static final long LATE_BYTES_MAX = 2 << 20;
 
   private final long limitBytes;
 
@@ -73,7 +81,8 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
 
   @Override
   public ServerStreamTracer newServerStreamTracer(String fullMethodName, Metadata headers) {
-    return new Arriving();
+    String agent = headers.get(USER_AGENT);
+    return new Arriving(agent != null && agent.contains("grpc-c/"));
   }
 
   /** The request of the call that runs in this context, null outside a server with a budget. */
@@ -98,6 +107,10 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     private volatile Runnable refusal = () -> {};
     private volatile @Nullable Failure failure;
     private volatile boolean answered;
+    private final boolean resetsItself;
+
+    /** That have arrived since the refusal. Confined to Netty's thread. */
+    private long lateBytes;
 
     /** Parent of the call's context; set before the call begins. */
     private Context.@Nullable CancellableContext parent;
@@ -106,6 +119,10 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     private long heldBytes;
     private long readBytes;
     private boolean taken;
+
+    Arriving(boolean resetsItself) {
+      this.resetsItself = resetsItself;
+    }
 
     @Override
     public Context filterContext(Context context) {
@@ -126,9 +143,20 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
           .cancel(new TimeoutException("the node has ended the call"));
     }
 
+    /** After the call was closed with a refusal, while its request may still be on its way. */
+    void endRefused() {
+      if (!resetsItself) {
+        reset();
+      }
+    }
+
     /** On Netty's thread, with each part of the request. */
     @Override
     public void inboundWireSize(long bytes) {
+      lateBytes += isRefused() ? bytes : 0;
+      if (lateBytes > LATE_BYTES_MAX) {
+        reset();
+      }
       hold(bytes);
     }
 
@@ -167,7 +195,7 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
         release();
       }
       refusal.run();
-      reset();
+      endRefused();
     }
 
     /** Why the request cannot be held; null if it can. */

@@ -49,6 +49,8 @@ final class NewsCalls extends NewsServiceGrpc.NewsServiceImplBase {
   public StreamObserver<FollowRequest> follow(StreamObserver<FollowResponse> answers) {
     InboundBudget.Arriving arriving =
         Objects.requireNonNull(InboundBudget.current(), "the server has no InboundBudget");
+    // A request that is refused resets the stream, without a status. The other node opens a new
+    // one.
     Follower follower = new Follower((ServerCallStreamObserver<FollowResponse>) answers, arriving);
     followers.add(follower);
     return follower;

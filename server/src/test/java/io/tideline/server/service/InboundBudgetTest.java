@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Context;
 import io.grpc.Metadata;
+import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.tideline.proto.v1.ErrorReason;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -52,6 +53,22 @@ final class InboundBudgetTest {
     assertThat(second.failure().reason()).isEqualTo(ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES);
     second.streamClosed(Status.RESOURCE_EXHAUSTED);
     assertThat(budget.usedBytes()).isEqualTo(400_000);
+  }
+
+  @Test
+  void aCallerThatResetsItsStreamItselfIsLeftToUnlessItGoesOnSending() {
+    Metadata headers = new Metadata();
+    headers.put(
+        Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER),
+        "grpc-python/1.84.0 grpc-c/57.0.0 (linux; chttp2)");
+    ServerStreamTracer python = budget.newServerStreamTracer("any", headers);
+    Context call = python.filterContext(Context.ROOT);
+
+    python.inboundWireSize(500_000 + (1 << 20));
+    python.inboundWireSize(1 << 20);
+    assertThat(call.isCancelled()).isFalse();
+    python.inboundWireSize(2 << 20);
+    assertThat(call.isCancelled()).isTrue();
   }
 
   @Test

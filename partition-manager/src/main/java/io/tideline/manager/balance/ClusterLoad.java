@@ -16,15 +16,19 @@ import java.util.Set;
  */
 public final class ClusterLoad {
 
+  /** A node that serves reports each second; one whose disk or processors are busy may be late. */
+  public static final long REPORT_MILLIS_MAX = 10_000;
+
   /**
+   * @param term in which its leader leads it
    * @param bytes of its tables
    * @param writes what it costs to lead it, in small entries written a second
    * @param reads the same, of its reads
    */
-  public record OfPartition(String leader, long bytes, long writes, long reads) {
+  public record OfPartition(String leader, long term, long bytes, long writes, long reads) {
 
     /** Of one of which nobody has told. */
-    public static final OfPartition UNKNOWN = new OfPartition("", 0, 0, 0);
+    public static final OfPartition UNKNOWN = new OfPartition("", 0, 0, 0, 0);
   }
 
   /**
@@ -78,8 +82,8 @@ public final class ClusterLoad {
       led.add(id);
       OfPartition told =
           new OfPartition(
-              node, partition.getBytes(), partition.getWriteLoad(), partition.getReadLoad());
-      if (!told.equals(partitions.put(id, told))) {
+              node, partition.getTerm(), partition.getBytes(), partition.getWriteLoad(), partition.getReadLoad());
+      if (!isOvertaken(told, partition(id), nowMillis) && !told.equals(partitions.put(id, told))) {
         changed.add(id);
       }
     }
@@ -97,13 +101,20 @@ public final class ClusterLoad {
     return true;
   }
 
+  /** Whether a later leader has told already. It would not tell again, as nothing has changed. */
+  private boolean isOvertaken(OfPartition told, OfPartition known, long nowMillis) {
+    return told.term() < known.term()
+        && !told.leader().equals(known.leader())
+        && hasHeard(known.leader(), nowMillis - REPORT_MILLIS_MAX);
+  }
+
   /** What is known of a partition stays until its next leader tells. */
   private void giveUp(String node, Set<Long> led, long partitionId) {
     led.remove(partitionId);
     OfPartition known = partitions.get(partitionId);
     if (known != null && known.leader().equals(node)) {
       partitions.put(
-          partitionId, new OfPartition("", known.bytes(), known.writes(), known.reads()));
+          partitionId, new OfPartition("", 0, known.bytes(), known.writes(), known.reads()));
       changed.add(partitionId);
     }
   }

@@ -140,6 +140,7 @@ final class LoadReports implements LoadReceiver {
     LoadHistory.Second cost = replica.load().recent();
     return PartitionReport.newBuilder()
         .setPartitionId(replica.partitionId())
+        .setTerm(replica.ledTerm())
         .setBytes(replica.tableBytes())
         .setWriteLoad(cost.writes())
         .setReadLoad(cost.reads())

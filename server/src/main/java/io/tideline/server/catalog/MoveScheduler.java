@@ -24,9 +24,6 @@ import org.slf4j.LoggerFactory;
  */
 final class MoveScheduler {
 
-  /** A node that serves reports each second; one whose disk or processors are busy may be late. */
-  private static final long REPORT_MILLIS_MAX = 10_000;
-
   private static final Logger LOG = LoggerFactory.getLogger(MoveScheduler.class);
 
   private final StoreCatalog catalog;
@@ -108,9 +105,9 @@ final class MoveScheduler {
    * its groups answer.
    */
   private Collection<String> serving(Collection<String> alive, long now) {
-    return now - leadsSinceMillis < REPORT_MILLIS_MAX
+    return now - leadsSinceMillis < ClusterLoad.REPORT_MILLIS_MAX
         ? alive // They have had no time to report.
-        : alive.stream().filter(node -> load.hasHeard(node, now - REPORT_MILLIS_MAX)).toList();
+        : alive.stream().filter(node -> load.hasHeard(node, now - ClusterLoad.REPORT_MILLIS_MAX)).toList();
   }
 
   /** All at once, so that they share entries of the log; returns when the catalog has answered. */

@@ -32,10 +32,7 @@ final class NodeReports {
 
   private static final long LOAD_MIN = 10;
 
-  /**
-   * One report in so many tells everything. It makes good what was too little to be told, and what
-   * came out of order when a partition changed its leader.
-   */
+  /** One report in so many tells everything. It makes good what was too little to be told. */
   static final int REPORTS_PER_FULL = 60;
 
   private final String nodeId;
@@ -110,7 +107,9 @@ final class NodeReports {
   }
 
   private static boolean differs(PartitionReport before, PartitionReport now) {
-    return differs(before.getBytes(), now.getBytes(), BYTES_PART, BYTES_MIN)
+    // In another term, another node may have led meanwhile, and told so.
+    return before.getTerm() != now.getTerm()
+        || differs(before.getBytes(), now.getBytes(), BYTES_PART, BYTES_MIN)
         || differs(before.getWriteLoad(), now.getWriteLoad(), LOAD_PART, LOAD_MIN)
         || differs(before.getReadLoad(), now.getReadLoad(), LOAD_PART, LOAD_MIN);
   }

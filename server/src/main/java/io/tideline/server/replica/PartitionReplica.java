@@ -470,6 +470,11 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     return term != 0;
   }
 
+  /** Raft's term in which this replica leads; 0 if it does not. */
+  public long ledTerm() {
+    return term;
+  }
+
   @Override
   public Optional<String> leader() {
     return group.leader();

@@ -1,5 +1,6 @@
 package io.tideline.server.catalog;
 
+import java.util.Collections;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -113,6 +114,51 @@ class NodeReportsTest {
               assertThat(load.partition(id).leader()).as("leader of %s", id).isEqualTo(leader);
               assertThat(load.partition(id).writes()).isEqualTo(loads.get(id));
             });
+  }
+
+  /** Leaders change faster than nodes report, and reports overtake each other. None is lost. */
+  @Test
+  void theLeaderKnowsWhoLeadsAfterOneCalmSecond() {
+    long seed = Seeds.seedOr(6);
+    SplittableRandom random = new SplittableRandom(seed);
+    List<String> ids = List.of("a", "b", "c");
+    List<NodeReports> nodes = ids.stream().map(id -> new NodeReports(id, 1)).toList();
+    ClusterLoad load = new ClusterLoad();
+    int leader = 0;
+    long term = 1;
+    for (int second = 0; second < 4_000; second++) {
+      boolean isCalm = second % 2 == 1;
+      List<NodeReport> underWay = new ArrayList<>();
+      for (int node = 0; node < ids.size(); node++) {
+        while (!isCalm && random.nextBoolean()) {
+          leader = random.nextInt(ids.size());
+          term++;
+        }
+        PartitionReport led = partition(1, 0, 0).toBuilder().setTerm(term).build();
+        underWay.add(nodes.get(node).next(node == leader ? List.of(led) : List.of(), DISKS));
+      }
+      Collections.shuffle(underWay, random);
+      for (NodeReport report : underWay) {
+        assertThat(load.accept(report, second * 1_000L)).isTrue();
+      }
+      if (isCalm) {
+        assertThat(load.partition(1).leader())
+            .as("second %d, %s", second, Seeds.describe(seed))
+            .isEqualTo(ids.get(leader));
+      }
+    }
+  }
+
+  /** A group that was started anew from what one node had left may be in an earlier term. */
+  @Test
+  void theTermOfASilentNodeDoesNotCountForEver() {
+    ClusterLoad load = new ClusterLoad();
+    PartitionReport.Builder led = partition(1, 0, 0).toBuilder();
+    load.accept(new NodeReports("gone", 1).next(List.of(led.setTerm(9).build()), DISKS), 0);
+    for (int second = 1; second <= NodeReports.REPORTS_PER_FULL + 1; second++) {
+      load.accept(next(led.setTerm(2).build()), second * 1_000L);
+    }
+    assertThat(load.partition(1).leader()).isEqualTo("n1");
   }
 
   /**

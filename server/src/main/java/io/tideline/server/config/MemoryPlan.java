@@ -1,5 +1,7 @@
 package io.tideline.server.config;
 
+import io.tideline.server.metrics.NodeMetrics;
+
 /**
  * What a node will use of the machine's memory, in bytes. Computed once at start, printed, and held
  * to by the parts: when one is used up, writes or calls are refused until it is not.
@@ -134,6 +136,17 @@ public record MemoryPlan(
         + ", network "
         + mebibytes(networkBytes)
         + ")";
+  }
+
+  /** Registers the limits that no other class tells. */
+  public void bindTo(NodeMetrics metrics) {
+    metrics.gauge("tideline.writes.in.flight.limit", "Byte limit", "bytes", this::writeBytes);
+    metrics.gauge(
+        "tideline.memtable.pool.limit", "Memory for memtables", "bytes", this::memtablePoolBytes);
+    metrics.gauge(
+        "tideline.block.cache.limit", "Memory for blocks", "bytes", this::blockCacheBytes);
+    metrics.gauge(
+        "tideline.network.memory.limit", "Memory for buffers", "bytes", this::networkBytes);
   }
 
   private static String mebibytes(long bytes) {

@@ -24,6 +24,7 @@ import io.tideline.server.log.GroupLog;
 import io.tideline.server.log.GroupLogListener;
 import io.tideline.server.log.GroupLogOptions;
 import io.tideline.server.log.GroupLogStats;
+import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.partition.CatalogFollower;
 import io.tideline.server.partition.DamageLog;
 import io.tideline.server.partition.DamagedCopy;
@@ -614,6 +615,36 @@ public final class ReplicaHost implements AutoCloseable {
   /** Bytes of writes between admission and answer. */
   public long inFlightBytes() {
     return admission.inFlightBytes();
+  }
+
+  /** Registers the metrics of partitions, log and writes. */
+  public void bindTo(NodeMetrics metrics) {
+    metrics.observe(catalog()::partitions);
+    metrics.gauge(
+        "tideline.partitions.not.opened",
+        "Partitions whose files were found damaged at start",
+        "",
+        () -> catalog().failures().size());
+    metrics.gauge("tideline.log.size", "Bytes of log segments", "bytes", this::logBytes);
+    metrics.gauge(
+        "tideline.log.held",
+        "Bytes of the log that cannot be deleted because of one partition",
+        "bytes",
+        this::logBytesHeld);
+    metrics.gauge(
+        "tideline.log.syncs",
+        "Forces of log segments since the start",
+        "",
+        () -> logStats().syncs());
+    metrics.gauge(
+        "tideline.log.written",
+        "Bytes written to log segments since the start",
+        "bytes",
+        () -> logStats().writtenBytes());
+    metrics.gauge(
+        "tideline.log.replayed", "Log entries applied again at start", "", this::replayedEntries);
+    metrics.gauge(
+        "tideline.writes.in.flight", "Bytes of writes in flight", "bytes", this::inFlightBytes);
   }
 
   /** As of a disk that was not mounted while this member began anew, voted and acknowledged. */

@@ -233,7 +233,11 @@ public final class TidelineServer implements AutoCloseable {
             new NodePlace(config.text(ConfigKey.NODE_ZONE), config.text(ConfigKey.NODE_RACK)));
 
     metrics.observe(resources);
-    observe(metrics, host, inbound, callMemory, memory);
+    memory.bindTo(metrics);
+    host.bindTo(metrics);
+    inbound.bindTo(metrics);
+    callMemory.bindTo(metrics);
+    runner.bindTo(metrics);
     NodeInfo node = describe(host.catalog().members(), grpc.getPort(), http.port(), memory);
     info.complete(node);
     ready.write(node.address(), node.version());
@@ -492,12 +496,7 @@ public final class TidelineServer implements AutoCloseable {
             host::replayedEntries,
             host::warnings);
     services.definitions().forEach(builder::addService);
-    metrics.gauge("tideline.tails", "Open tails", "", services::tails);
-    metrics.gauge(
-        "tideline.tails.untaken",
-        "Bytes sent to tails whose readers have not taken them yet",
-        "bytes",
-        runner::untakenBytes);
+    services.bindTo(metrics);
     Server server = builder.build();
     setHealth(server, health, ServingStatus.NOT_SERVING);
     try {
@@ -516,53 +515,6 @@ public final class TidelineServer implements AutoCloseable {
           }
         });
     return server;
-  }
-
-  private void observe(
-      NodeMetrics metrics,
-      ReplicaHost host,
-      InboundBudget inbound,
-      CallMemory callMemory,
-      MemoryPlan memory) {
-    metrics.observe(host.catalog()::partitions);
-    metrics.gauge(
-        "tideline.partitions.not.opened",
-        "Partitions whose files were found damaged at start",
-        "",
-        () -> host.catalog().failures().size());
-    metrics.gauge("tideline.log.size", "Bytes of log segments", "bytes", host::logBytes);
-    metrics.gauge(
-        "tideline.log.held",
-        "Bytes of the log that cannot be deleted because of one partition",
-        "bytes",
-        host::logBytesHeld);
-    metrics.gauge(
-        "tideline.log.syncs",
-        "Forces of log segments since the start",
-        "",
-        () -> host.logStats().syncs());
-    metrics.gauge(
-        "tideline.log.written",
-        "Bytes written to log segments since the start",
-        "bytes",
-        () -> host.logStats().writtenBytes());
-    metrics.gauge(
-        "tideline.log.replayed", "Log entries applied again at start", "", host::replayedEntries);
-    metrics.gauge(
-        "tideline.writes.in.flight", "Bytes of writes in flight", "bytes", host::inFlightBytes);
-    metrics.gauge("tideline.writes.in.flight.limit", "Byte limit", "bytes", memory::writeBytes);
-    metrics.gauge(
-        "tideline.calls.in.flight", "Bytes of calls in flight", "bytes", callMemory::usedBytes);
-    metrics.gauge(
-        "tideline.calls.arriving", "Bytes of requests arriving", "bytes", inbound::usedBytes);
-    metrics.gauge("tideline.calls.arriving.limit", "Byte limit", "bytes", inbound::limitBytes);
-    metrics.gauge("tideline.calls.in.flight.limit", "Byte limit", "bytes", callMemory::limitBytes);
-    metrics.gauge(
-        "tideline.memtable.pool.limit", "Memory for memtables", "bytes", memory::memtablePoolBytes);
-    metrics.gauge(
-        "tideline.block.cache.limit", "Memory for blocks", "bytes", memory::blockCacheBytes);
-    metrics.gauge(
-        "tideline.network.memory.limit", "Memory for buffers", "bytes", memory::networkBytes);
   }
 
   private NodeInfo describe(Members members, int grpcPort, int httpPort, MemoryPlan memory)

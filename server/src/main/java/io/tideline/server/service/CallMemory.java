@@ -2,6 +2,7 @@ package io.tideline.server.service;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES;
 
+import io.tideline.server.metrics.NodeMetrics;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -75,11 +76,17 @@ public final class CallMemory {
     largeBytes.addAndGet(-large);
   }
 
-  public long usedBytes() {
+  long usedBytes() {
     return smallBytes.get() + largeBytes.get();
   }
 
-  public long limitBytes() {
+  long limitBytes() {
     return limitBytes;
+  }
+
+  /** Registers what is used, and the limit. */
+  public void bindTo(NodeMetrics metrics) {
+    metrics.gauge("tideline.calls.in.flight", "Bytes of calls in flight", "bytes", this::usedBytes);
+    metrics.gauge("tideline.calls.in.flight.limit", "Byte limit", "bytes", this::limitBytes);
   }
 }

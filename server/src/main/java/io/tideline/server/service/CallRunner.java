@@ -17,6 +17,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tideline.server.cluster.PeerCalls;
+import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.metrics.RpcMetrics;
 import io.tideline.server.service.Marshallers.Reply;
 import java.io.IOException;
@@ -139,8 +140,17 @@ public final class CallRunner {
   }
 
   /** Bytes that callers of streams have not taken yet. */
-  public long untakenBytes() {
+  long untakenBytes() {
     return untakenBytes.get();
+  }
+
+  /** Registers the metrics of streams. */
+  public void bindTo(NodeMetrics metrics) {
+    metrics.gauge(
+        "tideline.tails.untaken",
+        "Bytes sent to tails whose readers have not taken them yet",
+        "bytes",
+        this::untakenBytes);
   }
 
   /** Refuses calls until {@link #started}; before the port opens. */

@@ -5,6 +5,7 @@ import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.cluster.PeerAdmin;
 import io.tideline.server.cluster.PeerCalls;
+import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.replica.TimelineWatchers;
 import java.time.InstantSource;
 import java.util.List;
@@ -38,9 +39,9 @@ public final class GrpcServices {
     return definitions;
   }
 
-  /** How many tails are open. */
-  public int tails() {
-    return tails.count();
+  /** Registers the metrics of the services. */
+  public void bindTo(NodeMetrics metrics) {
+    metrics.gauge("tideline.tails", "Open tails", "", tails::count);
   }
 
   /** Ends what does not end by itself, before the server stops. */

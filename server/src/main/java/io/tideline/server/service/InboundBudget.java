@@ -7,6 +7,7 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import io.tideline.server.metrics.NodeMetrics;
 import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -71,12 +72,19 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     reserve = limitBytes / CallMemory.SMALL_SHARE;
   }
 
-  public long usedBytes() {
+  long usedBytes() {
     return usedBytes.get();
   }
 
-  public long limitBytes() {
+  long limitBytes() {
     return limitBytes;
+  }
+
+  /** Registers what is used, and the limit. */
+  public void bindTo(NodeMetrics metrics) {
+    metrics.gauge(
+        "tideline.calls.arriving", "Bytes of requests arriving", "bytes", this::usedBytes);
+    metrics.gauge("tideline.calls.arriving.limit", "Byte limit", "bytes", this::limitBytes);
   }
 
   @Override

@@ -19,6 +19,7 @@ import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.cluster.PeerCalls.PeerCallException;
 import io.tideline.server.service.Marshallers.Reply;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -26,10 +27,13 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /**
  * Passes calls about partitions that have no replica on this node on to nodes that have one, in
- * turn until one answers. Which did is asked first the next time.
+ * turn until one answers. Which did is asked first the next time, unless there are so many reads
+ * that the nodes {@linkplain ReadTurns take turns}.
  *
  * <p>Threading: safe for many threads; blocks the caller's.
  */
@@ -65,7 +69,10 @@ final class Forwarding {
    */
   private final Map<Long, Member> preferred = new ConcurrentHashMap<>();
 
-  Forwarding(Members members, Peer peers) {
+  private final ReadTurns turns;
+
+  Forwarding(Members members, Peer peers, LongSupplier monotonicMillis) {
+    this.turns = new ReadTurns(monotonicMillis);
     this.members = members;
     this.nodeId = members.self().nodeId();
     this.peers = peers;
@@ -167,8 +174,32 @@ final class Forwarding {
       boolean repeatable,
       int entryBytesMax)
       throws Exception {
-    byte[] bytes = request.toByteArray();
     List<Member> holders = holders(partition);
+    try (ReadTurns.Turn turn = repeatable ? turns.next(partition.partitionId(), holders) : null) {
+      Consumer<Member> prefer = holder -> preferred.put(partition.partitionId(), holder);
+      if (turn != null) {
+        Collections.swap(holders, 0, holders.indexOf(turn.holder()));
+        prefer = _ -> {};
+      }
+      return ask(holders, prefer, partition, method, request, context, repeatable, entryBytesMax);
+    }
+  }
+
+  /**
+   * @param holders are asked in this order, until one answers
+   * @param prefer told which one should be asked first the next time
+   */
+  private byte[] ask(
+      List<Member> holders,
+      Consumer<Member> prefer,
+      PartitionDescriptor partition,
+      MethodDescriptor<?, ?> method,
+      Message request,
+      CallContext context,
+      boolean repeatable,
+      int entryBytesMax)
+      throws Exception {
+    byte[] bytes = request.toByteArray();
     Failure failure = nobodyAnswers(partition, holders, "there are none");
     for (int i = 0; i < holders.size(); i++) {
       Member holder = holders.get(i);
@@ -178,7 +209,7 @@ final class Forwarding {
         CompletableFuture<byte[]> call =
             peers.call(holder, method, bytes, Math.max(1, millis), entryBytesMax);
         byte[] reply = repeatable ? context.awaitRead(call) : context.awaitWrite(call);
-        preferred.put(partition.partitionId(), holder);
+        prefer.accept(holder);
         return reply;
       } catch (ExecutionException e) {
         if (!(e.getCause() instanceof PeerCallException failed)) {
@@ -188,7 +219,7 @@ final class Forwarding {
         if (told.isPresent() && !mayGoOn(told.get().reason(), repeatable)) {
           throw told.get().toException();
         }
-        preferred.put(partition.partitionId(), holders.get((i + 1) % holders.size()));
+        prefer.accept(holders.get((i + 1) % holders.size()));
         String why = "node " + holder.nodeId() + ": " + failed.status().getStatus();
         if (told.isEmpty() && failed.wasSent() && !repeatable) {
           throw Outcomes.unknown(why).toException();

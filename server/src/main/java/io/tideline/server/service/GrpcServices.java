@@ -3,6 +3,7 @@ package io.tideline.server.service;
 import io.grpc.ServerServiceDefinition;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.catalog.Catalog;
+import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.cluster.PeerAdmin;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.metrics.NodeMetrics;
@@ -80,7 +81,8 @@ public final class GrpcServices {
       Supplier<List<String>> warnings) {
     StoreProtos protos = new StoreProtos(catalog, node);
     Stores stores = new Stores(catalog, protos);
-    Forwarding forwarding = new Forwarding(catalog.members(), calls::call);
+    Forwarding forwarding =
+        new Forwarding(catalog.members(), calls::call, ClusterClock.MONOTONIC_MILLIS);
     MessageValidator messages = new MessageValidator(messageBytesMax);
     TimelineValidator validator = new TimelineValidator(messages);
     SyncReads sync = new SyncReads(stores, forwarding, validator);

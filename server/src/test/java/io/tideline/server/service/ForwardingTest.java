@@ -1,6 +1,7 @@
 package io.tideline.server.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.grpc.Status;
@@ -19,6 +20,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** Whom a call is passed on to, and when another node is asked. */
@@ -32,6 +35,7 @@ class ForwardingTest {
 
   private final List<String> asked = new ArrayList<>();
   private final Map<String, PeerCallException> failing = new HashMap<>();
+  private final AtomicLong now = new AtomicLong();
   private Runnable answering = () -> {};
   private final Forwarding forwarding =
       new Forwarding(
@@ -43,7 +47,8 @@ class ForwardingTest {
             return failure == null
                 ? CompletableFuture.completedFuture(REPLY)
                 : CompletableFuture.failedFuture(failure);
-          });
+          },
+          now::get);
   private final CallMemory memory = new CallMemory(1 << 20);
   private final CallContext context = new CallContext(null, 30_000, memory);
   private final CallContext forwarded =
@@ -67,6 +72,48 @@ class ForwardingTest {
     assertThat(asked).containsExactly("n2", "n3", "n4");
     assertThat(read(context)).isTrue();
     assertThat(asked).endsWith("n4", "n4");
+  }
+
+  @Test
+  void manyReadsOfAPartitionGoToAllItsCopies() throws Exception {
+    assertThat(reads(ReadTurns.READS_OF_ONE)).containsOnlyKeys("n2");
+    assertThat(reads(300)).isEqualTo(Map.of("n2", 100L, "n3", 100L, "n4", 100L));
+    asked.clear();
+    assertThat(write()).isTrue();
+    assertThat(asked).containsExactly("n2");
+    now.addAndGet(1_000);
+    assertThat(reads(ReadTurns.READS_OF_ONE)).as("few again").containsOnlyKeys("n2");
+  }
+
+  @Test
+  void aCopyGetsNoneOfThemWhileItIsSlowerThanTheOthers() throws Exception {
+    var _ = reads(ReadTurns.READS_OF_ONE);
+    Map<String, Long> meanwhile = new HashMap<>();
+    List<String> slow = new ArrayList<>();
+    answering =
+        () -> {
+          answering = () -> {};
+          slow.add(asked.getLast());
+          assertThatCode(() -> meanwhile.putAll(reads(300))).doesNotThrowAnyException();
+        };
+    assertThat(read(context)).isTrue();
+    assertThat(meanwhile).hasSize(2).doesNotContainKey(slow.getFirst());
+    assertThat(reads(300)).containsEntry(slow.getFirst(), 100L);
+  }
+
+  @Test
+  void aCopyThatFailsInItsTurnIsPassedOver() throws Exception {
+    failing.put("n3", silent(Status.UNAVAILABLE, false));
+    assertThat(reads(400)).containsKeys("n2", "n3", "n4");
+  }
+
+  /** How often each node is asked for so many reads. */
+  private Map<String, Long> reads(int count) throws Exception {
+    asked.clear();
+    for (int i = 0; i < count; i++) {
+      assertThat(read(new CallContext(null, 30_000, new CallMemory(1 << 20)))).isTrue();
+    }
+    return asked.stream().collect(Collectors.groupingBy(node -> node, Collectors.counting()));
   }
 
   @Test

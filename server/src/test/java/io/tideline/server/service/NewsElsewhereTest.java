@@ -69,7 +69,8 @@ final class NewsElsewhereTest {
           new Members("cluster", nodes.getFirst(), nodes),
           (target, method, request, millis, entryBytesMax) -> {
             throw new AssertionError("nothing is read");
-          });
+          },
+          () -> 0);
   private final NewsElsewhere news =
       new NewsElsewhere(
           forwarding,

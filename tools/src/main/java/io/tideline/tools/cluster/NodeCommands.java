@@ -115,7 +115,7 @@ public final class NodeCommands {
       footer = {
         "",
         "A node joins a running cluster when it is started in an empty directory with",
-        "--set cluster.join=ADDRESS, the gRPC address of any node.",
+        "`tideline server --join ADDRESS`, the gRPC address of any node.",
         "",
         "Examples:",
         "  tideline node list",

@@ -44,6 +44,7 @@ import picocli.CommandLine.Option;
       "Examples:",
       "  tideline server --data /var/lib/tideline",
       "  tideline server --config conf/tideline.yaml --set grpc.port=7430",
+      "  tideline server --data ./data --set node.id=node-4 --join 127.0.0.1:7420",
       "  TIDELINE_GRPC_PORT=7430 tideline server --data ./data",
     })
 public final class ServerCommand implements Callable<Integer> {
@@ -60,6 +61,15 @@ public final class ServerCommand implements Callable<Integer> {
       paramLabel = "DIR",
       description = "Data directory; the same as --set node.data_directory=DIR.")
   private @Nullable Path data;
+
+  @Option(
+      names = "--join",
+      split = ",",
+      paramLabel = "ADDRESS",
+      description =
+          "Join the cluster of these running nodes, by their gRPC addresses; the same as --set"
+              + " cluster.join=ADDRESS.")
+  private List<String> join = new ArrayList<>();
 
   @Option(
       names = "--set",
@@ -95,7 +105,12 @@ public final class ServerCommand implements Callable<Integer> {
     if (file != null) {
       context.err().println("configuration file: " + file);
     }
-    NodeConfig configuration = configuration(context, file, data, settings);
+    List<String> all = new ArrayList<>();
+    if (!join.isEmpty()) {
+      all.add("cluster.join=" + String.join(",", join));
+    }
+    all.addAll(settings);
+    NodeConfig configuration = configuration(context, file, data, all);
     if (parent != null) {
       stopWith(parent);
     }

@@ -21,7 +21,10 @@ import io.tideline.proto.v1.SetBalanceRequest;
 import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.SplitPartitionResponse;
 import io.tideline.proto.v1.TransferLeaderRequest;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -346,6 +349,9 @@ public final class AdminClient {
             false);
     return new ClusterPlan(
         reply.getBalance(),
+        reply.getBalanceOffUntilMs() == 0
+            ? Optional.empty()
+            : Optional.of(Instant.ofEpochMilli(reply.getBalanceOffUntilMs())),
         reply.getMovesList().stream()
             .map(
                 move ->
@@ -364,11 +370,29 @@ public final class AdminClient {
    * copies still leave nodes that are drained or silent.
    */
   public void setBalance(boolean enabled) {
+    sendBalance(SetBalanceRequest.newBuilder().setEnabled(enabled).build());
+  }
+
+  /**
+   * Switches balance off, as {@link #setBalance} does. The cluster switches it on again after a
+   * while, unless it was told something else meanwhile.
+   *
+   * @param duration from a millisecond to a year; a longer one is refused as OUT_OF_RANGE
+   * @throws IllegalArgumentException if it is shorter
+   */
+  public void pauseBalance(Duration duration) {
+    if (duration.toMillis() <= 0) {
+      throw new IllegalArgumentException("duration is " + duration + ", allowed is 1 ms or more");
+    }
+    sendBalance(SetBalanceRequest.newBuilder().setOffForMs(duration.toMillis()).build());
+  }
+
+  private void sendBalance(SetBalanceRequest request) {
     var unused =
         Caller.await(
             caller.call(
                 AdminServiceGrpc.getSetBalanceMethod(),
-                SetBalanceRequest.newBuilder().setEnabled(enabled).build(),
+                request,
                 WriteKind.REPEATABLE,
                 "",
                 settings),

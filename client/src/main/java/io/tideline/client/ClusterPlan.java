@@ -1,15 +1,19 @@
 package io.tideline.client;
 
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * What the cluster does by itself with copies of partitions.
  *
  * @param balance whether copies and leaders are spread over the nodes by themselves
+ * @param balanceOffUntil when that is on again by itself; empty if it is on, or stays off
  * @param moves those under way first, then those that wait, the most urgent first
  * @param notes why load and size move nothing more, for people
  */
-public record ClusterPlan(boolean balance, List<Move> moves, List<String> notes) {
+public record ClusterPlan(
+    boolean balance, Optional<Instant> balanceOffUntil, List<Move> moves, List<String> notes) {
 
   /** How far a move is. */
   public enum State {

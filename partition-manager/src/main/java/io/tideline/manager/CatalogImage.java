@@ -270,6 +270,8 @@ public final class CatalogImage {
           case REMOVE_NODE -> members.remove(change.getRemoveNode());
           case FORGET_NODE -> members.forget(change.getForgetNode());
           case BALANCE -> members.balance(change.getBalance());
+          case PAUSE_BALANCE_MS -> members.pauseBalance(timeMillis + change.getPauseBalanceMs());
+          case END_BALANCE_PAUSE -> members.endBalancePause(change.getEndBalancePause());
           case CHANGE_NOT_SET -> throw new IllegalArgumentException("the change is empty");
         };
     return edit.end(outcome);

@@ -138,7 +138,20 @@ final class NodeChanges {
   }
 
   CatalogOutcome balance(boolean isOn) {
-    edit.setNodes(edit.nodes().toBuilder().setBalanceOff(!isOn).build());
+    edit.setNodes(edit.nodes().toBuilder().setBalanceOff(!isOn).clearBalanceOffUntilMs().build());
     return Outcomes.nodes(edit.nodes());
+  }
+
+  CatalogOutcome pauseBalance(long untilMillis) {
+    edit.setNodes(
+        edit.nodes().toBuilder().setBalanceOff(true).setBalanceOffUntilMs(untilMillis).build());
+    return Outcomes.nodes(edit.nodes());
+  }
+
+  /** An operator may have said something else since the end was found due. */
+  CatalogOutcome endBalancePause(long untilMillis) {
+    return untilMillis == edit.nodes().getBalanceOffUntilMs()
+        ? balance(true)
+        : Outcomes.nodes(edit.nodes());
   }
 }

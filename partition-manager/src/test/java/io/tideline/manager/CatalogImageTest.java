@@ -50,6 +50,23 @@ final class CatalogImageTest {
   }
 
   @Test
+  void aPauseOfBalanceEndsUnlessSomethingElseWasSaidSince() {
+    var _ = apply(CatalogChange.newBuilder().setPauseBalanceMs(1_000).build());
+    long first = image.nodes().getBalanceOffUntilMs();
+    CatalogChange end = CatalogChange.newBuilder().setEndBalancePause(first).build();
+    CatalogImage paused = image;
+    assertThat(paused.isBalanced()).isFalse();
+    assertThat(paused.apply(end, first).image().isBalanced()).isTrue();
+    for (CatalogChange.Builder later :
+        List.of(
+            CatalogChange.newBuilder().setBalance(false),
+            CatalogChange.newBuilder().setPauseBalanceMs(1_000))) {
+      CatalogImage told = paused.apply(later.build(), first).image();
+      assertThat(told.apply(end, first).image().isBalanced()).as("after %s", later).isFalse();
+    }
+  }
+
+  @Test
   void splitPointsThatAreEmptyNotAscendingOrTooManyAreRefused() {
     assertThat(apply(create("chat", "b", "b")).getInvalid().getField())
         .isEqualTo("split_points[1]");

@@ -149,6 +149,9 @@ public interface Catalog {
   /** Has copies and leaders spread over the nodes by themselves, or not. May be repeated. */
   CompletableFuture<WriteOutcome<Changed>> balance(boolean enabled);
 
+  /** Switches that off, and on again after so many milliseconds. May be repeated. */
+  CompletableFuture<WriteOutcome<Changed>> pauseBalance(long millis);
+
   /**
    * Says where this node stands; the others know of it as soon as the catalog takes changes, if
    * there are any.

@@ -106,6 +106,12 @@ public final class StoreCatalog implements Catalog, SplitWatch {
   /** A store that is in the making for so long was left by a node that stopped. */
   private static final long ABANDONED_MILLIS = 2 * READY_SECONDS * 1_000;
 
+  /**
+   * The same of a split, which takes a second as a rule. One that only waits for its flushes comes
+   * to no harm if two nodes carry it out.
+   */
+  private static final long SPLIT_ABANDONED_MILLIS = 10_000;
+
   private static final Logger LOG = LoggerFactory.getLogger(StoreCatalog.class);
 
   private final CatalogReplica catalog;
@@ -667,6 +673,19 @@ public final class StoreCatalog implements Catalog, SplitWatch {
     }
   }
 
+  @Override
+  public CompletableFuture<WriteOutcome<Changed>> pauseBalance(long millis) {
+    return submit(work, () -> change(CatalogChange.newBuilder().setPauseBalanceMs(millis)));
+  }
+
+  private void endBalancePauseIfDue(CatalogImage image) {
+    long until = image.nodes().getBalanceOffUntilMs();
+    if (until > 0 && clock.millis() >= until) {
+      LOG.info("balance is switched on again: the time for which it was off is over");
+      var _ = submit(work, () -> change(CatalogChange.newBuilder().setEndBalancePause(until)));
+    }
+  }
+
   private boolean isHere(CatalogImage image, long partitionId) {
     String self = peers.members().self().nodeId();
     return partitions.find(partitionId).isPresent()
@@ -721,6 +740,7 @@ public final class StoreCatalog implements Catalog, SplitWatch {
               here -> work.execute(() -> quietly(() -> group.look(image.nodes(), lost, here))));
     }
     work.execute(() -> quietly(this::decideMoves));
+    endBalancePauseIfDue(image);
     lookAfterSplits(image);
     if (image.stores().stream().anyMatch(store -> isReapable(store) || isAbandoned(store))) {
       var _ =
@@ -793,8 +813,8 @@ public final class StoreCatalog implements Catalog, SplitWatch {
                     }));
       } else if (!isFormer
           && split != null
-          && clock.millis() >= split.beginTimeMillis() + ABANDONED_MILLIS) {
-        LOG.info("partition {} was being split when a node stopped: goes on", id);
+          && clock.millis() >= split.beginTimeMillis() + SPLIT_ABANDONED_MILLIS) {
+        LOG.info("partition {} is not split yet, maybe because a node has stopped: goes on", id);
         work.execute(() -> quietly(() -> splits.carryOut(partition)));
       }
     }

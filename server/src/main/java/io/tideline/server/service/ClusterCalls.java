@@ -658,7 +658,17 @@ final class ClusterCalls {
   }
 
   Reply setBalance(SetBalanceRequest request, CallContext context) throws Exception {
-    var unused = StoreCalls.outcome(catalog.balance(request.getEnabled()), context);
+    long millis = request.getOffForMs();
+    Check.range(
+        FieldPath.of("off_for_ms"),
+        millis,
+        0,
+        request.getEnabled() ? 0 : Limits.BALANCE_PAUSE_MILLIS_MAX,
+        "give a time only to switch balance off, and none to leave it off");
+    var unused =
+        StoreCalls.outcome(
+            millis > 0 ? catalog.pauseBalance(millis) : catalog.balance(request.getEnabled()),
+            context);
     return Reply.of(SetBalanceResponse.getDefaultInstance());
   }
 
@@ -677,7 +687,10 @@ final class ClusterCalls {
     // Nothing is decided where there is one node.
     Plan plan = catalog.members().isAlone() ? NOTHING : catalog.plan();
     PlanClusterResponse.Builder reply =
-        PlanClusterResponse.newBuilder().setBalance(image.isBalanced()).addAllNotes(plan.notes());
+        PlanClusterResponse.newBuilder()
+            .setBalance(image.isBalanced())
+            .setBalanceOffUntilMs(image.nodes().getBalanceOffUntilMs())
+            .addAllNotes(plan.notes());
     for (var partition : image.changing()) {
       ReplicaMove move = partition.members().move();
       if (move != null) {

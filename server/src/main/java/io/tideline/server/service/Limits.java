@@ -30,6 +30,9 @@ public final class Limits {
   /** A hundred years: beyond it, time arithmetic could overflow; 0 says "for ever". */
   public static final long TTL_MILLIS_MAX = 100L * 365 * 24 * 3_600_000;
 
+  /** A year: a longer pause of balance is as good as one without an end. */
+  public static final long BALANCE_PAUSE_MILLIS_MAX = 365L * 24 * 3_600_000;
+
   /** Shorter windows would end before a client's own retries do. */
   public static final long DEDUP_WINDOW_MILLIS_MIN = 60_000;
 

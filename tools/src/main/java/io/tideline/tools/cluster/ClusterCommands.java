@@ -7,17 +7,23 @@ import io.tideline.client.NodeInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.OutputOptions;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.data.ConnectionOptions;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** {@code tideline cluster}. */
 public final class ClusterCommands {
@@ -154,7 +160,12 @@ public final class ClusterCommands {
       }
       Output output = outputOptions.output(context);
       if (!plan.balance()) {
-        output.note("Copies are not evened out; 'tideline cluster balance on' changes that.");
+        String until =
+            plan.balanceOffUntil()
+                .map(end -> " until " + Humans.time(end.toEpochMilli()))
+                .orElse("");
+        output.note(
+            "Copies are not evened out" + until + "; 'tideline cluster balance on' changes that.");
       }
       output.list(
           COLUMNS,
@@ -181,10 +192,11 @@ public final class ClusterCommands {
       footer = {
         "",
         "Off, hot partitions are not split either. Copies still leave nodes that are drained or",
-        "silent. It holds until it is changed.",
+        "silent. It holds until it is changed, or for the time that --for gives.",
         "",
         "Examples:",
         "  tideline cluster balance off",
+        "  tideline cluster balance off --for 2h",
         "  tideline cluster balance on",
       })
   public static final class Balance implements Callable<Integer> {
@@ -202,6 +214,15 @@ public final class ClusterCommands {
     @Parameters(paramLabel = "on|off", description = "Whether they do.")
     private Switch state;
 
+    @Option(
+        names = "--for",
+        paramLabel = "DURATION",
+        converter = ConnectionOptions.DurationConverter.class,
+        description = "With off: switch it on again after this time, for example 2h.")
+    private @Nullable Duration pause;
+
+    @Spec private CommandSpec spec;
+
     public Balance(ToolContext context) {
       this.context = context;
     }
@@ -209,16 +230,25 @@ public final class ClusterCommands {
     @Override
     public Integer call() {
       boolean on = state == Switch.on;
-      try (TidelineClient client = connection.connect()) {
-        client.admin().setBalance(on);
+      if (pause != null && (on || pause.toMillis() <= 0)) {
+        throw new ParameterException(
+            spec.commandLine(), "--for goes only with off, and needs a time above 0.");
       }
-      outputOptions
-          .output(context)
-          .done(
-              on
-                  ? "Copies and leaders spread over the nodes by themselves."
-                  : "Copies and leaders stay where they are.",
-              Json.object().put("balance", on));
+      ObjectNode json = Json.object().put("balance", on);
+      String text =
+          on
+              ? "Copies and leaders spread over the nodes by themselves"
+              : "Copies and leaders stay where they are";
+      try (TidelineClient client = connection.connect()) {
+        if (pause == null) {
+          client.admin().setBalance(on);
+        } else {
+          client.admin().pauseBalance(pause);
+          json.put("off_for_ms", pause.toMillis());
+          text += " for " + Humans.duration(pause);
+        }
+      }
+      outputOptions.output(context).done(text + ".", json);
       return ExitCode.OK;
     }
   }

@@ -2,13 +2,17 @@ package io.tideline.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tideline.tools.Main;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.HelpCheck;
 import io.tideline.tools.cli.TestSurroundings;
+import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -97,6 +101,26 @@ class LabMainTest {
 
     assertThat(exitCode).isEqualTo(ExitCode.USAGE);
     assertThat(surroundings.err()).contains(reason);
+  }
+
+  @Test
+  void theLastLineOfASimulationHasItsFigures() throws IOException {
+    TestSurroundings surroundings = new TestSurroundings();
+
+    var _ =
+        commandLine(surroundings)
+            .execute("simulate --nodes 9 --partitions 180 --seed 5 --output json".split(" "));
+
+    JsonNode figures = new ObjectMapper().readTree(surroundings.out().lines().toList().getLast());
+    assertThat(figures.path("invariant_violations").asInt(-1)).isZero();
+    assertThat(figures.path("thrashing_max").isNumber()).isTrue();
+    assertThat(
+            List.of(
+                "imbalance_p99",
+                "bytes_moved_ratio",
+                "rack_loss_seconds",
+                "scheduler_cpu_us_per_decision"))
+        .allSatisfy(name -> assertThat(figures.path(name).asDouble()).as(name).isPositive());
   }
 
   private static CommandLine commandLine(TestSurroundings surroundings) {

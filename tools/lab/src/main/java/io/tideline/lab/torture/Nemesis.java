@@ -2,6 +2,8 @@ package io.tideline.lab.torture;
 
 import io.tideline.client.Identifier;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
@@ -46,6 +48,10 @@ final class Nemesis {
   private final Function<Random, Identifier> anyTimeline;
   private final Consumer<String> diary;
   private final Map<Fault, Integer> counts = new EnumMap<>(Fault.class);
+
+  /** Each comes once before any comes again, so that a short run has many kinds. */
+  private final List<Fault> due = new ArrayList<>();
+
   private int unexpectedExits;
 
   /**
@@ -71,7 +77,11 @@ final class Nemesis {
 
   /** Injects one fault and heals it. */
   void step() throws IOException, InterruptedException {
-    Fault fault = faults.get(random.nextInt(faults.size()));
+    if (due.isEmpty()) {
+      due.addAll(faults);
+      Collections.shuffle(due, random);
+    }
+    Fault fault = due.removeLast();
     int node = random.nextInt(cluster.size());
     int other = (node + 1 + random.nextInt(cluster.size() - 1)) % cluster.size();
     long millis = between(TROUBLE_MILLIS_MIN, TROUBLE_MILLIS_MAX);

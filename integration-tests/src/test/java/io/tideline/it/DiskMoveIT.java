@@ -22,7 +22,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -46,10 +45,9 @@ class DiskMoveIT {
     armed = Files.createDirectories(nodes.directory().resolve("failpoints"));
     data = nodes.directory().resolve("data");
     hdd = nodes.directory().resolve("hdd");
-    List<String> options = new ArrayList<>(NodeConfig.shortLived().jvmOptions());
-    options.addAll(List.of("-ea", "-da:com.alipay.sofa...", "-Dtideline.failpoints=" + armed));
     ServerProcess node =
-        nodes.start(new NodeConfig(options, Map.of()).with("node.disks", "hdd=" + hdd), data);
+        nodes.start(
+            NodeConfig.shortLived().withFailpoints(armed).with("node.disks", "hdd=" + hdd), data);
     try (TidelineClient client = client(node)) {
       client
           .stores()

@@ -4,11 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.StatusRuntimeException;
-import io.tideline.client.Entry;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.PartitionInfo;
 import io.tideline.client.PartitionStatus;
-import io.tideline.client.ScanSpec;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
@@ -25,6 +23,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -44,8 +44,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A node ends at each step of a split, a merge and a move, as in a power cut. Whatever was begun is
- * carried out or undone, nobody's writes are lost, and nothing is left lying about.
+ * A node ends at each step of a split, a merge, a move and a join, as in a power cut. Whatever was
+ * begun is carried out or undone, nobody's writes are lost, and nothing is left lying about.
  */
 @Tag("slow")
 class FailpointIT {
@@ -55,13 +55,16 @@ class FailpointIT {
   private static final int COPIES = 3;
   private static final Duration PATIENCE = Duration.ofSeconds(90);
 
+  private static final NodeConfig CONFIG =
+      NodeConfig.shortLived().with("raft.election_timeout_ms", 1_000);
+
   private static final boolean FULL = "full".equals(System.getProperty("tideline.scale"));
 
-  /** How often a node ends at each step. */
-  private static final int ROUNDS = FULL ? 5 : 1;
+  /** How often a node ends at each step; {@code -Dtideline.rounds=N} chooses. */
+  private static final int ROUNDS = Integer.getInteger("tideline.rounds", FULL ? 5 : 1);
 
   /** The small run takes one step in so many; {@code -Dseed=N} chooses which. */
-  private static final int SMALL_PART = 8;
+  private static final int SMALL_PART = 17;
 
   private static final List<TimelineKey> TIMELINES =
       IntStream.range(0, 100).mapToObj(i -> TimelineKey.of(STORE, "t%03d".formatted(i))).toList();
@@ -78,80 +81,81 @@ class FailpointIT {
     TARGET,
     /** The node that loses one; it leads. */
     SOURCE,
-    CATALOG_LEADER
+    CATALOG_LEADER,
+    CATALOG_FOLLOWER
   }
 
   private enum Change {
     SPLIT,
     MERGE,
-    MOVE
+    MOVE,
+    /** Of all partitions on a node: for the catalog, that is its snapshot. */
+    FLUSH,
+    /** A further node joins, and is removed again. */
+    JOIN
   }
 
   private record Step(Failpoint point, Change change, Victim victim) {
-
-    /**
-     * Whether others take over from the node that carried the split out. They wait for it for a
-     * minute, so the small run leaves that out.
-     */
-    boolean takesLong() {
-      return change == Change.SPLIT
-          && (victim == Victim.ASKED_LEADER || victim == Victim.ASKED_FOLLOWER);
-    }
 
     /** Whether another node may do this: the catalog's leader, if copies have to move first. */
     boolean mayPass() {
       return change == Change.MERGE
           && (victim == Victim.ASKED_LEADER || victim == Victim.ASKED_FOLLOWER);
     }
-
-    static Step split(Failpoint point, Victim victim) {
-      return new Step(point, Change.SPLIT, victim);
-    }
-
-    static Step merge(Failpoint point, Victim victim) {
-      return new Step(point, Change.MERGE, victim);
-    }
-
-    static Step move(Failpoint point, Victim victim) {
-      return new Step(point, Change.MOVE, victim);
-    }
   }
 
+  // Nodes that come to a step, as leader and as follower.
+  private static final Victim[] ASKED = {Victim.ASKED_LEADER, Victim.ASKED_FOLLOWER};
+  private static final Victim[] HOLDERS = {Victim.LEADER, Victim.FOLLOWER};
+  private static final Victim[] CATALOG = {Victim.CATALOG_LEADER, Victim.CATALOG_FOLLOWER};
+
+  /** Only a leader comes to the steps of a move, whether its own copy leaves or another one. */
+  private static final Victim[] MOVERS = {Victim.SOURCE, Victim.LEADER};
+
   private static final List<Step> STEPS =
-      List.of(
-          Step.split(Failpoint.SPLIT_PLANNED, Victim.ASKED_LEADER),
-          Step.split(Failpoint.SPLIT_PREPARED, Victim.ASKED_FOLLOWER),
-          Step.split(Failpoint.SPLIT_COMMITTED, Victim.LEADER),
-          Step.split(Failpoint.SPLIT_COMMITTED, Victim.FOLLOWER),
-          Step.split(Failpoint.SPLIT_PARTS_MADE, Victim.LEADER),
-          Step.split(Failpoint.SPLIT_GROUP_BEGUN, Victim.FOLLOWER),
-          Step.split(Failpoint.SPLIT_MADE, Victim.LEADER),
-          Step.split(Failpoint.SPLIT_MADE, Victim.FOLLOWER),
-          Step.split(Failpoint.SPLIT_SERVING, Victim.ASKED_LEADER),
-          Step.split(Failpoint.SPLIT_ENDED, Victim.ASKED_FOLLOWER),
-          Step.split(Failpoint.SPLIT_FORGOTTEN, Victim.CATALOG_LEADER),
-          Step.split(Failpoint.CATALOG_WRITTEN, Victim.CATALOG_LEADER),
-          Step.split(Failpoint.FILES_DELETED, Victim.FOLLOWER),
-          Step.merge(Failpoint.MERGE_PLANNED, Victim.ASKED_LEADER),
-          Step.merge(Failpoint.MERGE_SEAL_APPLIED, Victim.LEADER),
-          Step.merge(Failpoint.MERGE_SEAL_APPLIED, Victim.FOLLOWER),
-          Step.merge(Failpoint.MERGE_SEALED, Victim.ASKED_FOLLOWER),
-          Step.merge(Failpoint.MERGE_DECIDED, Victim.ASKED_LEADER),
-          Step.merge(Failpoint.MERGE_FILES_MADE, Victim.LEADER),
-          Step.merge(Failpoint.MERGE_MADE, Victim.FOLLOWER),
-          Step.move(Failpoint.MOVE_OPENED, Victim.TARGET),
-          Step.move(Failpoint.MOVE_FILES_ARRIVED, Victim.TARGET),
-          Step.move(Failpoint.MOVE_COPIED, Victim.SOURCE),
-          Step.move(Failpoint.MOVE_SERVING, Victim.SOURCE),
-          Step.move(Failpoint.MOVE_HANDING_OVER, Victim.SOURCE),
-          Step.move(Failpoint.MOVE_LEARNER_REMOVED, Victim.LEADER),
-          Step.move(Failpoint.MOVE_JOINT, Victim.LEADER),
-          Step.move(Failpoint.MOVE_JOINT, Victim.FOLLOWER),
-          Step.move(Failpoint.MOVE_REPLACED, Victim.LEADER),
-          Step.move(Failpoint.MOVE_ENDED, Victim.SOURCE),
-          Step.move(Failpoint.FILES_DELETED, Victim.SOURCE),
-          // Of neighbours whose copies are on different nodes after that.
-          Step.merge(Failpoint.MERGE_PLANNED, Victim.ASKED_FOLLOWER));
+      Stream.of(
+              at(Failpoint.SPLIT_PLANNED, Change.SPLIT, ASKED),
+              at(Failpoint.SPLIT_PREPARED, Change.SPLIT, ASKED),
+              at(Failpoint.SPLIT_COMMITTED, Change.SPLIT, HOLDERS),
+              at(Failpoint.SPLIT_PART_MADE, Change.SPLIT, HOLDERS),
+              at(Failpoint.SPLIT_PARTS_MADE, Change.SPLIT, HOLDERS),
+              at(Failpoint.SPLIT_GROUP_BEGUN, Change.SPLIT, HOLDERS),
+              at(Failpoint.SPLIT_MADE, Change.SPLIT, HOLDERS),
+              at(Failpoint.SPLIT_OPENED, Change.SPLIT, HOLDERS),
+              at(Failpoint.SPLIT_SERVING, Change.SPLIT, ASKED),
+              at(Failpoint.SPLIT_ENDED, Change.SPLIT, ASKED),
+              at(Failpoint.SPLIT_FORGOTTEN, Change.SPLIT, Victim.CATALOG_LEADER),
+              at(Failpoint.CATALOG_WRITTEN, Change.SPLIT, CATALOG),
+              at(Failpoint.FILES_DELETED, Change.MERGE, HOLDERS),
+              at(Failpoint.MERGE_SEAL_APPLIED, Change.MERGE, HOLDERS),
+              at(Failpoint.MERGE_SEALED, Change.MERGE, ASKED),
+              at(Failpoint.MERGE_DECIDED, Change.MERGE, ASKED),
+              at(Failpoint.MERGE_FILES_MADE, Change.MERGE, HOLDERS),
+              at(Failpoint.MERGE_MADE, Change.MERGE, HOLDERS),
+              at(Failpoint.MOVE_OPENED, Change.MOVE, Victim.TARGET),
+              at(Failpoint.MOVE_LEARNER_ADDED, Change.MOVE, MOVERS),
+              at(Failpoint.MOVE_SENDING, Change.MOVE, MOVERS),
+              at(Failpoint.MOVE_RECEIVING, Change.MOVE, Victim.TARGET),
+              at(Failpoint.MOVE_FILES_ARRIVED, Change.MOVE, Victim.TARGET),
+              at(Failpoint.MOVE_COPIED, Change.MOVE, MOVERS),
+              at(Failpoint.MOVE_SERVING, Change.MOVE, MOVERS),
+              at(Failpoint.MOVE_HANDING_OVER, Change.MOVE, Victim.SOURCE),
+              at(Failpoint.HAND_OVER_ASKED, Change.MOVE, Victim.SOURCE),
+              at(Failpoint.MOVE_LEARNER_REMOVED, Change.MOVE, Victim.LEADER),
+              at(Failpoint.MOVE_JOINT, Change.MOVE, HOLDERS),
+              at(Failpoint.MOVE_REPLACED, Change.MOVE, Victim.LEADER),
+              at(Failpoint.MOVE_ENDED, Change.MOVE, Victim.SOURCE),
+              at(Failpoint.FILES_DELETED, Change.MOVE, Victim.SOURCE),
+              // Of neighbours whose copies are on different nodes by now.
+              at(Failpoint.MERGE_PLANNED, Change.MERGE, ASKED),
+              at(Failpoint.FLUSHED, Change.FLUSH, CATALOG),
+              at(Failpoint.JOIN_RECORDED, Change.JOIN, CATALOG))
+          .flatMap(steps -> steps)
+          .toList();
+
+  private static Stream<Step> at(Failpoint point, Change change, Victim... victims) {
+    return Stream.of(victims).map(victim -> new Step(point, change, victim));
+  }
 
   @RegisterExtension final Nodes nodes = new Nodes();
 
@@ -162,6 +166,8 @@ class FailpointIT {
 
   /** Steps that another node did than the one that was to end. */
   private int passed;
+
+  private int guests;
 
   @Test
   void whateverANodeWasDoingWhenItEndedIsCarriedOutOrUndone() throws Exception {
@@ -190,11 +196,12 @@ class FailpointIT {
             throw new AssertionError("at " + step + ", round " + round, e);
           }
           writing.get();
+          System.out.printf("%tT round %d: %s%n", LocalTime.now(ZoneOffset.UTC), round, step);
           acks.putAll(writer.acks());
         }
       }
       assertThat(passed).as("steps at which no node ended").isLessThan(number / 8 + 1);
-      assertWritten(client, acks);
+      KeyedWriter.assertWritten(client, TIMELINES, acks);
       assertEqualReplicas(client);
     }
   }
@@ -203,11 +210,10 @@ class FailpointIT {
     if (FULL) {
       return STEPS;
     }
-    List<Step> quick = STEPS.stream().filter(step -> !step.takesLong()).toList();
-    int first = Math.floorMod(Integer.getInteger("seed", 0), SMALL_PART);
-    return IntStream.range(0, quick.size())
+    int first = Math.floorMod(Integer.getInteger("seed", 8), SMALL_PART);
+    return IntStream.range(0, STEPS.size())
         .filter(i -> i % SMALL_PART == first)
-        .mapToObj(quick::get)
+        .mapToObj(STEPS::get)
         .toList();
   }
 
@@ -215,10 +221,7 @@ class FailpointIT {
     List<String> members = Nodes.members(SIZE);
     for (int i = 0; i < SIZE; i++) {
       Files.createDirectories(armed(i));
-      List<String> options = new ArrayList<>(NodeConfig.shortLived().jvmOptions());
-      options.addAll(List.of("-ea", "-da:com.alipay.sofa...", "-Dtideline.failpoints=" + armed(i)));
-      NodeConfig config = new NodeConfig(options, Map.of()).with("raft.election_timeout_ms", 1_000);
-      cluster.add(nodes.launchMember(i, members, config, data(i)));
+      cluster.add(nodes.launchMember(i, members, CONFIG.withFailpoints(armed(i)), data(i)));
     }
     cluster.forEach(ServerProcess::awaitReady);
   }
@@ -264,9 +267,11 @@ class FailpointIT {
           case ASKED_LEADER, LEADER, SOURCE -> leader;
           case ASKED_FOLLOWER, FOLLOWER -> follower;
           case TARGET -> target;
-          case CATALOG_LEADER -> catalogLeader(client);
+          case CATALOG_LEADER -> ofCatalog(client, "LEADER");
+          case CATALOG_FOLLOWER -> ofCatalog(client, "FOLLOWER");
         };
-    int asked = step.victim() == Victim.ASKED_FOLLOWER ? follower : leader;
+    int asked =
+        step.victim() == Victim.ASKED_FOLLOWER || step.change() == Change.FLUSH ? victim : leader;
     int source =
         step.victim() == Victim.SOURCE
             ? leader
@@ -292,6 +297,8 @@ class FailpointIT {
                           operator, client, id, partitions.get(partitions.indexOf(partition) + 1));
                   case MOVE ->
                       move(operator, id, cluster.get(source).name(), cluster.get(target).name());
+                  case FLUSH -> operator.admin().flushPartitions();
+                  case JOIN -> joinAndLeave(cluster.get(victim), client);
                 }
               } catch (TidelineException ended) {
                 // With the node that was asked, as a rule; what becomes of it is seen below.
@@ -320,9 +327,30 @@ class FailpointIT {
     switch (step.change()) {
       case SPLIT -> starts.add(middle);
       case MERGE -> starts.remove(end(start));
-      case MOVE -> {}
+      case MOVE, FLUSH, JOIN -> {}
     }
     await("no change is under way").atMost(PATIENCE).until(() -> isSettled(client));
+  }
+
+  /** The new node asks the same one until that is back. */
+  private void joinAndLeave(ServerProcess asked, TidelineClient client) {
+    String name = "guest-" + ++guests;
+    try (ServerProcess _ =
+        nodes.start(CONFIG.with("node.id", name).with("cluster.join", asked.endpoint()))) {
+      await(name + " is listed once")
+          .atMost(PATIENCE)
+          .until(
+              () ->
+                  client.admin().nodes().stream().filter(n -> n.nodeId().equals(name)).count()
+                      == 1);
+      await(name + " is removed")
+          .atMost(PATIENCE)
+          .ignoreExceptionsMatching(
+              failed ->
+                  failed instanceof TidelineException e
+                      && (e.isRetryable() || e.isOutcomeUnknown()))
+          .until(() -> client.admin().removeNode(name).size() == SIZE);
+    }
   }
 
   /** Asks again while the node still deletes the copy that it had until the step before. */
@@ -392,10 +420,10 @@ class FailpointIT {
     return Integer.parseInt(nodeId.substring(nodeId.indexOf('-') + 1)) - 1;
   }
 
-  private int catalogLeader(TidelineClient client) {
+  private int ofCatalog(TidelineClient client, String role) {
     return client.admin().replicas("").replicas().stream()
         .filter(replica -> replica.partition().partitionId() == 0)
-        .filter(replica -> replica.role().equals("LEADER"))
+        .filter(replica -> replica.role().equals(role))
         .map(replica -> place(replica.nodeId()))
         .findFirst()
         .orElseThrow();
@@ -449,24 +477,6 @@ class FailpointIT {
           .filter(name -> name.matches("[0-9]+"))
           .forEach(names::add);
       return names;
-    }
-  }
-
-  /** What was acknowledged is there, once, under the id that was told. */
-  private static void assertWritten(TidelineClient client, Map<String, KeyedWriter.Ack> acks) {
-    for (TimelineKey timeline : TIMELINES) {
-      Map<String, Long> there = new TreeMap<>();
-      long expected = 1;
-      for (Entry entry : client.scan(ScanSpec.of(timeline))) {
-        assertThat(entry.sequenceId()).isEqualTo(expected++);
-        String text = entry.message().getString("text").orElseThrow();
-        assertThat(there.put(text, entry.sequenceId())).as("%s is there twice", text).isNull();
-      }
-      Map<String, Long> told = new TreeMap<>();
-      acks.values().stream()
-          .filter(ack -> ack.timeline().equals(timeline))
-          .forEach(ack -> told.put(ack.text(), ack.result().sequenceId()));
-      assertThat(there).isEqualTo(told);
     }
   }
 

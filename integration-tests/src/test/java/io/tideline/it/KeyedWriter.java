@@ -1,10 +1,13 @@
 package io.tideline.it;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.AppendItem;
 import io.tideline.client.AppendResult;
+import io.tideline.client.Entry;
 import io.tideline.client.Message;
+import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
@@ -12,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -33,6 +37,7 @@ final class KeyedWriter implements Callable<Void> {
   private final int messages;
   private final AtomicLong progress;
   private final Map<String, Ack> acks = new ConcurrentHashMap<>();
+  private volatile boolean stopped;
 
   /**
    * @param timelines written to in turn; other writers may write to them as well
@@ -53,7 +58,7 @@ final class KeyedWriter implements Callable<Void> {
 
   @Override
   public Void call() {
-    for (int i = 0; i < messages; i++) {
+    for (int i = 0; i < messages && !stopped; i++) {
       TimelineKey timeline = timelines.get(i % timelines.size());
       String text = name + "-" + i;
       AppendItem item = AppendItem.of(timeline, Message.of("text", text)).withMessageKey(text);
@@ -84,5 +89,29 @@ final class KeyedWriter implements Callable<Void> {
 
   Map<String, Ack> acks() {
     return acks;
+  }
+
+  /** Has it end after the message that it is at. */
+  void stop() {
+    stopped = true;
+  }
+
+  /** What was acknowledged is there, once, under the id that was told. */
+  static void assertWritten(
+      TidelineClient client, List<TimelineKey> timelines, Map<String, Ack> acks) {
+    for (TimelineKey timeline : timelines) {
+      Map<String, Long> there = new TreeMap<>();
+      long expected = 1;
+      for (Entry entry : client.scan(ScanSpec.of(timeline))) {
+        assertThat(entry.sequenceId()).isEqualTo(expected++);
+        String text = entry.message().getString("text").orElseThrow();
+        assertThat(there.put(text, entry.sequenceId())).as("%s is there twice", text).isNull();
+      }
+      Map<String, Long> told = new TreeMap<>();
+      acks.values().stream()
+          .filter(ack -> ack.timeline().equals(timeline))
+          .forEach(ack -> told.put(ack.text(), ack.result().sequenceId()));
+      assertThat(there).isEqualTo(told);
+    }
   }
 }

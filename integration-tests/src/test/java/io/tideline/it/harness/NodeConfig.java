@@ -2,6 +2,7 @@ package io.tideline.it.harness;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +44,13 @@ public record NodeConfig(List<String> jvmOptions, Map<String, Object> settings) 
     Map<String, Object> changed = new TreeMap<>(settings);
     changed.put(key, value);
     return new NodeConfig(jvmOptions, changed);
+  }
+
+  /** The node ends at each {@code Failpoint} of whose name there is a file in the directory. */
+  public NodeConfig withFailpoints(Path armed) {
+    List<String> options = new ArrayList<>(jvmOptions);
+    options.addAll(List.of("-ea", "-da:com.alipay.sofa...", "-Dtideline.failpoints=" + armed));
+    return new NodeConfig(options, settings);
   }
 
   /** The configuration file; JSON, which is YAML as well. */

@@ -120,10 +120,15 @@ public final class Nodes
     return launch(config, directory.resolve("data-" + (started.size() + 1)));
   }
 
-  /** As {@link #launch(NodeConfig)}, on the given data directory. */
-  public ServerProcess launch(NodeConfig config, Path dataDirectory) {
+  /**
+   * As {@link #launch(NodeConfig)}, on the given data directory.
+   *
+   * @param options of the command line, for this start alone
+   */
+  public ServerProcess launch(NodeConfig config, Path dataDirectory, String... options) {
     String name = "node-" + (started.size() + 1);
-    ServerProcess node = new ServerProcess(name, directory, dataDirectory, config);
+    ServerProcess node =
+        new ServerProcess(name, directory, dataDirectory, config, List.of(options));
     started.add(node);
     return node;
   }

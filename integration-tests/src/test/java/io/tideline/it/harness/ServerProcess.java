@@ -45,8 +45,10 @@ public final class ServerProcess implements AutoCloseable {
   /**
    * @param directory for log and configuration file
    * @param dataDirectory the node's data
+   * @param options of the command line, for the first start alone
    */
-  ServerProcess(String name, Path directory, Path dataDirectory, NodeConfig config) {
+  ServerProcess(
+      String name, Path directory, Path dataDirectory, NodeConfig config, List<String> options) {
     this.name = name;
     this.directory = directory;
     this.dataDirectory = dataDirectory;
@@ -55,7 +57,7 @@ public final class ServerProcess implements AutoCloseable {
     this.grpcPort =
         config.settings().get("grpc.port") instanceof Integer port ? port : Ports.free();
     this.wire = new Wire(HOST, grpcPort);
-    this.process = launch(List.of());
+    this.process = launch(options);
   }
 
   private ChildProcess launch(List<String> options) {

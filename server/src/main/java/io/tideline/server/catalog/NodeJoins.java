@@ -18,6 +18,7 @@ import io.tideline.server.cluster.Joins;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.Peers;
+import io.tideline.server.failpoint.Failpoint;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.GroupMembers;
 import io.tideline.server.replica.PartitionReplica;
@@ -84,6 +85,7 @@ final class NodeJoins implements Joins {
     if (known.isEmpty() || !known.get().getDataId().equals(node.getDataId())) {
       requireNotRunning(node);
       add(node);
+      Failpoint.JOIN_RECORDED.pass();
       if (known(node.getNodeId()).filter(n -> n.getDataId().equals(node.getDataId())).isEmpty()) {
         throw Status.UNAVAILABLE
             .withDescription("this node has not applied the join yet")

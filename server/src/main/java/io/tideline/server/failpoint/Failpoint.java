@@ -12,6 +12,10 @@ import org.jspecify.annotations.Nullable;
 public enum Failpoint {
   /** The catalog has a change in its engine, and nobody was answered. */
   CATALOG_WRITTEN,
+  /** The files of a partition, or of the catalog, have what was in memory; the log is not cut. */
+  FLUSHED,
+  /** The catalog has a new node, which was not answered. */
+  JOIN_RECORDED,
 
   /** The catalog has the plan of a split. */
   SPLIT_PLANNED,
@@ -19,12 +23,16 @@ public enum Failpoint {
   SPLIT_PREPARED,
   /** The entry that splits the partition is committed; a replica begins to apply it. */
   SPLIT_COMMITTED,
+  /** The engine of the first successor is there, and not yet those of the others. */
+  SPLIT_PART_MADE,
   /** The engines of the successors are there. */
   SPLIT_PARTS_MADE,
   /** The log knows the group of the first successor, and not yet those of the others. */
   SPLIT_GROUP_BEGUN,
   /** All of the successors is durable, and none runs. */
   SPLIT_MADE,
+  /** A successor runs, and this node has not had it elect a leader. */
+  SPLIT_OPENED,
   /** The successors take writes, and the catalog does not say so. */
   SPLIT_SERVING,
   /** The catalog has the successors in the partition's place. */
@@ -49,6 +57,12 @@ public enum Failpoint {
 
   /** A new copy runs, empty. */
   MOVE_OPENED,
+  /** The group has the new copy as a member without a vote. */
+  MOVE_LEARNER_ADDED,
+  /** Some bytes of a file were read for another node, and not sent. */
+  MOVE_SENDING,
+  /** Some bytes of another copy's files have arrived. */
+  MOVE_RECEIVING,
   /** Files of another copy have arrived and are not in use. */
   MOVE_FILES_ARRIVED,
   /** The new copy has everything, and the catalog does not say so. */
@@ -57,6 +71,8 @@ public enum Failpoint {
   MOVE_SERVING,
   /** The copy that is to leave leads, and is about to hand over. */
   MOVE_HANDING_OVER,
+  /** The leader has asked another member to take over, and has no answer. */
+  HAND_OVER_ASKED,
   /** The new copy was taken out of the group, to come back with a vote. */
   MOVE_LEARNER_REMOVED,
   /** The log has the entry of both the old and the new members. */

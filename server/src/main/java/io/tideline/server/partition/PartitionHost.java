@@ -501,6 +501,7 @@ public final class PartitionHost {
       } else {
         reopen(id, placed, options);
       }
+      Failpoint.SPLIT_OPENED.pass();
       election.ifPresent(first -> find(id).ifPresent(replica -> replica.elect(first)));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -101,7 +101,10 @@ final class SuccessorsHere implements Successors {
       parts.add(new EnginePart(path.apply(id), KeyRange.between(start, end), position, members));
       start = end;
     }
-    engine.split(parts, Set.of(RecordTables.PARTITION));
+    for (EnginePart part : parts) {
+      engine.split(List.of(part), Set.of(RecordTables.PARTITION));
+      Failpoint.SPLIT_PART_MADE.pass();
+    }
     Failpoint.SPLIT_PARTS_MADE.pass();
     // Last: a group that the log knows has its files.
     for (long id : ids(split)) {

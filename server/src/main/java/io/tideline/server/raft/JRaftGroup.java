@@ -435,6 +435,7 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
       List<PeerId> learner = List.of(in);
       if (!members.getLearners().contains(in)) {
         change(done -> node.addLearners(learner, done));
+        Failpoint.MOVE_LEARNER_ADDED.pass();
       }
       return hasAll(node, in) ? Replacement.COPIED : Replacement.COPYING;
     }

@@ -31,6 +31,7 @@ import com.alipay.sofa.jraft.rpc.RpcResponseClosureAdapter;
 import com.alipay.sofa.jraft.util.RpcFactoryHelper;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
+import io.tideline.server.failpoint.Failpoint;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -345,7 +346,9 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
   @Override
   public Status transferLeadershipTo(PeerId peer) {
     handedOverTerm = NodeFacts.of(this).term();
-    return super.transferLeadershipTo(peer);
+    Status asked = super.transferLeadershipTo(peer);
+    Failpoint.HAND_OVER_ASKED.pass();
+    return asked;
   }
 
   /**

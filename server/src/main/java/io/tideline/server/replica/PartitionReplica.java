@@ -1080,6 +1080,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
           .flush()
           .whenComplete(
               (flushed, error) -> {
+                Failpoint.FLUSHED.pass();
                 // A flush before the constructor's end is sampled by the host, soon.
                 if (error == null && joined.isDone() && !joined.isCompletedExceptionally()) {
                   var _ = sampleUnflushed();

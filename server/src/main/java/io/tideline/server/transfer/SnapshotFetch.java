@@ -7,6 +7,7 @@ import io.tideline.lsm.EngineSnapshot.FileInfo;
 import io.tideline.lsm.SnapshotReceiver;
 import io.tideline.lsm.fs.DiskFullException;
 import io.tideline.lsm.fs.FileSystem;
+import io.tideline.server.failpoint.Failpoint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -285,6 +286,7 @@ public final class SnapshotFetch {
       }
       shared.receivedBytes().addAndGet(length);
       offset += length;
+      Failpoint.MOVE_RECEIVING.pass();
     }
     receiving.lock();
     try {

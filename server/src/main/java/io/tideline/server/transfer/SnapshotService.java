@@ -17,6 +17,7 @@ import io.tideline.proto.internal.v1.SnapshotFile;
 import io.tideline.proto.internal.v1.SnapshotServiceGrpc;
 import io.tideline.proto.internal.v1.WithdrawSnapshotRequest;
 import io.tideline.proto.internal.v1.WithdrawSnapshotResponse;
+import io.tideline.server.failpoint.Failpoint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -96,6 +97,7 @@ final class SnapshotService extends SnapshotServiceGrpc.SnapshotServiceImplBase 
           }
           CRC32C crc = new CRC32C();
           crc.update(bytes);
+          Failpoint.MOVE_SENDING.pass();
           sentBytes.addAndGet(length);
           sentBytesOf.merge(request.getPartitionId(), (long) length, Long::sum);
           return ReadSnapshotResponse.newBuilder()

@@ -11,6 +11,7 @@ import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
+import io.tideline.it.harness.ChildProcess;
 import io.tideline.it.harness.NodeConfig;
 import io.tideline.it.harness.Nodes;
 import io.tideline.it.harness.ServerProcess;
@@ -297,7 +298,7 @@ class FailpointIT {
                           operator, client, id, partitions.get(partitions.indexOf(partition) + 1));
                   case MOVE ->
                       move(operator, id, cluster.get(source).name(), cluster.get(target).name());
-                  case FLUSH -> operator.admin().flushPartitions();
+                  case FLUSH -> flushUntilEnd(operator, client, cluster.get(victim));
                   case JOIN -> joinAndLeave(cluster.get(victim), client);
                 }
               } catch (TidelineException ended) {
@@ -330,6 +331,20 @@ class FailpointIT {
       case MOVE, FLUSH, JOIN -> {}
     }
     await("no change is under way").atMost(PATIENCE).until(() -> isSettled(client));
+  }
+
+  /** A flush does nothing unless a change has reached the node since the last one. */
+  private static void flushUntilEnd(
+      TidelineClient operator, TidelineClient others, ServerProcess node) {
+    ChildProcess life = node.process();
+    await("a flush ends " + node.name())
+        .atMost(PATIENCE)
+        .until(
+            () -> {
+              others.admin().pauseBalance(Duration.ofDays(1));
+              operator.admin().flushPartitions();
+              return !life.isAlive();
+            });
   }
 
   /** The new node asks the same one until that is back. */

@@ -8,12 +8,13 @@ import io.tideline.it.harness.Cli;
 import io.tideline.it.harness.Launcher;
 import io.tideline.it.harness.Nodes;
 import java.io.IOException;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A short torture: three processes, faults any user may inject, reads of every kind, every promise
+ * Short tortures: real processes, faults any user may inject, reads of every kind, every promise
  * checked.
  */
 @Tag("slow")
@@ -23,21 +24,30 @@ class TortureIT {
 
   @Test
   void threeNodesKeepTheirPromisesWhileOneAfterTheOtherIsKilledAndPaused() throws IOException {
+    JsonNode result = torture("--nodes 3 --seconds 15 --faults kill,pause --seed 56 --lease-reads");
+
+    assertThat(result.path("lease_reads").asBoolean()).isTrue();
+    assertThat(result.path("world").asText()).startsWith("world 56: ");
+  }
+
+  @Test
+  void fiveNodesDoWhilePartitionsAndMembersChange() throws IOException {
+    JsonNode result =
+        torture("--nodes 5 --seconds 40 --faults split,merge,move,leave,join --changes 3 --seed 3");
+
+    assertThat(
+            Stream.of("splits", "merges", "moves")
+                .mapToInt(kind -> result.path(kind).asInt())
+                .sum())
+        .isEqualTo(3);
+  }
+
+  /** Returns the figures of a run that has kept all promises. */
+  private JsonNode torture(String options) throws IOException {
     Cli.Result torture =
         Launcher.ofThisCheckout(nodes.directory())
-            .run(
-                "torture",
-                "--nodes",
-                "3",
-                "--seconds",
-                "15",
-                "--faults",
-                "kill,pause",
-                "--seed",
-                "56",
-                "--lease-reads",
-                "--output",
-                "json");
+            .shortLived()
+            .run(("torture " + options + " --output json").split(" "));
 
     assertThat(torture.exitCode()).as(torture.output()).isZero();
     String[] lines = torture.output().strip().split("\n");
@@ -45,8 +55,6 @@ class TortureIT {
     assertThat(result.path("acked").asLong()).as(torture.output()).isPositive();
     assertThat(result.path("faults").asInt()).isPositive();
     assertThat(result.path("session_reads").asLong()).isPositive();
-    assertThat(result.path("lease_reads").asBoolean()).isTrue();
-    assertThat(result.path("world").asText()).startsWith("world 56: ");
     for (String count :
         new String[] {
           "lost",
@@ -62,5 +70,6 @@ class TortureIT {
       assertThat(result.path(count).asLong(-1)).as(count).isZero();
     }
     assertThat(result.path("worst_write_gap_ms").asLong()).isPositive();
+    return result;
   }
 }

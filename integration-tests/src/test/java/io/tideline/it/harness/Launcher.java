@@ -64,10 +64,19 @@ public final class Launcher {
 
   /** The same, with further options for its JVM. */
   public Launcher withJavaOptions(String options) {
+    return with("TIDELINE_JAVA_OPTS", options);
+  }
+
+  /** The same, with JVMs that start sooner and work slower, also those that it starts. */
+  public Launcher shortLived() {
+    return with("JAVA_TOOL_OPTIONS", String.join(" ", NodeConfig.SHORT_LIFE));
+  }
+
+  private Launcher with(String variable, String value) {
     ProcessBuilder changed = new ProcessBuilder();
     changed.environment().clear();
     changed.environment().putAll(template.environment());
-    changed.environment().put("TIDELINE_JAVA_OPTS", options);
+    changed.environment().put(variable, value);
     return new Launcher(script, directory, changed);
   }
 

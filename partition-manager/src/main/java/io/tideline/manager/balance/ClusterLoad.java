@@ -82,7 +82,11 @@ public final class ClusterLoad {
       led.add(id);
       OfPartition told =
           new OfPartition(
-              node, partition.getTerm(), partition.getBytes(), partition.getWriteLoad(), partition.getReadLoad());
+              node,
+              partition.getTerm(),
+              partition.getBytes(),
+              partition.getWriteLoad(),
+              partition.getReadLoad());
       if (!isOvertaken(told, partition(id), nowMillis) && !told.equals(partitions.put(id, told))) {
         changed.add(id);
       }

@@ -107,7 +107,9 @@ final class MoveScheduler {
   private Collection<String> serving(Collection<String> alive, long now) {
     return now - leadsSinceMillis < ClusterLoad.REPORT_MILLIS_MAX
         ? alive // They have had no time to report.
-        : alive.stream().filter(node -> load.hasHeard(node, now - ClusterLoad.REPORT_MILLIS_MAX)).toList();
+        : alive.stream()
+            .filter(node -> load.hasHeard(node, now - ClusterLoad.REPORT_MILLIS_MAX))
+            .toList();
   }
 
   /** All at once, so that they share entries of the log; returns when the catalog has answered. */

@@ -79,6 +79,7 @@ class GrowthIT {
     run(0, "store alter chat --replicas 3");
     awaitCalm(client, () -> copies(client).values().stream().allMatch(count -> count == 3));
 
+    assertThat(run(1, "cluster balance off --for 366d")).contains("off_for_ms");
     assertThat(run(0, "cluster balance off --for 1h")).contains("stay where they are for 1 h");
     joinTwo();
     assertThat(run(0, "cluster plan")).contains("not evened out until");

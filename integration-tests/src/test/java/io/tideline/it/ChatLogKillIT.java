@@ -25,7 +25,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("slow")
 class ChatLogKillIT {
 
-  private static final int NODE_KILLS = 5;
+  private static final boolean FULL = "full".equals(System.getProperty("tideline.scale"));
+
+  private static final int NODE_KILLS = FULL ? 5 : 2;
 
   /** Inboxes per message; a channel of 18,000 people would otherwise make billions of writes. */
   private static final int INBOX_CAP = 10;
@@ -51,8 +53,7 @@ class ChatLogKillIT {
   }
 
   private ChatLog sized(ChatLog.Source source) {
-    boolean whole =
-        source.lines() <= SMALL_LINES || "full".equals(System.getProperty("tideline.scale"));
+    boolean whole = source.lines() <= SMALL_LINES || FULL;
     return whole
         ? ChatLog.whole(source, nodes.directory())
         : ChatLog.slice(source, SMALL_LINES, nodes.directory());

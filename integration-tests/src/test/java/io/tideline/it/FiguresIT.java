@@ -38,12 +38,14 @@ class FiguresIT {
 
   private static final Path FIGURES = Path.of("target", "figures.txt");
 
-  /** Enough for a rate, unless {@code -Dtideline.scale=full} asks for the whole log. */
-  private static final int SMALL_LINES = 20_000;
+  /** Else it only shows that measuring works: other tests run at the same time. */
+  private static final boolean FULL = "full".equals(System.getProperty("tideline.scale"));
+
+  private static final int SMALL_LINES = 3_000;
 
   private static final int INBOX_CAP = 10;
-  private static final int CALLS = 5_000;
-  private static final int WARM_UP_CALLS = 2_000;
+  private static final int CALLS = FULL ? 5_000 : 500;
+  private static final int WARM_UP_CALLS = FULL ? 2_000 : 200;
   private static final int PULL_ENTRIES = 20;
 
   @RegisterExtension final Nodes nodes = new Nodes();
@@ -51,7 +53,7 @@ class FiguresIT {
   @Test
   void importAppendPullAndRestart() throws IOException {
     ChatLog log =
-        "full".equals(System.getProperty("tideline.scale"))
+        FULL
             ? ChatLog.whole(ChatLog.Source.UBUNTU_IRC, nodes.directory())
             : ChatLog.slice(ChatLog.Source.UBUNTU_IRC, SMALL_LINES, nodes.directory());
     ChatModel model = ChatModel.of(log, INBOX_CAP);

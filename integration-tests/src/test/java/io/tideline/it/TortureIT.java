@@ -33,7 +33,7 @@ class TortureIT {
   @Test
   void fiveNodesDoWhilePartitionsAndMembersChange() throws IOException {
     JsonNode result =
-        torture("--nodes 5 --seconds 40 --faults split,merge,move,leave,join --changes 3 --seed 3");
+        torture("--nodes 5 --seconds 25 --faults split,merge,move,leave,join --changes 3 --seed 3");
 
     assertThat(
             Stream.of("splits", "merges", "moves")

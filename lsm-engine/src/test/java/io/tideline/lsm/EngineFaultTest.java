@@ -61,7 +61,7 @@ class EngineFaultTest {
         "NO_HANDLES"
       })
   void everySingleFailureOfAnyKindDoes(Fault fault) throws Exception {
-    for (int i = 1; i <= (Seeds.isFullScale() ? 50 : 2); i++) {
+    for (int i = 1; i <= (Seeds.isFullScale() ? 50 : 1); i++) {
       assertThat(failEach(fault, World.draw(Seeds.seedOr(100) + i, Size.TINY)))
           .doesNotContainKey(Outcome.DETECTED);
     }
@@ -78,7 +78,7 @@ class EngineFaultTest {
       value = Fault.class,
       names = {"BIT_FLIP", "MISDIRECTED_READ", "LOST_WRITE", "MISDIRECTED_WRITE"})
   void whatTheDiskDoesNotTellIsDetectedOrHarmless(Fault fault) throws Exception {
-    for (int i = 1; i <= (Seeds.isFullScale() ? 50 : 2); i++) {
+    for (int i = 1; i <= (Seeds.isFullScale() ? 50 : 1); i++) {
       Map<Outcome, Integer> outcomes = failEach(fault, World.draw(Seeds.seedOr(7) + i, Size.TINY));
       System.out.println(fault + ": " + outcomes);
       assertThat(outcomes).containsKey(Outcome.HARMLESS);

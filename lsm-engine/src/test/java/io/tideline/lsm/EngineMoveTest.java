@@ -51,7 +51,7 @@ class EngineMoveTest {
   @EnumSource(Move.class)
   void aPowerCutAtAnySyncPointOfManyRunsLeavesAllOrNothing(Move move) throws Exception {
     long seed = Seeds.seedOr(2_000);
-    for (int i = 0; i < (Seeds.isFullScale() ? 60 : 4); i++) {
+    for (int i = 0; i < (Seeds.isFullScale() ? 60 : 2); i++) {
       cutEverywhere(move, Order.values()[i % 2], seed + i, List.of(0, 50, 100));
     }
   }

@@ -1,5 +1,6 @@
 package io.tideline.it.harness;
 
+import io.tideline.server.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileVisitResult;
@@ -153,7 +154,15 @@ public final class Nodes
   public static List<String> members(int count) {
     return IntStream.rangeClosed(1, count)
         .mapToObj(
-            i -> "node-" + i + "=" + ServerProcess.HOST + ":" + Ports.free() + "/" + Ports.free())
+            i ->
+                "node-"
+                    + i
+                    + "="
+                    + ServerProcess.HOST
+                    + ":"
+                    + FreePorts.take()
+                    + "/"
+                    + FreePorts.take())
         .toList();
   }
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.tideline.server.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -36,8 +37,8 @@ public final class ServerProcess implements AutoCloseable {
   private final Path dataDirectory;
   private final NodeConfig config;
   private final int grpcPort;
-  private final int raftPort = Ports.free();
-  private final int httpPort = Ports.free();
+  private final int raftPort = FreePorts.take();
+  private final int httpPort = FreePorts.take();
   private final Wire wire;
   private ChildProcess process;
   private Duration startup = Duration.ZERO;
@@ -55,7 +56,7 @@ public final class ServerProcess implements AutoCloseable {
     this.config = config;
     // The members of a cluster are told of before they start.
     this.grpcPort =
-        config.settings().get("grpc.port") instanceof Integer port ? port : Ports.free();
+        config.settings().get("grpc.port") instanceof Integer port ? port : FreePorts.take();
     this.wire = new Wire(HOST, grpcPort);
     this.process = launch(options);
   }

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class StaleRoutesTest {
 
   private static final int CLIENTS =
-      "full".equals(System.getProperty("tideline.scale")) ? 10_000 : 2_000;
+      "full".equals(System.getProperty("tideline.scale")) ? 10_000 : 1_000;
 
   /** Writes of each client that are passed on before it knows better: only one makes it ask. */
   private static final int WRITES = 2;

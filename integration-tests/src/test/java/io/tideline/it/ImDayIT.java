@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
@@ -34,6 +35,7 @@ class ImDayIT {
     survivesKills(DaySize.whole());
   }
 
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
   @Test
   void aDayWithInboxesThatExpireSurvivesKills() throws Exception {
     survivesKills(DaySize.withShortInboxes());

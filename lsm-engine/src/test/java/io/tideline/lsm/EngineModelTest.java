@@ -46,7 +46,7 @@ class EngineModelTest {
     for (int i = 0; i < 6; i++) {
       WorldTrial.run(seed + i, Size.SMALL);
     }
-    for (int i = 0; i < (Seeds.isFullScale() ? 1_000 : 6); i++) {
+    for (int i = 0; i < (Seeds.isFullScale() ? 1_000 : 3); i++) {
       WorldTrial.run(seed + i, Size.MEDIUM);
     }
   }

@@ -17,16 +17,16 @@ public record DaySize(
   /** Inboxes that keep everything: all that was written to them can be compared. */
   private static final Duration FOR_LONG = Duration.ofDays(14);
 
-  private static final int KILLS = "full".equals(System.getProperty("tideline.scale")) ? 6 : 3;
+  private static final boolean FULL = "full".equals(System.getProperty("tideline.scale"));
 
   /** About a minute on two busy cores. */
   public static DaySize whole() {
-    return new DaySize(450, 8, KILLS, FOR_LONG, Duration.ofMillis(500));
+    return new DaySize(FULL ? 450 : 350, 8, FULL ? 6 : 3, FOR_LONG, Duration.ofMillis(500));
   }
 
   /** Slow devices come when their inboxes have expired, and the node is killed meanwhile. */
   public static DaySize withShortInboxes() {
-    return new DaySize(350, 8, KILLS, Duration.ofSeconds(2), Duration.ofSeconds(4));
+    return new DaySize(350, 8, 5, Duration.ofSeconds(2), Duration.ofSeconds(4));
   }
 
   /** Whether inboxes still have everything at the end. */

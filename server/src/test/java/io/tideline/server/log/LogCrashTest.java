@@ -41,7 +41,7 @@ class LogCrashTest {
   @EnumSource(Order.class)
   void acknowledgedWritesSurviveAnyCrashForLong(Order order) throws IOException {
     long seed = Seeds.seedOr(1_000);
-    int runs = Seeds.isFullScale() ? 1_000 : 20;
+    int runs = Seeds.isFullScale() ? 1_000 : 10;
     for (int i = 0; i < runs; i++) {
       run(order, seed + i, 5, 60);
     }

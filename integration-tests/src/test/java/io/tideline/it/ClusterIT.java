@@ -52,7 +52,7 @@ class ClusterIT {
                 "raft.election_timeout_ms=1s",
                 "--output",
                 "json")) {
-      await("the cluster serves").atMost(LONG).until(() -> dev.output().contains("\"nodes\""));
+      dev.awaitOutput("\"nodes\"", LONG);
       List<Node> cluster = cluster(dev);
       try {
         use(cluster);
@@ -71,7 +71,7 @@ class ClusterIT {
   void nodesEndSoonAfterTheCommandThatStartedThemIsKilled() throws Exception {
     try (ChildProcess dev =
         nodes.cli().start("dev", "--nodes", "3", "--ephemeral", "--output", "json")) {
-      await("the cluster serves").atMost(LONG).until(() -> dev.output().contains("\"nodes\""));
+      dev.awaitOutput("\"nodes\"", LONG);
       List<Node> cluster = cluster(dev);
       dev.kill9();
       await("the nodes end")

@@ -1,7 +1,6 @@
 package io.tideline.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -58,9 +57,7 @@ class DemoIT {
         nodes
             .cli()
             .startWith(List.of("-Djava.io.tmpdir=" + temporary), "demo", "--messages", "200000")) {
-      await("the node serves")
-          .atMost(Duration.ofSeconds(90))
-          .until(() -> demo.output().contains("(pid "));
+      demo.awaitOutput("(pid ", Duration.ofSeconds(90));
       ProcessHandle node =
           ProcessHandle.of(Long.parseLong(match("\\(pid (\\d+)\\)", demo.output()))).orElseThrow();
 

@@ -11,6 +11,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionTimeoutException;
 
 /**
  * A process this JVM started. Its output goes to a file, so that nobody has to drain a pipe and the
@@ -92,6 +94,19 @@ public final class ChildProcess implements AutoCloseable {
     }
     RUNNING.remove(process);
     return process.exitValue();
+  }
+
+  /** Waits until it has printed a text; fails with its last words if it ends or is too late. */
+  public void awaitOutput(String text, Duration timeout) {
+    try {
+      Awaitility.await().atMost(timeout).until(() -> !isAlive() || output().contains(text));
+    } catch (ConditionTimeoutException late) {
+      throw new AssertionError(
+          name + " has not printed " + text + " after " + timeout + ", but:\n" + tail(60), late);
+    }
+    if (!output().contains(text)) {
+      throw new AssertionError(name + " ended before it printed " + text + ":\n" + tail(60));
+    }
   }
 
   /** SIGKILL: the process gets no chance to do anything. Returns when it is gone. */

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -76,6 +77,9 @@ public final class Nodes
       failed = true;
       System.out.println("== " + context.getDisplayName() + " failed; files in " + directory);
       started.forEach(Nodes::printLogTail);
+      if (started.isEmpty()) {
+        printLogsOfCommands();
+      }
     }
     if (!livesAsLongAsTheClass) {
       close();
@@ -195,6 +199,19 @@ public final class Nodes
   private static void printLogTail(ServerProcess node) {
     System.out.println("== the end of the log of " + node.name());
     System.out.println(node.logTail(TAIL_LINES));
+  }
+
+  /** Those of nodes that a command has started, such as {@code dev} or {@code torture}. */
+  private void printLogsOfCommands() {
+    try (Stream<Path> files = Files.walk(directory, 2)) {
+      for (Path log : files.filter(file -> file.toString().endsWith(".log")).sorted().toList()) {
+        List<String> lines = ChildProcess.read(log).lines().toList();
+        System.out.println("== the end of " + directory.relativize(log));
+        lines.stream().skip(Math.max(0, lines.size() - TAIL_LINES)).forEach(System.out::println);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static void deleteTree(Path root) {

@@ -32,7 +32,7 @@ final class DemoNode implements AutoCloseable {
   private final LongSupplier nanoClock;
   private volatile @Nullable NodeProcess process;
 
-  DemoNode(JavaLaunch launch, Path directory, LongSupplier nanoClock) throws IOException {
+  DemoNode(JavaLaunch launch, Path directory, LongSupplier nanoClock) {
     this.launch = launch;
     this.data = directory.resolve("data");
     this.log = directory.resolve("server.log");

@@ -1,15 +1,18 @@
 package io.tideline.tools.node;
 
+import io.tideline.server.node.PortBlock;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Random;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The ports of one node on this machine.
@@ -25,43 +28,30 @@ public record NodePorts(int grpc, int raft, int http) {
   /** Between the usual ports of two nodes of one machine. */
   private static final int STEP = 10;
 
-  private static final int PER_NODE = 3;
+  /** A process that has chosen the usual ports listens here, for its nodes only do so later. */
+  private static final int USUAL_CLAIM = USUAL_GRPC + STEP - 1;
 
   // Below the range of outgoing connections, which begins at 32768 at the lowest.
   private static final int FREE_FROM = 20_000;
   private static final int FREE_TO = 32_000;
-  private static final int TRIES_MAX = 1_000;
-  private static final Random RANDOM = new Random();
+
+  /** Claimed when it is first used. */
+  private static final class Own {
+    static final PortBlock BLOCK = PortBlock.claim(FREE_FROM, FREE_TO);
+  }
+
+  /** Kept until this process ends. */
+  private static final AtomicReference<ServerSocket> USUAL_CLAIMED = new AtomicReference<>();
 
   /**
-   * Ports that are free now, and that systems do not give to outgoing connections: a node that is
-   * down for a while finds them free again.
+   * Ports that are free now, and that neither other commands nor outgoing connections get: a node
+   * that is down for a while finds them free again.
    */
-  public static List<NodePorts> free(int nodes) throws IOException {
-    List<ServerSocket> held = new ArrayList<>();
-    try {
-      for (int tries = 0; held.size() < nodes * PER_NODE; tries++) {
-        int port = FREE_FROM + RANDOM.nextInt(FREE_TO - FREE_FROM);
-        try {
-          held.add(new ServerSocket(port, 1, InetAddress.getLoopbackAddress()));
-        } catch (IOException inUse) {
-          if (tries > TRIES_MAX) {
-            throw new IOException("no free ports in " + FREE_FROM + ".." + FREE_TO, inUse);
-          }
-        }
-      }
-      List<NodePorts> ports = new ArrayList<>();
-      for (int i = 0; i < nodes; i++) {
-        List<Integer> three =
-            held.subList(i * PER_NODE, (i + 1) * PER_NODE).stream()
-                .map(ServerSocket::getLocalPort)
-                .toList();
-        ports.add(new NodePorts(three.get(0), three.get(1), three.get(2)));
-      }
-      return ports;
-    } finally {
-      closeAll(held);
-    }
+  public static List<NodePorts> free(int nodes) {
+    PortBlock block = Own.BLOCK;
+    return Stream.generate(() -> new NodePorts(block.take(), block.take(), block.take()))
+        .limit(nodes)
+        .toList();
   }
 
   /**
@@ -92,35 +82,26 @@ public record NodePorts(int grpc, int raft, int http) {
     return ports;
   }
 
-  /** The usual ones (7420, 7430, …) if all are free, else free ones. */
-  public static List<NodePorts> usualOrFree(int nodes) throws IOException {
-    List<NodePorts> usual = new ArrayList<>();
-    for (int i = 0; i < nodes; i++) {
-      int first = USUAL_GRPC + i * STEP;
-      usual.add(new NodePorts(first, first + 1, first + 2));
-    }
-    return areFree(usual) ? usual : free(nodes);
+  /**
+   * The usual ones (7420, 7430, …) if all are free and no other command has chosen them, else
+   * {@link #free} ones.
+   */
+  public static List<NodePorts> usualOrFree(int nodes) {
+    List<NodePorts> usual =
+        IntStream.range(0, nodes)
+            .map(i -> USUAL_GRPC + i * STEP)
+            .mapToObj(first -> new NodePorts(first, first + 1, first + 2))
+            .toList();
+    return claimUsual() && usual.stream().allMatch(NodePorts::areFree) ? usual : free(nodes);
   }
 
-  private static boolean areFree(List<NodePorts> ports) throws IOException {
-    List<ServerSocket> held = new ArrayList<>();
-    try {
-      for (NodePorts three : ports) {
-        for (int port : new int[] {three.grpc(), three.raft(), three.http()}) {
-          held.add(new ServerSocket(port, 1, InetAddress.getLoopbackAddress()));
-        }
-      }
-      return true;
-    } catch (IOException inUse) {
-      return false;
-    } finally {
-      closeAll(held);
-    }
+  private static boolean claimUsual() {
+    Optional<ServerSocket> claim = PortBlock.listen(USUAL_CLAIM);
+    claim.ifPresent(USUAL_CLAIMED::set);
+    return claim.isPresent();
   }
 
-  private static void closeAll(List<ServerSocket> sockets) throws IOException {
-    for (ServerSocket socket : sockets) {
-      socket.close();
-    }
+  private boolean areFree() {
+    return IntStream.of(grpc, raft, http).allMatch(PortBlock::isFree);
   }
 }

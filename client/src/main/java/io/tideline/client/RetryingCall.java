@@ -122,8 +122,10 @@ final class RetryingCall<Q, R> implements UnaryAttempt.Outcome<R>, Caller.Call {
   }
 
   @Override
-  public void succeeded(R response, boolean passedOn) {
-    if (passedOn) {
+  public void succeeded(R response, boolean passedOn, byte @Nullable [] route) {
+    if (route != null) {
+      caller.routes().learn(store, route);
+    } else if (passedOn) {
       caller.routes().refresh(store);
     }
     synchronized (this) {

@@ -2,60 +2,115 @@ package io.tideline.client;
 
 import io.tideline.proto.v1.PartitionDescriptor;
 import io.tideline.proto.v1.ReplicaDescriptor;
-import java.util.HashMap;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Which node led each partition of a store when the cluster was asked last. Immutable. */
+/**
+ * Which node leads each partition of a store, by the newest that any node has said. Immutable.
+ *
+ * <p>Nodes hear of changes at different times, so what they say is ordered by its epoch: the
+ * partition's id, then the version of its members. A partition that takes the place of others has a
+ * larger id than they, and so have those of a store that is created again.
+ */
 final class RouteTable {
 
   /** Nothing is known. */
-  static final RouteTable EMPTY = new RouteTable(null, new TreeMap<>());
+  static final RouteTable EMPTY = new RouteTable(unknown());
 
-  private final @Nullable ServerAddress first;
+  /** A range of timelines up to the next one: a partition, or what is left of a former one. */
+  private record Piece(long partitionId, long membershipVersion, @Nullable ServerAddress leader) {
 
-  /** Leaders of the partitions but the first, by the first identifier of each. */
-  private final NavigableMap<Identifier, Optional<ServerAddress>> others;
+    static final Comparator<Piece> BY_EPOCH =
+        Comparator.comparingLong(Piece::partitionId).thenComparingLong(Piece::membershipVersion);
+  }
 
-  private RouteTable(
-      @Nullable ServerAddress first, NavigableMap<Identifier, Optional<ServerAddress>> others) {
-    this.first = first;
-    this.others = others;
+  /** By the first identifier of each; null stands for "from the first". */
+  private final NavigableMap<@Nullable Identifier, Piece> pieces;
+
+  private RouteTable(NavigableMap<@Nullable Identifier, Piece> pieces) {
+    this.pieces = pieces;
+  }
+
+  private static NavigableMap<@Nullable Identifier, Piece> unknown() {
+    NavigableMap<@Nullable Identifier, Piece> all =
+        new TreeMap<>(Comparator.<Identifier>nullsFirst(Comparator.naturalOrder()));
+    all.put(null, new Piece(0, 0, null));
+    return all;
   }
 
   /**
-   * @param partitions in key order, without a gap
+   * This, with what a node says of some partitions, unless something newer is known.
+   *
+   * @return the same table if nothing was new
    * @throws IllegalArgumentException if a bound or an address cannot be read
    */
-  static RouteTable of(List<PartitionDescriptor> partitions) {
-    ServerAddress first = null;
-    NavigableMap<Identifier, Optional<ServerAddress>> others = new TreeMap<>();
-    Map<String, ServerAddress> parsed = new HashMap<>();
+  RouteTable with(List<PartitionDescriptor> partitions) {
+    NavigableMap<@Nullable Identifier, Piece> all = null;
     for (PartitionDescriptor partition : partitions) {
-      ServerAddress leader = leader(partition, parsed);
-      if (partition.getStartKey().isEmpty()) {
-        first = leader;
-      } else {
-        others.put(
-            EncodedIdentifier.decode(partition.getStartKey().toByteArray()),
-            Optional.ofNullable(leader));
+      Identifier start = bound(partition.getStartKey().toByteArray());
+      Identifier end = bound(partition.getEndKey().toByteArray());
+      Piece news = news(partition, all == null ? pieces : all, start, end);
+      if (news != null) {
+        all = all == null ? new TreeMap<>(pieces) : all;
+        if (end != null) {
+          all.put(end, at(all, end));
+        }
+        inside(all, start, end).clear();
+        all.put(start, news);
       }
     }
-    return new RouteTable(first, others);
+    return all == null ? this : new RouteTable(all);
   }
 
-  private static @Nullable ServerAddress leader(
-      PartitionDescriptor partition, Map<String, ServerAddress> parsed) {
+  /** What stands for a partition's range from now on; null if that is known, or outdated. */
+  private static @Nullable Piece news(
+      PartitionDescriptor partition,
+      NavigableMap<@Nullable Identifier, Piece> known,
+      @Nullable Identifier start,
+      @Nullable Identifier end) {
+    Piece before = at(known, start);
+    ServerAddress leader = leader(partition);
+    // A node knows who leads only the partitions that it has copies of.
+    boolean keepsLeader = leader == null && before.partitionId() == partition.getPartitionId();
+    Piece told =
+        new Piece(
+            partition.getPartitionId(),
+            partition.getMembershipVersion(),
+            keepsLeader ? before.leader() : leader);
+    boolean isOutdated =
+        Piece.BY_EPOCH.compare(before, told) > 0
+            || inside(known, start, end).values().stream()
+                .anyMatch(other -> Piece.BY_EPOCH.compare(other, told) > 0);
+    return isOutdated || told.equals(before) ? null : told;
+  }
+
+  private static Piece at(
+      NavigableMap<@Nullable Identifier, Piece> pieces, @Nullable Identifier timeline) {
+    return Objects.requireNonNull(pieces.floorEntry(timeline)).getValue();
+  }
+
+  /** Those that begin between two bounds. */
+  private static NavigableMap<@Nullable Identifier, Piece> inside(
+      NavigableMap<@Nullable Identifier, Piece> pieces,
+      @Nullable Identifier start,
+      @Nullable Identifier end) {
+    return end == null ? pieces.tailMap(start, false) : pieces.subMap(start, false, end, false);
+  }
+
+  private static @Nullable Identifier bound(byte[] key) {
+    return key.length == 0 ? null : EncodedIdentifier.decode(key);
+  }
+
+  private static @Nullable ServerAddress leader(PartitionDescriptor partition) {
     for (ReplicaDescriptor replica : partition.getReplicasList()) {
       if (replica.getNodeId().equals(partition.getLeaderNodeId())) {
-        return parsed.computeIfAbsent(replica.getGrpcAddress(), ServerAddress::parse);
+        return ServerAddress.parse(replica.getGrpcAddress());
       }
     }
     return null;
@@ -64,37 +119,16 @@ final class RouteTable {
   /** Where the leaders that are known listen. */
   Set<ServerAddress> leaders() {
     Set<ServerAddress> all = new HashSet<>();
-    others.values().forEach(leader -> leader.ifPresent(all::add));
-    if (first != null) {
-      all.add(first);
+    for (Piece piece : pieces.values()) {
+      if (piece.leader() != null) {
+        all.add(piece.leader());
+      }
     }
     return all;
   }
 
-  /**
-   * This, with the leaders of {@code before} where it names none: a node knows who leads the
-   * partitions that it has copies of, and each answer is another node's.
-   */
-  RouteTable orElse(RouteTable before) {
-    if (!others.keySet().equals(before.others.keySet())) {
-      return this;
-    }
-    NavigableMap<Identifier, Optional<ServerAddress>> all = new TreeMap<>(others);
-    all.replaceAll((start, leader) -> leader.or(() -> before.others.getOrDefault(start, leader)));
-    return new RouteTable(first == null ? before.first : first, all);
-  }
-
-  /** Whether both name the same partitions and leaders. */
-  boolean isSameAs(RouteTable other) {
-    return Objects.equals(first, other.first) && others.equals(other.others);
-  }
-
   /** Where the leader of a timeline's partition listens; null if that is not known. */
   @Nullable ServerAddress leaderOf(Identifier timeline) {
-    if (others.isEmpty()) {
-      return first;
-    }
-    Map.Entry<Identifier, Optional<ServerAddress>> partition = others.floorEntry(timeline);
-    return partition == null ? first : partition.getValue().orElse(null);
+    return at(pieces, timeline).leader();
   }
 }

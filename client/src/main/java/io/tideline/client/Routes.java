@@ -1,8 +1,11 @@
 package io.tideline.client;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.DescribeStoreResponse;
+import io.tideline.proto.v1.PartitionDescriptor;
 import io.tideline.proto.v1.StoreServiceGrpc;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -17,9 +20,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Knows the way to leaders, so that writes need not be passed on from node to node.
  *
- * <p>A reply that says its write was passed on ({@link UnaryAttempt}) makes the client ask, in the
- * background, who leads what. Until the answer is there, and whenever a route is missing or its
- * node cannot be reached, a write goes to any node. A wrong route costs one hop, never correctness.
+ * <p>A reply to a write that was passed on ({@link UnaryAttempt}) names the partition and its
+ * leader, so after a split or a move nobody needs to be asked. Only if it does not, the client asks
+ * a node in the background who leads what. Whenever a route is missing or its node cannot be
+ * reached, a write goes to any node. A wrong route costs one hop, never correctness.
  *
  * <p>Thread-safe.
  */
@@ -48,10 +52,18 @@ final class Routes {
     /** Pause after the next question. */
     volatile long pauseNanos = REFRESH_NANOS_MIN;
 
-    void learn(RouteTable answer) {
-      pauseNanos =
-          answer.isSameAs(table) ? Math.min(2 * pauseNanos, REFRESH_NANOS_MAX) : REFRESH_NANOS_MIN;
-      table = answer;
+    /** Returns whether something was new. */
+    synchronized boolean learn(List<PartitionDescriptor> partitions) {
+      RouteTable before = table;
+      table = before.with(partitions);
+      return !table.equals(before);
+    }
+
+    /** Returns whether something was known. */
+    synchronized boolean forget() {
+      RouteTable before = table;
+      table = RouteTable.EMPTY;
+      return !table.equals(before);
     }
   }
 
@@ -76,9 +88,29 @@ final class Routes {
     }
   }
 
+  /**
+   * Takes note of the partition that a reply names.
+   *
+   * @param encoded a {@link PartitionDescriptor}
+   */
+  void learn(String store, byte[] encoded) {
+    try {
+      if (route(store).learn(List.of(PartitionDescriptor.parseFrom(encoded)))) {
+        caller.channels().keepOnly(leaders());
+      }
+    } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+      LOG.debug("cannot read a route of store {}; asking for all", store, e);
+      refresh(store);
+    }
+  }
+
+  private Route route(String store) {
+    return stores.computeIfAbsent(store, name -> new Route());
+  }
+
   /** A write of the store was passed on: asks who leads what, but not too often. */
   void refresh(String store) {
-    Route route = stores.computeIfAbsent(store, name -> new Route());
+    Route route = route(store);
     if (!route.refreshing.compareAndSet(false, true)) {
       return;
     }
@@ -92,7 +124,10 @@ final class Routes {
                 CallSettings.of(REFRESH_DEADLINE_NANOS, RetryPolicy.never()))
             .handle(
                 (response, failure) -> {
-                  route.learn(read(store, response, failure, route.table));
+                  route.pauseNanos =
+                      take(store, route, response, failure)
+                          ? REFRESH_NANOS_MIN
+                          : Math.min(2 * route.pauseNanos, REFRESH_NANOS_MAX);
                   caller.channels().keepOnly(leaders());
                   caller.clock().schedule(route.pauseNanos, () -> route.refreshing.set(false));
                   return null;
@@ -106,20 +141,21 @@ final class Routes {
         .collect(Collectors.toSet());
   }
 
-  private static RouteTable read(
+  /** Returns whether the answer has changed something. Without one, any node is written to. */
+  private static boolean take(
       String store,
+      Route route,
       @Nullable DescribeStoreResponse response,
-      @Nullable Throwable failure,
-      RouteTable known) {
+      @Nullable Throwable failure) {
     if (response == null) {
       LOG.debug("who leads store {} could not be asked: {}", store, String.valueOf(failure));
-      return RouteTable.EMPTY;
+      return route.forget();
     }
     try {
-      return RouteTable.of(response.getPartitionsList()).orElse(known);
+      return route.learn(response.getPartitionsList());
     } catch (IllegalArgumentException e) {
       LOG.warn("cannot read the partitions of store {}; asking any node", store, e);
-      return RouteTable.EMPTY;
+      return route.forget();
     }
   }
 }

@@ -36,8 +36,9 @@ final class UnaryAttempt<Q, R> extends ClientCall.Listener<R> {
      * The call was served.
      *
      * @param passedOn whether the node passed it on to the one that leads
+     * @param route the encoded descriptor of that partition, if the node has sent it
      */
-    void succeeded(R response, boolean passedOn);
+    void succeeded(R response, boolean passedOn, byte @Nullable [] route);
 
     /**
      * The call failed.
@@ -51,6 +52,10 @@ final class UnaryAttempt<Q, R> extends ClientCall.Listener<R> {
   /** Set by a node that did not lead what was written, and passed it on. */
   private static final Metadata.Key<String> PASSED_ON =
       Metadata.Key.of("tideline-passed-on", Metadata.ASCII_STRING_MARSHALLER);
+
+  /** Set beside it if only one partition was concerned, and the node knows its leader. */
+  private static final Metadata.Key<byte[]> ROUTE =
+      Metadata.Key.of("tideline-route-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
   private final ClientCall<Q, R> call;
   private final Way way;
@@ -167,7 +172,7 @@ final class UnaryAttempt<Q, R> extends ClientCall.Listener<R> {
           sent,
           node);
     } else {
-      outcome.succeeded(answer, trailers.containsKey(PASSED_ON));
+      outcome.succeeded(answer, trailers.containsKey(PASSED_ON), trailers.get(ROUTE));
     }
   }
 

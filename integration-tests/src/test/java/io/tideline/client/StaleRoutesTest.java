@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -33,7 +34,7 @@ final class StaleRoutesTest {
   private static final int CLIENTS =
       "full".equals(System.getProperty("tideline.scale")) ? 10_000 : 1_000;
 
-  /** Writes of each client that are passed on before it knows better: only one makes it ask. */
+  /** Writes of each client that are passed on before it knows better. */
   private static final int WRITES = 2;
 
   private static final int CALLS_AT_ONCE = 600;
@@ -46,7 +47,7 @@ final class StaleRoutesTest {
   @TempDir private Path directory;
 
   @Test
-  void afterASplitClientsAskForLeadersOnceEachAndTheCatalogsLeaderHearsNothing() throws Exception {
+  void afterASplitClientsLearnTheLeadersFromRepliesAndAskNobody() throws Exception {
     try (TestCluster cluster =
             TestCluster.start(directory, 3, null, "raft.election_timeout_ms=5s");
         ClientExecutor executor = new ClientExecutor()) {
@@ -65,6 +66,7 @@ final class StaleRoutesTest {
           await().atMost(LONG).until(() -> askUntilKnown(some));
         }
         String known = await().atMost(LONG).until(() -> leader(node), id -> !id.isEmpty());
+        ServerAddress old = clients.getFirst().caller().routes().leaderOf(TIMELINE);
         var _ =
             node.admin()
                 .splitPartition(
@@ -81,8 +83,11 @@ final class StaleRoutesTest {
         write(clients);
         assertThat(view(clients.getFirst()).head(TIMELINE).lastSequenceId())
             .isEqualTo((long) CLIENTS * WRITES);
-        // Questions are asked in the background, and some may time out before they arrive.
-        assertThat(questions(cluster) - before).isBetween(0.5 * CLIENTS, 1.5 * CLIENTS);
+        // A call that fails on a busy machine may still make its client ask.
+        assertThat(questions(cluster) - before).isLessThan(0.5 * CLIENTS);
+        assertThat(clients)
+            .filteredOn(client -> !Objects.equals(old, client.caller().routes().leaderOf(TIMELINE)))
+            .hasSizeGreaterThan(CLIENTS / 2);
       }
       // The last node answers what they ask, though the catalog has no leader.
       cluster.stop(1, 2);

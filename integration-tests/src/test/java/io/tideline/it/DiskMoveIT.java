@@ -12,6 +12,7 @@ import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
+import io.tideline.it.harness.Cli;
 import io.tideline.it.harness.NodeConfig;
 import io.tideline.it.harness.Nodes;
 import io.tideline.it.harness.ServerProcess;
@@ -59,6 +60,20 @@ class DiskMoveIT {
     }
     dieAt(Failpoint.DISK_MOVE_COPIED, node, StorageType.HDD, 2);
     dieAt(Failpoint.DISK_MOVE_ON_BOTH, node, StorageType.SSD, 3);
+
+    Cli.Result altered =
+        nodes
+            .cli()
+            .run(
+                "store",
+                "alter",
+                "library",
+                "--storage-type",
+                "hdd",
+                "--endpoint",
+                node.endpoint());
+    assertThat(altered.exitCode()).as(altered.output()).isZero();
+    await().atMost(PATIENCE).until(() -> partitions(hdd).equals(List.of("1")));
   }
 
   /** Has the node end there, and finish afterwards. */

@@ -6,10 +6,14 @@ import static org.awaitility.Awaitility.await;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.manager.balance.ClusterLoad;
 import io.tideline.server.catalog.StoreCatalog;
+import io.tideline.server.command.Command;
+import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.PartitionStatus;
 import io.tideline.server.replica.Replica;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -41,6 +45,36 @@ class LoadReportsTest {
             .as("others keep nothing")
             .allMatch(node -> load(cluster, node).node(cluster.member(node).nodeId()).isEmpty());
       }
+    }
+  }
+
+  @Tag("slow")
+  @Test
+  void itHearsOfAHotTimelineAndOfACopyThatDoesNotAnswer() throws Exception {
+    try (ClusterFixture cluster =
+        ClusterFixture.splitting(directory, 3, new RealFileSystem(), 100)) {
+      long partition = new WrittenRows(cluster).create();
+      transfer(cluster, 0, 0);
+      transfer(cluster, partition, 0);
+      // The identifier of one text, "hot", as it is encoded.
+      List<Command> many = Collections.nCopies(200, HostFixture.append("\2hot\0", "", "hello"));
+      PartitionReplica leader = (PartitionReplica) replica(cluster, 0, partition);
+      await()
+          .atMost(LONG)
+          .untilAsserted(
+              () -> {
+                var _ = leader.write(many, false).get();
+                assertThat(load(cluster, 0).partition(partition).remarks())
+                    .isEqualTo(new ClusterLoad.Remarks(List.of(), "(\"hot\")", 100));
+              });
+
+      cluster.stop(2);
+      await()
+          .atMost(LONG)
+          .untilAsserted(
+              () ->
+                  assertThat(load(cluster, 0).partition(partition).remarks().absentMembers())
+                      .containsExactly(cluster.member(2).nodeId()));
     }
   }
 

@@ -13,7 +13,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -90,6 +92,35 @@ class SplitTest {
         rows.assertCopiesEqual();
         whole = left;
       }
+      assertThat(cluster.fatal).isEmpty();
+    }
+  }
+
+  /** As when the catalog's leader takes over a split whose node is only slow. */
+  @Tag("slow")
+  @Test
+  void allNodesMayCarryOutTheSameSplitAtOnce() throws Exception {
+    try (ClusterFixture cluster = new ClusterFixture(directory, 3, new RealFileSystem())) {
+      WrittenRows rows = new WrittenRows(cluster);
+      long whole = rows.create();
+      BeginSplit split =
+          BeginSplit.newBuilder()
+              .setPartitionId(whole)
+              .addSplitPoints(ByteString.copyFrom(HostFixture.bytes("m")))
+              .build();
+      try (var _ = rows.keepWriting("a", "z")) {
+        CompletableFuture.allOf(
+                IntStream.range(0, 3)
+                    .mapToObj(node -> cluster.host(node).catalog().splitPartition(split))
+                    .toArray(CompletableFuture<?>[]::new))
+            .get(LONG.toSeconds(), TimeUnit.SECONDS);
+      }
+      awaitForgotten(cluster, whole);
+      assertThat(rows.store(0).partitions())
+          .extracting(PartitionDescriptor::partitionId)
+          .containsExactly(whole + 1, whole + 2);
+      rows.assertAllThere(0);
+      rows.assertCopiesEqual();
       assertThat(cluster.fatal).isEmpty();
     }
   }

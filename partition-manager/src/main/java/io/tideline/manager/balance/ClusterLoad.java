@@ -4,6 +4,7 @@ import io.tideline.proto.internal.v1.NodeReport;
 import io.tideline.proto.internal.v1.PartitionReport;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -24,11 +25,39 @@ public final class ClusterLoad {
    * @param bytes of its tables
    * @param writes what it costs to lead it, in small entries written a second
    * @param reads the same, of its reads
+   * @param remarks of its leader
    */
-  public record OfPartition(String leader, long term, long bytes, long writes, long reads) {
+  public record OfPartition(
+      String leader, long term, long bytes, long writes, long reads, Remarks remarks) {
 
     /** Of one of which nobody has told. */
-    public static final OfPartition UNKNOWN = new OfPartition("", 0, 0, 0, 0);
+    public static final OfPartition UNKNOWN = new OfPartition("", 0, 0, 0, 0, Remarks.NONE);
+  }
+
+  /**
+   * What is unusual about a partition.
+   *
+   * @param absentMembers ids of the nodes whose copies do not answer the leader
+   * @param hotTimeline one with most of the load, for people; empty if there is none
+   * @param hotPercent its share
+   */
+  public record Remarks(List<String> absentMembers, String hotTimeline, int hotPercent) {
+
+    /** Of nearly all, and there may be a million. */
+    static final Remarks NONE = new Remarks(List.of(), "", 0);
+
+    public Remarks {
+      absentMembers = List.copyOf(absentMembers);
+    }
+
+    static Remarks of(PartitionReport report) {
+      return report.getAbsentMembersCount() == 0 && report.getHotTimeline().isEmpty()
+          ? NONE
+          : new Remarks(
+              report.getAbsentMembersList(),
+              report.getHotTimeline(),
+              report.getHotTimelinePercent());
+    }
   }
 
   /**
@@ -86,7 +115,8 @@ public final class ClusterLoad {
               partition.getTerm(),
               partition.getBytes(),
               partition.getWriteLoad(),
-              partition.getReadLoad());
+              partition.getReadLoad(),
+              Remarks.of(partition));
       if (!isOvertaken(told, partition(id), nowMillis) && !told.equals(partitions.put(id, told))) {
         changed.add(id);
       }
@@ -118,7 +148,8 @@ public final class ClusterLoad {
     OfPartition known = partitions.get(partitionId);
     if (known != null && known.leader().equals(node)) {
       partitions.put(
-          partitionId, new OfPartition("", 0, known.bytes(), known.writes(), known.reads()));
+          partitionId,
+          new OfPartition("", 0, known.bytes(), known.writes(), known.reads(), Remarks.NONE));
       changed.add(partitionId);
     }
   }

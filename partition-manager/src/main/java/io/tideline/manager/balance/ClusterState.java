@@ -479,6 +479,7 @@ final class ClusterState {
       partition.toldBy = now.leader();
     }
     partition.leader = now.leader();
+    partition.remarks = now.remarks();
     boolean isHeld = isHeld(partition, now, load);
     addMeasured(partition, -1);
     if (!partition.toldBy.isEmpty()) { // Else a part has its share of what was split.

@@ -237,6 +237,29 @@ final class LoadBalance {
         ("%s, but none of its %d partitions can go now: they have just moved, or another node"
                 + " would then have as much")
             .formatted(relief.tooMuch(node), node.copies.size()));
+    for (PartitionState partition : node.copies) {
+      if (partition.isLedBy(node) && partition.served() >= FLOOR) {
+        noteRemarks(partition);
+      }
+    }
+  }
+
+  private void noteRemarks(PartitionState partition) {
+    ClusterLoad.Remarks remarks = partition.remarks;
+    if (!remarks.hotTimeline().isEmpty()) {
+      proposals.note(
+          "timeline %s of store %s has %d %% of the load of partition %d, and is never divided"
+              .formatted(
+                  remarks.hotTimeline(),
+                  state.storeName(partition),
+                  remarks.hotPercent(),
+                  partition.id));
+    }
+    for (String absent : remarks.absentMembers()) {
+      proposals.note(
+          "%s cannot lead partition %d: its copy does not answer the leader; see its log"
+              .formatted(absent, partition.id));
+    }
   }
 
   private boolean isSteady(NodeState node) {

@@ -90,6 +90,9 @@ final class PartitionState {
   /** Who leads it, as the nodes say; empty if they do not, as in a change of leaders. */
   String leader = "";
 
+  /** What its leader says beside its load. */
+  ClusterLoad.Remarks remarks = ClusterLoad.Remarks.NONE;
+
   /** Since when nobody leads it while a copy is on its way; 0 if somebody does. */
   long unledSinceMillis;
 
@@ -266,12 +269,13 @@ final class PartitionState {
   }
 
   /**
-   * Whether a node that has a copy may lead because of load.
+   * Whether a node that has a copy may lead because of load. The copy must answer the leader.
    *
    * @param noReturnMillis how long it does not lead again what it gave up
    */
   boolean mayBeLedBy(NodeState node, long noReturnMillis, long nowMillis) {
-    return mayReturn(ledRests, noReturnMillis, node, nowMillis);
+    return !remarks.absentMembers().contains(node.id)
+        && mayReturn(ledRests, noReturnMillis, node, nowMillis);
   }
 
   /** Then what was decided about it earlier counts no more. */

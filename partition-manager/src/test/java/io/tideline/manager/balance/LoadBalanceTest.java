@@ -67,6 +67,8 @@ final class LoadBalanceTest {
     TestCluster cluster = new TestCluster("n1", "n2", "n3", "n4", "n5");
     cluster.create("chat", 3, 5);
     writes.put(1L, 100_000L);
+    cluster.remarks.put(
+        1L, PartitionReport.newBuilder().setHotTimeline("(7)").setHotTimelinePercent(83).build());
     report(cluster);
     Plan plan = cluster.look();
     for (int i = 0; i < 60 && plan.notes().isEmpty(); i++) {
@@ -75,6 +77,29 @@ final class LoadBalanceTest {
     }
     String leader = cluster.partition(1).replicas().getFirst();
     assertThat(plan.notes()).anyMatch(note -> note.startsWith(leader + " serves a load of"));
+    assertThat(plan.notes())
+        .contains(
+            "timeline (7) of store chat has 83 % of the load of partition 1, and is never divided");
+  }
+
+  @Test
+  void aCopyThatDoesNotAnswerItsLeaderIsNotAskedToLeadThoughItsNodeIsWell() {
+    TestCluster cluster = new TestCluster("n1", "n2", "n3");
+    cluster.create("chat", 3, 6);
+    for (long id : ledBy(cluster, "n1")) {
+      writes.put(id, 10_000L);
+      cluster.remarks.put(
+          id, PartitionReport.newBuilder().addAbsentMembers("n2").addAbsentMembers("n3").build());
+    }
+    assertThat(pass(cluster, 10)).isEmpty();
+    assertThat(cluster.look().notes())
+        .anyMatch(note -> note.startsWith("n2 cannot lead partition"));
+
+    cluster.remarks.replaceAll(
+        (id, before) -> PartitionReport.newBuilder().addAbsentMembers("n2").build());
+    assertThat(pass(cluster, 3))
+        .singleElement()
+        .matches(decision -> decision instanceof Decision.Lead lead && lead.to().equals("n3"));
   }
 
   @Test

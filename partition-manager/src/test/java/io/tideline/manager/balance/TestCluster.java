@@ -53,6 +53,9 @@ final class TestCluster {
   /** Nodes that lead a partition although another one should. */
   final Map<Long, String> stubborn = new HashMap<>();
 
+  /** What leaders say beside size and load, by partition. */
+  final Map<Long, PartitionReport> remarks = new HashMap<>();
+
   private final Map<String, Long> sequences = new HashMap<>();
 
   TestCluster(String... nodes) {
@@ -165,7 +168,9 @@ final class TestCluster {
             stubborn.getOrDefault(partition.partitionId(), partition.replicas().getFirst());
         if (leader.equals(node)) {
           report.addPartitions(
-              PartitionReport.newBuilder()
+              remarks
+                  .getOrDefault(partition.partitionId(), PartitionReport.getDefaultInstance())
+                  .toBuilder()
                   .setPartitionId(partition.partitionId())
                   .setBytes(bytes.applyAsLong(partition.partitionId()))
                   .setWriteLoad(writes.applyAsLong(partition.partitionId())));

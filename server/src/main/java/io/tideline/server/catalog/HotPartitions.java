@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import io.tideline.manager.LoadHistory;
 import io.tideline.manager.LoadSplit;
 import io.tideline.proto.internal.v1.BeginSplit;
+import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.replica.PartitionLoad;
 import io.tideline.server.replica.PartitionReplica;
 import java.util.Collection;
-import java.util.HexFormat;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -27,9 +27,6 @@ final class HotPartitions {
     OF_WRITES,
     OF_WRITES_AND_READS
   }
-
-  /** Of a timeline's identifier in the log; the longest have some kilobytes. */
-  private static final int SHOWN_BYTES_MAX = 64;
 
   private static final Logger LOG = LoggerFactory.getLogger(HotPartitions.class);
 
@@ -91,8 +88,7 @@ final class HotPartitions {
         perSecond,
         loadMax,
         split.hottestPercent(),
-        HexFormat.of()
-            .formatHex(split.hottest(), 0, Math.min(split.hottest().length, SHOWN_BYTES_MAX)),
+        IdentifierCodec.describe(split.hottest()),
         split.isPossible()
             ? "it is split into " + (split.splitPoints().size() + 1)
             : "a split would not help, and is not tried for the next ten minutes");

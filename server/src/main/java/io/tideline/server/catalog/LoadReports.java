@@ -9,6 +9,7 @@ import io.tideline.proto.internal.v1.ReportAnswer;
 import io.tideline.server.cluster.LoadReceiver;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Peers;
+import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.PartitionReplica;
 import java.io.IOException;
@@ -38,6 +39,12 @@ final class LoadReports implements LoadReceiver {
 
   /** Looks between those for partitions that are gone; they only take a little memory. */
   private static final int LOOKS_PER_SWEEP = 60;
+
+  /** With less load, a timeline that has most of it is not worth a word: it moves nothing. */
+  private static final long BUSY_LOAD = 50;
+
+  /** From so much of the load on, a split does not divide a timeline's partition evenly. */
+  private static final double HOT_SHARE = 0.5;
 
   private static final Logger LOG = LoggerFactory.getLogger(LoadReports.class);
 
@@ -92,7 +99,7 @@ final class LoadReports implements LoadReceiver {
    * @param awake all partitions here that were used or have changed since the last call
    */
   void look(CatalogImage image, Collection<PartitionReplica> awake) {
-    note(awake);
+    note(image, awake);
     Optional<Member> leader =
         catalog.replica().flatMap(PartitionReplica::leader).flatMap(peers.members()::byId);
     if (leader.isEmpty() || !telling.compareAndSet(false, true)) {
@@ -123,11 +130,11 @@ final class LoadReports implements LoadReceiver {
             });
   }
 
-  private synchronized void note(Collection<PartitionReplica> awake) {
+  private synchronized void note(CatalogImage image, Collection<PartitionReplica> awake) {
     boolean isOther = led.keySet().removeIf(id -> partitions.find(id).isEmpty());
     for (PartitionReplica replica : awake) {
       long id = replica.partitionId();
-      PartitionReport now = replica.leads() && !replica.isSplit() ? cost(replica) : null;
+      PartitionReport now = replica.leads() && !replica.isSplit() ? report(image, replica) : null;
       PartitionReport before = now == null ? led.remove(id) : led.put(id, now);
       isOther |= !Objects.equals(before, now);
     }
@@ -136,15 +143,37 @@ final class LoadReports implements LoadReceiver {
     }
   }
 
-  private static PartitionReport cost(PartitionReplica replica) {
+  private static PartitionReport report(CatalogImage image, PartitionReplica replica) {
     LoadHistory.Second cost = replica.load().recent();
-    return PartitionReport.newBuilder()
+    PartitionReport.Builder report = PartitionReport.newBuilder();
+    if (cost.writes() + cost.reads() >= BUSY_LOAD) {
+      replica.load().hottest(1).stream()
+          .filter(hottest -> hottest.share() >= HOT_SHARE)
+          .forEach(
+              hot ->
+                  report
+                      .setHotTimeline(IdentifierCodec.describe(hot.timeline()))
+                      .setHotTimelinePercent((int) Math.round(100 * hot.share())));
+    }
+    return report
+        .addAllAbsentMembers(absent(image, replica))
         .setPartitionId(replica.partitionId())
         .setTerm(replica.ledTerm())
         .setBytes(replica.tableBytes())
         .setWriteLoad(cost.writes())
         .setReadLoad(cost.reads())
         .build();
+  }
+
+  private static List<String> absent(CatalogImage image, PartitionReplica replica) {
+    List<String> answering = replica.aliveMembers();
+    if (answering.isEmpty()) {
+      return List.of(); // It has just ceased to lead.
+    }
+    return image.partition(replica.partitionId()).stream()
+        .flatMap(partition -> partition.replicas().stream())
+        .filter(node -> !answering.contains(node))
+        .toList();
   }
 
   private CompletableFuture<ReportAnswer> tell(Member leader) throws IOException {

@@ -109,6 +109,8 @@ final class NodeReports {
   private static boolean differs(PartitionReport before, PartitionReport now) {
     // In another term, another node may have led meanwhile, and told so.
     return before.getTerm() != now.getTerm()
+        || !before.getAbsentMembersList().equals(now.getAbsentMembersList())
+        || !before.getHotTimeline().equals(now.getHotTimeline())
         || differs(before.getBytes(), now.getBytes(), BYTES_PART, BYTES_MIN)
         || differs(before.getWriteLoad(), now.getWriteLoad(), LOAD_PART, LOAD_MIN)
         || differs(before.getReadLoad(), now.getReadLoad(), LOAD_PART, LOAD_MIN);

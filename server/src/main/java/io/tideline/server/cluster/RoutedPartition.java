@@ -1,6 +1,7 @@
 package io.tideline.server.cluster;
 
 import io.grpc.Deadline;
+import io.tideline.manager.PartitionDescriptor;
 import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
@@ -53,10 +54,15 @@ public final class RoutedPartition implements Partition {
   private static final long SILENCE_MILLIS_MAX = 1_000;
 
   /**
-   * @param version of the partition's members, as its descriptor counts them
+   * @param partition null until the catalog has been asked, and of the catalog itself
    * @param holders the nodes that have a replica, the one that should lead first
    */
-  private record Placement(long version, List<Member> holders) {}
+  private record Placement(@Nullable PartitionDescriptor partition, List<Member> holders) {
+
+    long version() {
+      return partition == null ? 0 : partition.membershipVersion();
+    }
+  }
 
   private final long partitionId;
   private final Supplier<Optional<PartitionReplica>> local;
@@ -92,14 +98,14 @@ public final class RoutedPartition implements Partition {
     this.members = members;
     this.remote = remote;
     this.splits = splits;
-    this.placement = new Placement(0, members.of(nodeIds));
+    this.placement = new Placement(null, members.of(nodeIds));
     this.isEverywhere = nodeIds.isEmpty();
   }
 
   /** Takes note of where the replicas are, unless something newer is known. */
-  public RoutedPartition placed(long version, List<String> nodeIds) {
-    if (version > placement.version()) {
-      placement = new Placement(version, members.of(nodeIds));
+  public RoutedPartition placed(PartitionDescriptor partition) {
+    if (partition.membershipVersion() > placement.version()) {
+      placement = new Placement(partition, members.of(partition.replicas()));
     }
     return this;
   }
@@ -121,6 +127,21 @@ public final class RoutedPartition implements Partition {
   @Override
   public boolean leads() {
     return local.get().map(PartitionReplica::leads).orElse(false);
+  }
+
+  @Override
+  public Optional<Route> route() {
+    PartitionDescriptor partition = placement.partition();
+    if (partition == null) {
+      return Optional.empty();
+    }
+    return local
+        .get()
+        .flatMap(PartitionReplica::leader)
+        .flatMap(members::byId)
+        .or(() -> Optional.ofNullable(lastWriter).map(Member::nodeId).flatMap(members::byId))
+        .filter(leader -> !leader.equals(members.self()))
+        .map(leader -> new Route(partition, leader.nodeId(), leader.grpcAddress()));
   }
 
   @Override

@@ -300,6 +300,11 @@ public sealed interface Command {
                 + " on");
       }
     }
+
+    @Override
+    public String toString() {
+      return "partitions " + firstPartitionId + " to " + (firstPartitionId + splitPoints.size());
+    }
   }
 
   /**

@@ -6,7 +6,9 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +59,9 @@ public final class IdentifierCodec {
    * nodes; 4 KiB holds any sane name and keeps a key far below a block.
    */
   public static final int ENCODED_BYTES_MAX = 4 << 10;
+
+  /** Enough to recognise an identifier; the longest have some kilobytes. */
+  private static final int DESCRIBED_CHARACTERS_MAX = 100;
 
   private static final int TAG_BYTES = 0x01;
   private static final int TAG_STRING = 0x02;
@@ -143,6 +148,30 @@ public final class IdentifierCodec {
       throw reader.malformed("no field");
     }
     return List.copyOf(fields);
+  }
+
+  /** An encoded identifier for logs and reasons: on one line, and cut if it is long. */
+  public static String describe(byte[] key) {
+    String whole;
+    try {
+      whole =
+          decode(key).stream()
+              .map(IdentifierCodec::describe)
+              .collect(Collectors.joining(", ", "(", ")"));
+    } catch (IllegalArgumentException noIdentifier) {
+      whole = HexFormat.of().formatHex(key);
+    }
+    return whole.codePointCount(0, whole.length()) <= DESCRIBED_CHARACTERS_MAX
+        ? whole
+        : whole.substring(0, whole.offsetByCodePoints(0, DESCRIBED_CHARACTERS_MAX)) + "...";
+  }
+
+  private static String describe(IdentifierValue field) {
+    return switch (field.getKindCase()) {
+      case STRING_VALUE -> '"' + field.getStringValue().replaceAll("\\p{Cc}", "?") + '"';
+      case INT64_VALUE -> Long.toString(field.getInt64Value());
+      default -> HexFormat.of().formatHex(field.getBytesValue().toByteArray());
+    };
   }
 
   private static void writeEscaped(ByteArrayOutputStream out, int tag, byte[] value) {

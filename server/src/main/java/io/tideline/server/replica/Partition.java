@@ -1,5 +1,6 @@
 package io.tideline.server.replica;
 
+import io.tideline.manager.PartitionDescriptor;
 import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CursorsResult;
@@ -11,6 +12,7 @@ import io.tideline.server.command.PutMetaResult;
 import io.tideline.server.command.PutResult;
 import io.tideline.server.command.TrimResult;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 
@@ -34,6 +36,18 @@ public interface Partition {
 
   /** Whether writes are decided on this node; if not, they are passed on. */
   boolean leads();
+
+  /**
+   * Where a client should send its writes.
+   *
+   * @param leaderAddress gRPC address of the node that leads
+   */
+  record Route(PartitionDescriptor partition, String leaderId, String leaderAddress) {}
+
+  /** By the newest that this node knows; empty if it leads, or does not know which node does. */
+  default Optional<Route> route() {
+    return Optional.empty();
+  }
 
   /** Appends one entry. */
   CompletableFuture<WriteOutcome<AppendResult>> append(Command.Append append);

@@ -99,8 +99,13 @@ public final class PartitionLoad {
   private void wrote(byte[] timeline, int bytes) {
     int standsFor = writes.take();
     if (standsFor > 0) {
-      writes.add(timeline, standsFor, 1L + bytes / BYTES_PER_COST);
+      writes.add(timeline, standsFor, ofWrite(bytes));
     }
+  }
+
+  /** What it costs to write an entry of so many bytes. */
+  public static long ofWrite(int bytes) {
+    return 1L + bytes / BYTES_PER_COST;
   }
 
   /** Counts a read that this node answers as the leader; the caller reads what is returned. */

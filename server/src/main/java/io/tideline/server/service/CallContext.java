@@ -6,6 +6,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABL
 
 import io.grpc.Context;
 import io.grpc.Deadline;
+import io.grpc.Metadata;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.WriteOutcome;
@@ -54,6 +55,7 @@ final class CallContext {
   private final boolean forwarded;
   private final int entryBytesMax;
   private final CallMemory memory;
+  private final PassedOn passedOn = new PassedOn();
 
   /** Held while a large request is parsed, checked and encoded. */
   private final AtomicReference<@Nullable Pace> heavyWork = new AtomicReference<>();
@@ -64,7 +66,6 @@ final class CallContext {
   // Guarded by this.
   private long smallBytes;
   private long largeBytes;
-  private boolean passedOn;
 
   // What the request itself takes, of the two above. Guarded by this.
   private long requestSmallBytes;
@@ -231,8 +232,8 @@ final class CallContext {
       memory.release(smallBytes - small, largeBytes - large);
       smallBytes = small;
       largeBytes = large;
-      passedOn = false;
     }
+    passedOn.clear();
     waitsEnd = null;
     TimeUnit.MILLISECONDS.sleep(millis);
     refuseIfOver();
@@ -242,15 +243,15 @@ final class CallContext {
     return true;
   }
 
-  /** Notes where the call is about to write, for {@link #isPassedOn}; returns it. */
+  /** Notes where the call is about to write, for {@link #trailers}; returns it. */
   Partition writesTo(Partition partition) {
-    passedOn |= !partition.leads();
+    passedOn.writesTo(partition);
     return partition;
   }
 
-  /** Whether another node decided something of what the call wrote. */
-  boolean isPassedOn() {
-    return passedOn;
+  /** Of the reply: whether other nodes decided something of what the call wrote. */
+  Metadata trailers() {
+    return passedOn.trailers();
   }
 
   /**

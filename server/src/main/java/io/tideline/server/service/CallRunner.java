@@ -88,10 +88,6 @@ public final class CallRunner {
     CallContext newContext();
   }
 
-  /** Trailer of a reply to a write that another node decided: the caller may look up which. */
-  private static final Metadata.Key<String> PASSED_ON =
-      Metadata.Key.of("tideline-passed-on", Metadata.ASCII_STRING_MARSHALLER);
-
   /**
    * Requests up to this size, usual batches of messages among them, are some milliseconds' work and
    * wait for no turn.
@@ -259,11 +255,7 @@ public final class CallRunner {
         call.sendMessage(reply.toStream());
         // Before the caller can know of the answer: his next call must not be refused for this one.
         context.keepOnly(reply.size());
-        Metadata trailers = new Metadata();
-        if (context.isPassedOn()) {
-          trailers.put(PASSED_ON, "1");
-        }
-        call.close(Status.OK, trailers);
+        call.close(Status.OK, context.trailers());
         measured.finish(Status.Code.OK.name(), requestSize, reply.size());
       } catch (Exception e) {
         fail(e, requestSize);

@@ -4,6 +4,7 @@
 -->
 <configuration>
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
+    <filter class="io.tideline.server.node.RoutineRaftEvents"/>
     <encoder>
       <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSS'Z',UTC} %-5level [%thread] %logger{0}: %msg%n</pattern>
     </encoder>

@@ -28,6 +28,19 @@ final class IdentifierCodecTest {
   }
 
   @Test
+  void anIdentifierIsDescribedOnOneShortLine() {
+    IdentifierValue.Builder field = IdentifierValue.newBuilder();
+    byte[] two =
+        IdentifierCodec.encode(
+            List.of(field.setStringValue("a\nb").build(), field.setInt64Value(-7).build()));
+    assertThat(IdentifierCodec.describe(two)).isEqualTo("(\"a?b\", -7)");
+
+    byte[] large = IdentifierCodec.encode(List.of(field.setStringValue("😀".repeat(500)).build()));
+    assertThat(IdentifierCodec.describe(large)).isEqualTo("(\"" + "😀".repeat(98) + "...");
+    assertThat(IdentifierCodec.describe(new byte[] {0x30})).as("none at all").isEqualTo("30");
+  }
+
+  @Test
   void goldenBytesNeverChange() {
     assertThat(hex(text("im"), n(300))).isEqualTo("02696d0016012c");
     assertThat(hex(n(-1))).isEqualTo("13fe");

@@ -157,6 +157,16 @@ final class SplitEndToEndTest {
     assertThat(leader.partitions("cut")).hasSize(2);
   }
 
+  /** An operator may make room ahead for timelines that do not exist yet. */
+  @Test
+  void aSplitAtTheFirstTimelineLeavesAnEmptyPartThatTakesWrites() {
+    long whole = create("ahead");
+    leader.append("ahead", "m", "the first of all");
+    var _ = split(whole);
+    assertThat(leader.append("ahead", "m", "more")).isEqualTo(2);
+    assertThat(leader.append("ahead", "a", "new")).isEqualTo(1);
+  }
+
   private static void assertRefused(long partitionId, @Nullable TimelineId point, String told) {
     SplitPartitionRequest.Builder split =
         SplitPartitionRequest.newBuilder().setPartitionId(partitionId);

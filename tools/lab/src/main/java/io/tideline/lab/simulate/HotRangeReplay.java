@@ -12,7 +12,7 @@ final class HotRangeReplay {
    *
    * @param ranges that are hot, one after the other
    * @param seconds how long each is
-   * @param rate messages a second to each timeline that is written to
+   * @param rate load a second of each timeline that is written to
    * @param splitLoad load above which a partition is split
    * @param splitMillis how long a split takes
    */

@@ -184,7 +184,8 @@ public final class HotRangeSimulateCommand extends LabCommand {
             json.path("nodes").asInt(),
             measured.stream().map(HotRanges.Range::range).toList(),
             seconds,
-            json.path("rate").asDouble(),
+            new HotRanges.Traffic(json.path("rate").asDouble(), json.path("value_bytes").asInt())
+                .load(),
             json.path("split_load").asInt(),
             splitMillis);
     List<List<HotRanges.Range>> simulated =

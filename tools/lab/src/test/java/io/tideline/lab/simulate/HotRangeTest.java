@@ -30,7 +30,7 @@ class HotRangeTest {
             5,
             HotRangeSimulateCommand.ranges(1),
             30,
-            HotRanges.RATE,
+            HotRanges.Traffic.DEFAULT.load(),
             HotRanges.SPLIT_LOAD,
             SPLIT_MILLIS),
         1);

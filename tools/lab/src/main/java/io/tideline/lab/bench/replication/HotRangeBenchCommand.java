@@ -91,6 +91,14 @@ public final class HotRangeBenchCommand extends LabCommand {
   private double rate;
 
   @Option(
+      names = "--value-bytes",
+      paramLabel = "N",
+      defaultValue = "" + HotRanges.VALUE_BYTES,
+      description =
+          "Size of a message; each 2 KiB count as one more in the load (default: ${DEFAULT-VALUE}).")
+  private int valueBytes;
+
+  @Option(
       names = "--split-load",
       paramLabel = "N",
       defaultValue = "" + HotRanges.SPLIT_LOAD,
@@ -124,6 +132,7 @@ public final class HotRangeBenchCommand extends LabCommand {
     requireInRange("--ranges", ranges, 1, HotRanges.RANGES_MAX);
     requireInRange("--seconds", seconds, 5, 600);
     requireInRange("--split-load", splitLoad, 1, 1_000_000);
+    requireInRange("--value-bytes", valueBytes, 1, 1 << 18);
     require(rate > 0 && rate <= 1_000, "--rate " + rate + " is not above 0 and at most 1000");
     List<HotRanges.Range> other = beside == null ? List.of() : readRanges(beside);
     HotRangeRun run;
@@ -138,7 +147,14 @@ public final class HotRangeBenchCommand extends LabCommand {
           operator.admin().setBalance(false);
         }
       }
-      run = new HotRangeRun(cluster, nodes, seconds, rate, context.nanoClock(), this::tell);
+      run =
+          new HotRangeRun(
+              cluster,
+              nodes,
+              seconds,
+              new HotRanges.Traffic(rate, valueBytes),
+              context.nanoClock(),
+              this::tell);
       measured = run.run(ranges);
     }
     report(measured, other, run.verdict());
@@ -187,6 +203,7 @@ public final class HotRangeBenchCommand extends LabCommand {
       json.put("split_load", splitLoad);
       json.put("seconds", seconds);
       json.put("rate", rate);
+      json.put("value_bytes", valueBytes);
       output().done("", json);
     } else {
       output().list(COLUMNS, measured.stream().map(HotRanges.Range::toJson), "");

@@ -25,12 +25,10 @@ import java.util.stream.IntStream;
  */
 final class HotRangeRun {
 
-  private static final int VALUE_BYTES = 200;
-
   private final LocalCluster cluster;
   private final int nodes;
   private final int seconds;
-  private final double rate;
+  private final HotRanges.Traffic traffic;
   private final LongSupplier nanoClock;
   private final Consumer<String> diary;
   private WrittenOnce verdict = WrittenOnce.NONE;
@@ -41,20 +39,19 @@ final class HotRangeRun {
   /**
    * @param nodes how many the cluster has
    * @param seconds how long each range is hot
-   * @param rate messages a second to each timeline that is written to
    * @param diary told what happens, for people
    */
   HotRangeRun(
       LocalCluster cluster,
       int nodes,
       int seconds,
-      double rate,
+      HotRanges.Traffic traffic,
       LongSupplier nanoClock,
       Consumer<String> diary) {
     this.cluster = cluster;
     this.nodes = nodes;
     this.seconds = seconds;
-    this.rate = rate;
+    this.traffic = traffic;
     this.nanoClock = nanoClock;
     this.diary = diary;
   }
@@ -87,7 +84,7 @@ final class HotRangeRun {
     return new PacedWriters(
         cluster.endpoints(),
         keys,
-        new PacedWriters.Habits(rate, VALUE_BYTES, Duration.ofSeconds(1)),
+        new PacedWriters.Habits(traffic.rate(), traffic.valueBytes(), Duration.ofSeconds(1)),
         nanoClock);
   }
 

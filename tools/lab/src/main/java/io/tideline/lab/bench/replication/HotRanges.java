@@ -3,6 +3,7 @@ package io.tideline.lab.bench.replication;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.lab.LabCommand;
+import io.tideline.server.replica.PartitionLoad;
 import io.tideline.tools.cli.Json;
 import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
@@ -27,13 +28,30 @@ public final class HotRanges {
   public static final int TIMELINES_MAX = RANGES_MAX * (TIMELINES + 1);
 
   /**
-   * Messages a second to each timeline that is written to, unless another rate is asked for. It is
-   * little, for small machines. But with 4 a node of five that has one and a half times the mean
-   * has only 40 a second more, and the balancer leaves differences below 50.
+   * What each timeline gets that is written to.
+   *
+   * @param rate messages a second
+   * @param valueBytes of a message
    */
-  public static final int RATE = 6;
+  public record Traffic(double rate, int valueBytes) {
 
-  /** With it a hot range at that rate is split into five. */
+    /**
+     * Few calls, so that five nodes and their client fit two processors. Large messages, for with
+     * less load the nodes would differ by less than the balancer cares about.
+     */
+    public static final Traffic DEFAULT = new Traffic(RATE, VALUE_BYTES);
+
+    /** A second, as nodes count it. */
+    public double load() {
+      return rate * PartitionLoad.ofWrite(valueBytes);
+    }
+  }
+
+  // Of the default traffic.
+  static final int RATE = 2;
+  static final int VALUE_BYTES = 4 << 10;
+
+  /** With it a hot range with the default traffic is split into five. */
   public static final int SPLIT_LOAD = 225;
 
   public static final int POLL_MILLIS = 250;

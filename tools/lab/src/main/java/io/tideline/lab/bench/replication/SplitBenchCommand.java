@@ -359,7 +359,12 @@ public final class SplitBenchCommand extends LabCommand {
       var _ = BenchStore.create(cluster.endpoints(), COPIES, 1, HotRanges.TIMELINES_MAX);
       HotRangeRun run =
           new HotRangeRun(
-              cluster, count, HOT_SECONDS, HotRanges.RATE, context.nanoClock(), this::tell);
+              cluster,
+              count,
+              HOT_SECONDS,
+              HotRanges.Traffic.DEFAULT,
+              context.nanoClock(),
+              this::tell);
       List<HotRanges.Range> ranges = run.run(hotRanges);
       report.put(
           "relief_seconds",

@@ -1,0 +1,34 @@
+package io.tideline.server.node;
+
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.filter.Filter;
+import ch.qos.logback.core.spi.FilterReply;
+import java.util.regex.Pattern;
+
+/**
+ * Keeps out of a node's log what JRaft calls a warning or an error, though it is part of every
+ * election, hand-over, split and move. The node itself logs who leads, and who cannot be reached.
+ */
+public final class RoutineRaftEvents extends Filter<ILoggingEvent> {
+
+  private static final Pattern ROUTINE =
+      Pattern.compile(
+          String.join(
+              "|",
+              // A vote that came after a majority.
+              "received invalid (PreVote|RequestVote)Response from \\S+ state not in",
+              // A member that opens a new group a moment later, or stands back for another one.
+              "(PreVote|RequestVote) to \\S+ error: Status\\[(ENOENT|.*has just given its vote)",
+              // A new copy tells the leader where its log ends.
+              "reject term_unmatched AppendEntriesRequest .* localPrevLogTerm=0,",
+              // Answers to a member that has just handed over.
+              "^(ThreadId:|Fail to unlock with) Replicator \\[state=Destroyed"));
+
+  @Override
+  public FilterReply decide(ILoggingEvent event) {
+    return event.getLoggerName().startsWith("com.alipay.sofa.jraft")
+            && ROUTINE.matcher(event.getFormattedMessage()).find()
+        ? FilterReply.DENY
+        : FilterReply.NEUTRAL;
+  }
+}

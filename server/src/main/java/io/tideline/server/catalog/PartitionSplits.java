@@ -19,6 +19,7 @@ import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.Refusal;
 import io.tideline.server.replica.WriteOutcome;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -26,6 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -279,15 +281,8 @@ final class PartitionSplits {
     try {
       List<Member> holders = peers.members().of(former.replicas());
       List<Member> kept = holders.stream().filter(one -> !lost.contains(one.nodeId())).toList();
-      if (2 * kept.size() <= holders.size()) {
+      if (2 * kept.size() <= holders.size() || !haveAll(kept, former.successors())) {
         return false;
-      }
-      for (Member holder : kept) {
-        for (PartitionDescriptor successor : former.successors()) {
-          if (!has(holder, successor.partitionId())) {
-            return false;
-          }
-        }
       }
       catalog.change(CatalogChange.newBuilder().setForgetPartition(former.partitionId()));
       Failpoint.SPLIT_FORGOTTEN.pass();
@@ -308,15 +303,24 @@ final class PartitionSplits {
     }
   }
 
-  private boolean has(Member holder, long partitionId) throws InterruptedException {
-    if (holder.equals(peers.members().self())) {
-      return partitions.find(partitionId).isPresent();
+  /** All are asked at once: until they have answered, no copy of a hot part can move. */
+  private boolean haveAll(List<Member> holders, List<PartitionDescriptor> successors)
+      throws InterruptedException {
+    List<CompletableFuture<String>> asked = new ArrayList<>();
+    for (Member holder : holders) {
+      for (PartitionDescriptor successor : successors) {
+        if (!holder.equals(peers.members().self())) {
+          asked.add(peers.offers().unfitToLead(holder, successor.partitionId()));
+        } else if (partitions.find(successor.partitionId()).isEmpty()) {
+          return false;
+        }
+      }
     }
     try {
-      var _ = peers.offers().unfitToLead(holder, partitionId).get();
+      CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new)).get();
       return true;
     } catch (ExecutionException notThere) {
-      LOG.debug("{} does not have partition {} yet", holder, partitionId, notThere);
+      LOG.debug("one of {} lacks a successor so far", holders, notThere);
       return false;
     }
   }

@@ -1,5 +1,6 @@
 package io.tideline.server.catalog;
 
+import io.grpc.Deadline;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.PartitionMembers;
 import io.tideline.manager.ReplicaMove;
@@ -50,6 +51,11 @@ final class ReplicaMoves {
   /** How often a copy is looked at that is under way. */
   private static final long LOOK_MILLIS = 100;
 
+  /** How long a hand-over is watched for, and how often; it takes some tens of milliseconds. */
+  private static final long HAND_OVER_MILLIS = 1_000;
+
+  private static final long HAND_OVER_LOOK_MILLIS = 20;
+
   /** How often the others are asked whether a copy that should go is needed still. */
   private static final long NEEDED_MILLIS = 1_000;
 
@@ -79,8 +85,38 @@ final class ReplicaMoves {
     long id = partition.partitionId();
     return !busy.contains(id)
         && (members.left().contains(nodeId)
-            || (members.move() != null
-                && partitions.find(id).map(PartitionReplica::leads).orElse(false)));
+            || (members.move() != null && leads(id))
+            || mayGetLeadership(id, members));
+  }
+
+  private boolean leads(long id) {
+    return partitions.find(id).map(PartitionReplica::leads).orElse(false);
+  }
+
+  /** Whether the copy that leaves still leads, or has just handed over, maybe to the one here. */
+  private boolean mayGetLeadership(long id, PartitionMembers members) {
+    ReplicaMove move = members.move();
+    return move != null
+        && move.stage() == MoveStage.SERVING
+        && members.isOn(nodeId)
+        && partitions
+            .find(id)
+            .filter(here -> here.leader().map(move.from()::equals).orElse(true))
+            .isPresent();
+  }
+
+  /** The catalog does not tell of a hand-over, and the next look comes up to a second later. */
+  private void awaitHandOver(long id) throws InterruptedException {
+    Deadline end = Deadline.after(HAND_OVER_MILLIS, TimeUnit.MILLISECONDS);
+    while (!end.isExpired() && !leads(id) && isAboutToLead(id)) {
+      TimeUnit.MILLISECONDS.sleep(HAND_OVER_LOOK_MILLIS);
+    }
+  }
+
+  private boolean isAboutToLead(long id) {
+    // A new leader takes writes only a moment after its election.
+    return partitions.find(id).flatMap(PartitionReplica::leader).filter(nodeId::equals).isPresent()
+        || catalog.membersOf(id).filter(members -> mayGetLeadership(id, members)).isPresent();
   }
 
   /** Does what is to be done here for a partition, until it is over or another node has to. */
@@ -92,7 +128,10 @@ final class ReplicaMoves {
     try {
       if (partition.members().left().contains(nodeId)) {
         delete(partition);
-      } else {
+        return;
+      }
+      awaitHandOver(id);
+      if (leads(id)) {
         move(id);
       }
     } catch (IOException e) {

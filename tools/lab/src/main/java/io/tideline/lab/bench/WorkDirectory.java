@@ -56,8 +56,27 @@ public final class WorkDirectory implements AutoCloseable {
    * made, unless {@code settings} say otherwise.
    */
   public LocalCluster cluster(int nodes, List<String> settings) throws IOException {
+    return cluster(nodes, settings, launch());
+  }
+
+  /**
+   * As {@link #cluster(int, List)}, for measuring waits under little load.
+   *
+   * @param compiler of the nodes' JVMs
+   */
+  public LocalCluster cluster(int nodes, List<String> settings, JitOption compiler)
+      throws IOException {
+    return cluster(nodes, settings, compiler.applyTo(launch(), nodes));
+  }
+
+  private static JavaLaunch launch() {
+    return JavaLaunch.likeThisProcess(LabMain.class.getName(), NODE_HEAP);
+  }
+
+  private LocalCluster cluster(int nodes, List<String> settings, JavaLaunch launch)
+      throws IOException {
     return new LocalCluster(
-        JavaLaunch.likeThisProcess(LabMain.class.getName(), NODE_HEAP),
+        launch,
         path,
         LocalCluster.Hosts.loopback(nodes),
         NodePorts.free(nodes),

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.TidelineClient;
 import io.tideline.lab.LabCommand;
 import io.tideline.lab.bench.BenchStore;
+import io.tideline.lab.bench.JitOption;
 import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
@@ -20,6 +21,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code tideline bench hot-range}. */
@@ -122,6 +124,8 @@ public final class HotRangeBenchCommand extends LabCommand {
       description = "Where the nodes keep data and logs (default: a temporary one, removed).")
   private @Nullable Path directory;
 
+  @Mixin private JitOption jit;
+
   public HotRangeBenchCommand(ToolContext context) {
     super(context);
   }
@@ -138,8 +142,9 @@ public final class HotRangeBenchCommand extends LabCommand {
     HotRangeRun run;
     List<HotRanges.Range> measured;
     try (WorkDirectory where = new WorkDirectory(context, directory);
-        LocalCluster cluster = where.cluster(nodes, List.of("partition.split_load=" + splitLoad))) {
-      tell("starting " + nodes + " nodes");
+        LocalCluster cluster =
+            where.cluster(nodes, List.of("partition.split_load=" + splitLoad), jit)) {
+      tell("starting " + nodes + " nodes with --jit " + jit.name(nodes));
       cluster.startAll();
       var _ = BenchStore.create(cluster.endpoints(), 3, 1, HotRanges.TIMELINES_MAX);
       if (unbalanced) {
@@ -200,6 +205,7 @@ public final class HotRangeBenchCommand extends LabCommand {
       json.put("lost", verdict.lost());
       json.put("duplicates", verdict.duplicates());
       json.put("nodes", nodes);
+      json.put("jit", jit.name(nodes));
       json.put("split_load", splitLoad);
       json.put("seconds", seconds);
       json.put("rate", rate);

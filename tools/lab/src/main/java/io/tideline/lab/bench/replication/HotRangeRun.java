@@ -31,6 +31,7 @@ final class HotRangeRun {
   private final HotRanges.Traffic traffic;
   private final LongSupplier nanoClock;
   private final Consumer<String> diary;
+  private final List<PacedWriter> ended = new ArrayList<>();
   private WrittenOnce verdict = WrittenOnce.NONE;
 
   /** By the first timeline of a partition, who leads it; the last leader while there is none. */
@@ -74,7 +75,9 @@ final class HotRangeRun {
         measured.add(measure(operator, HotRanges.range(i)));
       }
       cold.stop();
-      verdict = verdict.plus(cold.verify());
+      ended.addAll(cold.writers());
+      // Not before: reading is load, too, and would count as that of the next range.
+      ended.forEach(writer -> verdict = verdict.plus(WrittenOnce.read(operator, writer)));
     }
     return measured;
   }
@@ -107,7 +110,7 @@ final class HotRangeRun {
             replicas.stream().mapToLong(PartitionStatus::load).sum());
       }
       hot.stop();
-      verdict = verdict.plus(hot.verify());
+      ended.addAll(hot.writers());
       HotRanges.Range measured = watch.end(seconds);
       diary.accept("range " + range + ": " + measured.toJson());
       return measured;

@@ -48,8 +48,8 @@ public final class HotRanges {
   }
 
   // Of the default traffic.
-  static final int RATE = 2;
-  static final int VALUE_BYTES = 4 << 10;
+  static final int RATE = 1;
+  static final int VALUE_BYTES = 10 << 10;
 
   /** With it a hot range with the default traffic is split into five. */
   public static final int SPLIT_LOAD = 225;

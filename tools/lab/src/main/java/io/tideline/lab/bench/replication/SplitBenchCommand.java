@@ -10,6 +10,7 @@ import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
 import io.tideline.lab.LabCommand;
 import io.tideline.lab.bench.BenchStore;
+import io.tideline.lab.bench.JitOption;
 import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
@@ -29,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code tideline bench split}. */
@@ -155,6 +157,8 @@ public final class SplitBenchCommand extends LabCommand {
       description = "Where the nodes keep data and logs (default: a temporary one, removed).")
   private @Nullable Path directory;
 
+  @Mixin private JitOption jit;
+
   /** A partition with the writers from {@code from} to before {@code to}. */
   private record Written(long partitionId, int from, int to) {}
 
@@ -190,7 +194,7 @@ public final class SplitBenchCommand extends LabCommand {
     ObjectNode report;
     try (WorkDirectory where = new WorkDirectory(context, directory);
         // No copy moves but those that are asked for.
-        LocalCluster cluster = where.cluster(nodes, List.of("partition.split_load=0"))) {
+        LocalCluster cluster = where.cluster(nodes, List.of("partition.split_load=0"), jit)) {
       report = measure(cluster);
     }
     if (hotRanges > 0) {
@@ -201,7 +205,7 @@ public final class SplitBenchCommand extends LabCommand {
   }
 
   private ObjectNode measure(LocalCluster cluster) throws IOException, InterruptedException {
-    tell("starting " + nodes + " nodes");
+    tell("starting " + nodes + " nodes with --jit " + jit.name(nodes));
     cluster.startAll();
     var _ = BenchStore.create(cluster.endpoints(), Math.min(nodes, COPIES), 1, writerCount);
     List<TimelineKey> keys =
@@ -354,7 +358,7 @@ public final class SplitBenchCommand extends LabCommand {
     int count = Math.max(nodes, COPIES);
     try (WorkDirectory where = new WorkDirectory(context, null);
         LocalCluster cluster =
-            where.cluster(count, List.of("partition.split_load=" + HotRanges.SPLIT_LOAD))) {
+            where.cluster(count, List.of("partition.split_load=" + HotRanges.SPLIT_LOAD), jit)) {
       cluster.startAll();
       var _ = BenchStore.create(cluster.endpoints(), COPIES, 1, HotRanges.TIMELINES_MAX);
       HotRangeRun run =
@@ -391,6 +395,7 @@ public final class SplitBenchCommand extends LabCommand {
     json.put("lost", verdict.lost());
     json.put("duplicates", verdict.duplicates());
     json.put("nodes", nodes);
+    json.put("jit", jit.name(nodes));
     json.put("writers", writerCount);
     json.put("rate", rate);
     ArrayNode all = json.putArray("split_gaps_ms");

@@ -156,6 +156,31 @@ class MoveTest {
     holders().forEach(rows::assertAllThere);
   }
 
+  /** It is too late then. If the old copy just went, the new one would never have a majority. */
+  @Tag("slow")
+  @Test
+  void aMoveOfAnOnlyCopyThatIsCancelledWhileBothCopiesVoteGoesForward() throws Exception {
+    rows = new WrittenRows(cluster, "single");
+    partition = rows.create(HostFixture.DENSE.toBuilder().setReplicas(1).build());
+    int from = holders().getFirst();
+    int to = (from + 1) % cluster.size();
+    rows.write(from, "a");
+    Replica old = cluster.host(from).catalog().partition(partition).orElseThrow();
+    begin(from, from, to);
+    PartitionDescriptor moving = rows.store(from).partition(partition).orElseThrow();
+    await()
+        .atMost(LONG)
+        .pollInterval(Duration.ofMillis(1))
+        .until(() -> old.voters().contains(name(to)));
+    HostFixture.done(() -> cluster.host(from).catalog().cancelMove(moving));
+
+    awaitDeletedOn(from);
+    assertThat(cluster.host(to).catalog().partition(partition).orElseThrow().voters())
+        .containsExactly(name(to));
+    rows.write(to, "a");
+    rows.assertAllThere(to);
+  }
+
   @Tag("slow")
   @Test
   void aDrainedNodeGivesItsCopiesAwayAndGetsNoNewOnes() throws Exception {

@@ -321,7 +321,7 @@ final class SizeBalance {
       if (size > difference / 2
           || (onlySmall && !partition.isSmall())
           || burdenWith(partition, from, to) > loadMax
-          || (partition.isLedBy(from) && state.mean().swamps(to, partition.served(), from))
+          || (partition.isLedBy(from) && swamps(partition, from, to))
           || !mayMove(partition, from, to)) {
         continue;
       }
@@ -341,6 +341,16 @@ final class SizeBalance {
       }
     }
     return best;
+  }
+
+  /** Whether a leader's load is too much for the new node, or for one that leads in between. */
+  private boolean swamps(PartitionState partition, NodeState from, NodeState to) {
+    for (NodeState node : partition.nodes) {
+      if (state.mean().swamps(node == from ? to : node, partition.served(), from)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private boolean mayMove(PartitionState partition, NodeState from, NodeState to) {

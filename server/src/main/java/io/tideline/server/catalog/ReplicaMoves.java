@@ -206,7 +206,12 @@ final class ReplicaMoves {
               to == null
                   ? here.get().keepsMember(Objects.requireNonNull(from))
                   : here.get().giveUpMember(to);
-          tell(id, move, incarnation, isUndone ? MoveStage.GIVEN_UP : MoveStage.REPLACED);
+          if (isUndone) {
+            tell(id, move, incarnation, MoveStage.GIVEN_UP);
+          } else if (here.get().replaceMember(from, to, true) == Replacement.REPLACED) {
+            // Too late. An only copy still votes beside the new one, and has to leave first.
+            tell(id, move, incarnation, MoveStage.REPLACED);
+          }
         }
         case GIVEN_UP, REPLACED, UNRECOGNIZED ->
             throw new IllegalStateException("a move at stage " + move.stage());

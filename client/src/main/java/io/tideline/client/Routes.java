@@ -91,11 +91,13 @@ final class Routes {
   /**
    * Takes note of the partition that a reply names.
    *
+   * @param store that the call is about; a fan-out writes to another one, too
    * @param encoded a {@link PartitionDescriptor}
    */
   void learn(String store, byte[] encoded) {
     try {
-      if (route(store).learn(List.of(PartitionDescriptor.parseFrom(encoded)))) {
+      PartitionDescriptor partition = PartitionDescriptor.parseFrom(encoded);
+      if (route(partition.getStore()).learn(List.of(partition))) {
         caller.channels().keepOnly(leaders());
       }
     } catch (InvalidProtocolBufferException | IllegalArgumentException e) {

@@ -88,6 +88,8 @@ final class StaleRoutesTest {
         assertThat(clients)
             .filteredOn(client -> !Objects.equals(old, client.caller().routes().leaderOf(TIMELINE)))
             .hasSizeGreaterThan(CLIENTS / 2);
+
+        assertFanOutsTeachOnlyTrueRoutes(cluster, client(new Caller(connection, clock)));
       }
       // The last node answers what they ask, though the catalog has no leader.
       cluster.stop(1, 2);
@@ -95,10 +97,47 @@ final class StaleRoutesTest {
     }
   }
 
+  /** A fan-out is a call about the inboxes, and may be passed on for its conversation alone. */
+  private static void assertFanOutsTeachOnlyTrueRoutes(TestCluster cluster, ClientCore client) {
+    cluster.node(0).createStore("rooms", SequenceMode.SEQUENCE_MODE_DENSE);
+    TimelineKey room = TimelineKey.of("rooms", "general");
+    FanOut fanOut =
+        FanOut.builder(Message.of("text", "hello"))
+            .conversation(room)
+            .inboxes("im", List.of(TIMELINE.identifier()))
+            .build();
+    await()
+        .atMost(LONG)
+        .ignoreException(StatusRuntimeException.class)
+        .untilAsserted(
+            () -> {
+              PartitionDescriptor rooms = partitions(cluster.node(0), "rooms").getFirst();
+              if (rooms.getLeaderNodeId().equals(leader(cluster.node(0)))) {
+                var _ =
+                    cluster
+                        .node(0)
+                        .admin()
+                        .transferLeader(
+                            TransferLeaderRequest.newBuilder()
+                                .setPartitionId(rooms.getPartitionId())
+                                .build());
+              }
+              var _ = view(client).fanOut(fanOut);
+              var _ = view(client).append(TIMELINE, Message.of("text", "hello"));
+              Routes routes = client.caller().routes();
+              assertThat(routes.leaderOf(room)).isNotNull();
+              assertThat(routes.leaderOf(TIMELINE)).isNotNull().isNotEqualTo(routes.leaderOf(room));
+            });
+  }
+
   /** As {@link Routes} asks. */
   private static List<PartitionDescriptor> partitions(TestNode node) {
+    return partitions(node, "im");
+  }
+
+  private static List<PartitionDescriptor> partitions(TestNode node, String store) {
     return node.stores()
-        .describeStore(DescribeStoreRequest.newBuilder().setName("im").setSelfOnly(true).build())
+        .describeStore(DescribeStoreRequest.newBuilder().setName(store).setSelfOnly(true).build())
         .getPartitionsList();
   }
 

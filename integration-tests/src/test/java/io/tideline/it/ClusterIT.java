@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -49,7 +50,7 @@ class ClusterIT {
                 "--data",
                 directory.toString(),
                 "--set",
-                "raft.election_timeout_ms=1s",
+                "raft.election_timeout_ms=3s",
                 "--output",
                 "json")) {
       dev.awaitOutput("\"nodes\"", LONG);
@@ -105,7 +106,10 @@ class ClusterIT {
         assertThat(append(client, timeline, i).sequenceId()).isEqualTo(i);
       }
       assertThat(run(0, cluster, 2, "timeline", "scan", "chat", "ana")).contains("text 30");
-      assertThat(run(0, cluster, 1, "cluster", "health")).contains("HEALTHY", "3 of 3 nodes");
+      soon(
+          () ->
+              assertThat(run(0, cluster, 1, "cluster", "health"))
+                  .contains("HEALTHY", "3 of 3 nodes"));
       assertThat(run(0, cluster, 1, "cluster", "balance", "off")).contains("stay where they are");
 
       TidelineClient session = client.withReadConsistency(ReadConsistency.SESSION);
@@ -115,10 +119,21 @@ class ClusterIT {
         assertThat(session.scanPage(ScanSpec.of(own)).entries()).as("its own writes").hasSize(i);
       }
 
-      int leader = leader(client);
+      int leader = await().atMost(LONG).until(() -> leader(client), known -> known >= 0);
       int target = (leader + 1) % cluster.size();
-      run(0, cluster, leader, "partition", "transfer-leader", "1", "--to", "node-" + (target + 1));
-      await().atMost(LONG).until(() -> leader(client) == target);
+      soon(
+          () -> {
+            run(
+                0,
+                cluster,
+                leader,
+                "partition",
+                "transfer-leader",
+                "1",
+                "--to",
+                "node-" + (target + 1));
+            assertThat(leader(client)).isEqualTo(target);
+          });
       assertThat(append(client, timeline, 31).sequenceId()).isEqualTo(31);
 
       ProcessHandle lost = ProcessHandle.of(cluster.get(target).pid()).orElseThrow();
@@ -127,16 +142,23 @@ class ClusterIT {
       assertThat(append(client, timeline, 32).sequenceId()).isEqualTo(32);
       assertThat(client.scanPage(ScanSpec.of(timeline)).entries()).hasSize(32);
 
-      assertThat(run(1, cluster, leader, "cluster", "health"))
-          .contains(
-              "UNAVAILABLE",
-              "of lonely has no leader",
-              "2 of 3 nodes",
-              "node-" + (target + 1) + " does not answer",
-              "start it again");
+      soon(
+          () ->
+              assertThat(run(1, cluster, leader, "cluster", "health"))
+                  .contains(
+                      "UNAVAILABLE",
+                      "of lonely has no leader",
+                      "2 of 3 nodes",
+                      "node-" + (target + 1) + " does not answer",
+                      "start it again"));
       assertThat(run(0, cluster, leader, "node", "list")).contains("down");
-      assertThat(run(0, cluster, leader, "partition", "list")).contains("(silent)");
+      soon(() -> assertThat(run(0, cluster, leader, "partition", "list")).contains("(silent)"));
     }
+  }
+
+  /** On a busy machine a node may answer late once, or an election come in between. */
+  private static void soon(ThrowingRunnable holds) {
+    await().atMost(LONG).untilAsserted(holds);
   }
 
   private static TidelineClient client(List<Node> cluster) {

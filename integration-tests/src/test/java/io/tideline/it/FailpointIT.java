@@ -31,6 +31,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -56,8 +57,9 @@ class FailpointIT {
   private static final int COPIES = 3;
   private static final Duration PATIENCE = Duration.ofSeconds(90);
 
+  /** An election that a busy machine causes would have another node come to the step. */
   private static final NodeConfig CONFIG =
-      NodeConfig.shortLived().with("raft.election_timeout_ms", 1_000);
+      NodeConfig.shortLived().with("raft.election_timeout_ms", 3_000);
 
   private static final boolean FULL = "full".equals(System.getProperty("tideline.scale"));
 
@@ -251,12 +253,7 @@ class FailpointIT {
     int start = step.change() == Change.MERGE ? leftOfDue(partitions) : widest();
     int middle = (start + end(start)) / 2;
     PartitionInfo partition = partitions.get(starts.headSet(start).size());
-    PartitionStatus leading =
-        client.admin().replicas(STORE).replicas().stream()
-            .filter(replica -> replica.role().equals("LEADER"))
-            .filter(replica -> replica.partition().partitionId() == partition.partitionId())
-            .findFirst()
-            .orElseThrow();
+    PartitionStatus leading = replica(client, STORE, partition.partitionId(), "LEADER");
     int leader = place(leading.nodeId());
     List<Integer> holders =
         leading.partition().replicas().stream().map(copy -> place(copy.nodeId())).toList();
@@ -436,11 +433,21 @@ class FailpointIT {
   }
 
   private int ofCatalog(TidelineClient client, String role) {
-    return client.admin().replicas("").replicas().stream()
-        .filter(replica -> replica.partition().partitionId() == 0)
-        .filter(replica -> replica.role().equals(role))
-        .map(replica -> place(replica.nodeId()))
-        .findFirst()
+    return place(replica(client, "", 0, role).nodeId());
+  }
+
+  /** Asks again if its node is late, or an election is under way. */
+  private static PartitionStatus replica(
+      TidelineClient client, String store, long partitionId, String role) {
+    return await("a " + role + " of partition " + partitionId)
+        .atMost(PATIENCE)
+        .until(
+            () ->
+                client.admin().replicas(store).replicas().stream()
+                    .filter(replica -> replica.partition().partitionId() == partitionId)
+                    .filter(replica -> replica.role().equals(role))
+                    .findFirst(),
+            Optional::isPresent)
         .orElseThrow();
   }
 

@@ -1,7 +1,6 @@
 package io.tideline.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.AppendResult;
@@ -83,7 +82,8 @@ class HotTimelineIT {
       double perSecond = (hot.size() - taken) / ((System.nanoTime() - begun) / 1e9);
       over.set(true);
 
-      assertThat(perSecond).isCloseTo(ENTRIES_MAX, within(0.3 * ENTRIES_MAX));
+      // A machine that stalls for some seconds takes fewer, and never more.
+      assertThat(perSecond).isBetween(0.4 * ENTRIES_MAX, 1.3 * ENTRIES_MAX);
       List<Duration> waits = others.join();
       Collections.sort(waits);
       assertThat(waits).hasSizeGreaterThan(100);

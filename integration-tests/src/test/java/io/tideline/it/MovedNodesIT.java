@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.StatusRuntimeException;
+import io.tideline.client.IdentifierType;
+import io.tideline.client.StoreSpec;
+import io.tideline.client.TidelineClient;
 import io.tideline.it.harness.NodeConfig;
 import io.tideline.it.harness.Nodes;
 import io.tideline.it.harness.ServerProcess;
@@ -12,7 +15,6 @@ import io.tideline.proto.internal.v1.HashRequest;
 import io.tideline.proto.internal.v1.HashResponse;
 import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
 import io.tideline.proto.v1.ListPartitionsRequest;
-import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TimelineId;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -75,7 +77,16 @@ class MovedNodesIT {
 
   private void start(List<String> members) {
     launchAll(members);
-    cluster.getFirst().wire().createStore(STORE, StoreOptions.getDefaultInstance());
+    // The client repeats its request if the catalog elects a leader just now.
+    try (TidelineClient client =
+        TidelineClient.builder()
+            .addresses(cluster.getFirst().endpoint())
+            .deadline(Duration.ofMinutes(1))
+            .build()) {
+      client
+          .stores()
+          .create(StoreSpec.builder(STORE).identifierField("name", IdentifierType.STRING).build());
+    }
     write(0);
   }
 

@@ -132,7 +132,7 @@ final class MoveChanges {
         switch (step.getStage()) {
           case COPYING -> members;
           case SERVING -> move.stage() == MoveStage.COPYING ? members.serving(move) : members;
-          case CANCELLED -> members.cancelled(move);
+          case CANCELLED -> move.stage() == MoveStage.CANCELLED ? members : members.cancelled(move);
           case GIVEN_UP -> move.stage() == MoveStage.CANCELLED ? members.ended(move.to()) : members;
           case REPLACED -> spread(members.serving(move).ended(move.from()), move);
           case UNRECOGNIZED -> throw new IllegalArgumentException("an unknown stage of a move");

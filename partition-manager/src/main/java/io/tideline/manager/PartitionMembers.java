@@ -122,6 +122,18 @@ public record PartitionMembers(
     return present != null && present.stage() == MoveStage.CANCELLED && present.to().equals(nodeId);
   }
 
+  /**
+   * Whether a new copy has surely never had a vote: it is being made, or was when its move was
+   * cancelled. Each step of a move counts the version up, from the copy's incarnation.
+   */
+  public boolean isNewCopyWithoutVote() {
+    ReplicaMove present = move;
+    return present != null
+        && !present.to().isEmpty()
+        && (present.stage() == MoveStage.COPYING
+            || (present.stage() == MoveStage.CANCELLED && version == incarnation(present) + 1L));
+  }
+
   /** Whether a node may have files of the partition. */
   public boolean mayBeOn(String nodeId) {
     return isPlacedOn(nodeId) || left.contains(nodeId);

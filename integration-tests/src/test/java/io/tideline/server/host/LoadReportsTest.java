@@ -54,17 +54,17 @@ class LoadReportsTest {
     try (ClusterFixture cluster =
         ClusterFixture.splitting(directory, 3, new RealFileSystem(), 100)) {
       long partition = new WrittenRows(cluster).create();
-      transfer(cluster, 0, 0);
-      transfer(cluster, partition, 0);
       // The identifier of one text, "hot", as it is encoded.
       List<Command> many = Collections.nCopies(200, HostFixture.append("\2hot\0", "", "hello"));
-      PartitionReplica leader = (PartitionReplica) replica(cluster, 0, partition);
       await()
           .atMost(LONG)
           .untilAsserted(
               () -> {
-                var _ = leader.write(many, false).get();
-                assertThat(load(cluster, 0).partition(partition).remarks())
+                var _ =
+                    ((PartitionReplica) replica(cluster, leaderOf(cluster, partition), partition))
+                        .write(many, false)
+                        .get();
+                assertThat(load(cluster, leaderOf(cluster, 0)).partition(partition).remarks())
                     .isEqualTo(new ClusterLoad.Remarks(List.of(), "(\"hot\")", 100));
               });
 
@@ -73,7 +73,11 @@ class LoadReportsTest {
           .atMost(LONG)
           .untilAsserted(
               () ->
-                  assertThat(load(cluster, 0).partition(partition).remarks().absentMembers())
+                  assertThat(
+                          load(cluster, leaderOf(cluster, 0))
+                              .partition(partition)
+                              .remarks()
+                              .absentMembers())
                       .containsExactly(cluster.member(2).nodeId()));
     }
   }
@@ -118,6 +122,7 @@ class LoadReportsTest {
 
   private static int leaderOf(ClusterFixture cluster, long partition) {
     return IntStream.range(0, 3)
+        .filter(cluster::runs)
         .filter(
             node ->
                 replica(cluster, node, partition).status().role() == PartitionStatus.Role.LEADER)

@@ -26,6 +26,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Copies move between four nodes while the partition is written to. */
 class MoveTest {
@@ -114,8 +116,9 @@ class MoveTest {
 
   /** As between the second and the third copy of a store that grows. */
   @Tag("slow")
-  @Test
-  void ofTwoCopiesOneGoesOnWhenTheOtherHasLostItsDisk() throws Exception {
+  @ParameterizedTest(name = "a move was cancelled meanwhile: {0}")
+  @ValueSource(booleans = {false, true})
+  void ofTwoCopiesOneGoesOnWhenTheOtherHasLostItsDisk(boolean isCancelled) throws Exception {
     WrittenRows pair = new WrittenRows(cluster, "pair");
     long id = pair.create(HostFixture.DENSE.toBuilder().setReplicas(2).build());
     List<String> copies = pair.store(0).partitions().getFirst().replicas();
@@ -126,6 +129,14 @@ class MoveTest {
     cluster.wipe(lost);
     Replica left = cluster.host(kept).catalog().partition(id).orElseThrow();
     await().atMost(LONG).until(() -> left.status().role() != PartitionStatus.Role.LEADER);
+    if (isCancelled) {
+      // As the balancer does with a move that nobody leads.
+      rows = pair;
+      partition = id;
+      begin(kept, kept, free());
+      PartitionDescriptor moving = rows.store(kept).partition(id).orElseThrow();
+      HostFixture.done(() -> cluster.host(kept).catalog().cancelMove(moving));
+    }
     cluster.start(lost);
     pair.write(kept, "a");
     pair.write(lost, "b");

@@ -55,7 +55,7 @@ final class WrittenRows {
   long create(StoreOptions options) throws Exception {
     PartitionDescriptor partition =
         HostFixture.done(
-                cluster.host(0).catalog().createStore(HostFixture.creation(store, options)))
+                () -> cluster.host(0).catalog().createStore(HostFixture.creation(store, options)))
             .partitions()
             .getFirst();
     // Two are enough to create it; the third takes part a moment later.

@@ -321,7 +321,7 @@ final class SizeBalance {
       if (size > difference / 2
           || (onlySmall && !partition.isSmall())
           || burdenWith(partition, from, to) > loadMax
-          || (partition.isLedBy(from) && swamps(partition, from, to))
+          || (partition.isLedBy(from) && state.mean().swamps(to, partition.served(), from))
           || !mayMove(partition, from, to)) {
         continue;
       }
@@ -341,16 +341,6 @@ final class SizeBalance {
       }
     }
     return best;
-  }
-
-  /** Whether a leader's load is too much for the new node, or for one that leads in between. */
-  private boolean swamps(PartitionState partition, NodeState from, NodeState to) {
-    for (NodeState node : partition.nodes) {
-      if (state.mean().swamps(node == from ? to : node, partition.served(), from)) {
-        return true;
-      }
-    }
-    return false;
   }
 
   private boolean mayMove(PartitionState partition, NodeState from, NodeState to) {

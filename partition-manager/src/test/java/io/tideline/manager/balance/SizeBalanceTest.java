@@ -4,9 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.manager.NodePlace;
 import io.tideline.manager.PartitionDescriptor;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -49,22 +47,6 @@ final class SizeBalanceTest {
     assertThat(TestCluster.moves(cluster.look().decisions())).isEmpty();
     cluster.end(moves.getFirst());
     assertThat(TestCluster.moves(cluster.look().decisions())).hasSize(1);
-  }
-
-  /** A leader that leaves hands over to a copy that stays, until the new one has its vote. */
-  @Test
-  void aBusyLeadersCopyStaysIfItsLoadWouldSwampAnotherNodeOnTheWay() {
-    TestCluster cluster = new TestCluster("n1", "n2", "n3", "n4");
-    cluster.create("chat", 3, 3, cluster.nodes.subList(0, 3));
-    cluster.report(id -> GIB, id -> 1_000);
-    Map<Long, String> leaders = new HashMap<>();
-    cluster.partitions("chat").forEach(p -> leaders.put(p.partitionId(), p.replicas().getFirst()));
-    List<Decision> moves = TestCluster.moves(cluster.settle());
-    assertThat(moves)
-        .map(Decision.Move.class::cast)
-        .filteredOn(move -> move.due() == Due.SIZE)
-        .isNotEmpty()
-        .noneMatch(move -> move.from().equals(leaders.get(move.partitionId())));
   }
 
   /** A large cluster does not wait for its few fullest nodes. */

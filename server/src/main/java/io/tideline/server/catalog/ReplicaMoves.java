@@ -39,8 +39,8 @@ import org.slf4j.LoggerFactory;
  *   <li>The catalog plans the move. The new node opens an empty replica.
  *   <li>It joins the group without a vote and copies the others.
  *   <li>Once it has everything, the catalog says that it serves in the place of the old one.
- *   <li>The group takes it as a voter in the place of the old one, which hands over its leadership
- *       before that.
+ *   <li>The group takes it as a voter in the place of the old one. If that leads, both vote for a
+ *       moment, and it hands over to the new one.
  *   <li>The catalog ends the move, and the old node deletes its files.
  * </ol>
  *
@@ -209,7 +209,7 @@ final class ReplicaMoves {
           if (isUndone) {
             tell(id, move, incarnation, MoveStage.GIVEN_UP);
           } else if (here.get().replaceMember(from, to, true) == Replacement.REPLACED) {
-            // Too late. An only copy still votes beside the new one, and has to leave first.
+            // Too late. The old copy may still vote beside the new one, and has to leave first.
             tell(id, move, incarnation, MoveStage.REPLACED);
           }
         }

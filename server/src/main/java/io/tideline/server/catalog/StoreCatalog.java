@@ -383,7 +383,7 @@ public final class StoreCatalog implements Catalog, SplitWatch {
         .computeIfAbsent(
             partition.partitionId(),
             id -> peers.route(id, partition.replicas(), partitions::find, this))
-        .placed(partition);
+        .placed(partition, id -> find(id).map(StoreDescriptor::name).orElse(""));
   }
 
   @Override

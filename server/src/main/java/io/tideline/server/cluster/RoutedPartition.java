@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +58,8 @@ public final class RoutedPartition implements Partition {
    * @param partition null until the catalog has been asked, and of the catalog itself
    * @param holders the nodes that have a replica, the one that should lead first
    */
-  private record Placement(@Nullable PartitionDescriptor partition, List<Member> holders) {
+  private record Placement(
+      String store, @Nullable PartitionDescriptor partition, List<Member> holders) {
 
     long version() {
       return partition == null ? 0 : partition.membershipVersion();
@@ -98,14 +100,20 @@ public final class RoutedPartition implements Partition {
     this.members = members;
     this.remote = remote;
     this.splits = splits;
-    this.placement = new Placement(null, members.of(nodeIds));
+    this.placement = new Placement("", null, members.of(nodeIds));
     this.isEverywhere = nodeIds.isEmpty();
   }
 
-  /** Takes note of where the replicas are, unless something newer is known. */
-  public RoutedPartition placed(PartitionDescriptor partition) {
+  /**
+   * Takes note of where the replicas are, unless something newer is known.
+   *
+   * @param storeNames by the stores' ids
+   */
+  public RoutedPartition placed(PartitionDescriptor partition, LongFunction<String> storeNames) {
     if (partition.membershipVersion() > placement.version()) {
-      placement = new Placement(partition, members.of(partition.replicas()));
+      placement =
+          new Placement(
+              storeNames.apply(partition.storeId()), partition, members.of(partition.replicas()));
     }
     return this;
   }
@@ -131,7 +139,8 @@ public final class RoutedPartition implements Partition {
 
   @Override
   public Optional<Route> route() {
-    PartitionDescriptor partition = placement.partition();
+    Placement known = placement;
+    PartitionDescriptor partition = known.partition();
     if (partition == null) {
       return Optional.empty();
     }
@@ -141,7 +150,7 @@ public final class RoutedPartition implements Partition {
         .flatMap(members::byId)
         .or(() -> Optional.ofNullable(lastWriter).map(Member::nodeId).flatMap(members::byId))
         .filter(leader -> !leader.equals(members.self()))
-        .map(leader -> new Route(partition, leader.nodeId(), leader.grpcAddress()));
+        .map(leader -> new Route(known.store(), partition, leader.nodeId(), leader.grpcAddress()));
   }
 
   @Override

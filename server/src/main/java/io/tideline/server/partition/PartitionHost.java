@@ -236,12 +236,14 @@ public final class PartitionHost {
     return members.of(placed.nodes());
   }
 
-  /** The same, and one whose replica leaves: the others may still need it to be repaired. */
+  /** The same, and one whose replica leaves but may vote: the others may need it to be repaired. */
   private List<Member> sources(PartitionMembers placed) {
     List<Member> sources = new ArrayList<>(holders(placed));
     ReplicaMove move = placed.move();
     if (move != null && move.stage() == MoveStage.SERVING) {
       members.byId(move.from()).ifPresent(sources::add);
+    } else if (move != null && !placed.isNewCopyWithoutVote()) {
+      members.byId(move.to()).ifPresent(sources::add);
     }
     return sources;
   }
@@ -802,7 +804,7 @@ public final class PartitionHost {
     boolean isPair =
         placed.nodes().size() == 2
             && placed.isOn(members.self().nodeId())
-            && (move == null || move.stage() == MoveStage.COPYING);
+            && (move == null || placed.isNewCopyWithoutVote());
     return new GroupMembers(
         name(placed, members.self()),
         voters.stream().map(voter -> name(placed, voter)).toList(),

@@ -441,10 +441,11 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
     }
     Configuration next = new Configuration(members);
     if (self.equals(out)) {
-      if (members.size() > 1) {
+      // The new copy gets its vote first, so that writers wait for one hand-over and not for two.
+      if (in == null) {
         Failpoint.MOVE_HANDING_OVER.pass();
-        // Writers wait for less than if it led to its last moment.
-        await(transferLeader(Optional.empty()));
+        // They wait for less than if it led to its last moment.
+        await(transferLeader(heir(coming)));
         return Replacement.COPIED;
       }
     } else if (out != null) {
@@ -463,6 +464,14 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
     requireMajority(node, next, in == null ? List.of() : List.of(in));
     change(done -> node.changePeers(next, done));
     return self.equals(out) ? Replacement.COPIED : Replacement.REPLACED;
+  }
+
+  /** The new copy if it answers; else empty, for any other. */
+  private Optional<String> heir(GroupMembers.@Nullable Name coming) {
+    return Optional.ofNullable(coming)
+        .filter(name -> running.client().checkConnection(Membership.peer(name).getEndpoint()))
+        .map(GroupMembers.Name::nodeId)
+        .filter(aliveMembers()::contains);
   }
 
   @Override

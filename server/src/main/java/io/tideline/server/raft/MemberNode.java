@@ -11,6 +11,7 @@ import com.alipay.sofa.jraft.core.WaitingReads;
 import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
 import com.alipay.sofa.jraft.entity.EnumOutter.ReadOnlyType;
 import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.entity.RaftOutter.EntryMeta;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.error.RemotingException;
 import com.alipay.sofa.jraft.option.NodeOptions;
@@ -39,6 +40,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -202,6 +204,9 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
     if (request.getEntriesCount() > 0 && !isTermSaved.test(request.getTerm())) {
       return busy("there is no room to save term " + request.getTerm());
     }
+    if (removesFromPairTooEarly(request, getServerId(), this::membership)) {
+      return busy("the removal of this member is not committed yet");
+    }
     // The leader sends them again and again. JRaft queues each time, and a full queue would hold up
     // the flush that makes room.
     if (request.getEntriesCount() > 0 && waitsForSpace.getAsBoolean()) {
@@ -238,6 +243,40 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
       noteVote();
     }
     return answer;
+  }
+
+  /**
+   * Whether entries take a member out of a group of two before that is committed. The leader may
+   * stop before its own log has them. It would need this member's vote then, and not get it with a
+   * shorter log; and this one would not stand, being no member. The removal commits without it.
+   *
+   * @param present the member's newest configuration
+   */
+  static boolean removesFromPairTooEarly(
+      AppendEntriesRequest request, PeerId member, Supplier<ConfigurationEntry> present) {
+    List<String> before = null;
+    for (int i = 0; i < request.getEntriesCount(); i++) {
+      EntryMeta entry = request.getEntries(i);
+      if (entry.getType() != EntryType.ENTRY_TYPE_CONFIGURATION) {
+        continue;
+      }
+      if (entry.getOldPeersCount() > 0) {
+        before = entry.getOldPeersList();
+        continue;
+      }
+      if (before == null) {
+        // A change is joint first.
+        before = present.get().getOldConf().getPeers().stream().map(PeerId::toString).toList();
+      }
+      if (before.size() == 2
+          && before.contains(member.toString())
+          && !entry.getPeersList().contains(member.toString())
+          && request.getPrevLogIndex() + 1 + i > request.getCommittedIndex()) {
+        return true;
+      }
+      before = List.of();
+    }
+    return false;
   }
 
   @Override

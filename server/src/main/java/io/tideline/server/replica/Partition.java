@@ -40,9 +40,11 @@ public interface Partition {
   /**
    * Where a client should send its writes.
    *
+   * @param store its name; empty if it has just been dropped
    * @param leaderAddress gRPC address of the node that leads
    */
-  record Route(PartitionDescriptor partition, String leaderId, String leaderAddress) {}
+  record Route(
+      String store, PartitionDescriptor partition, String leaderId, String leaderAddress) {}
 
   /** By the newest that this node knows; empty if it leads, or does not know which node does. */
   default Optional<Route> route() {

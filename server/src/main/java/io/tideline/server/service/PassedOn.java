@@ -64,6 +64,7 @@ final class PassedOn {
   private static byte[] encode(Partition.Route route) {
     return PartitionDescriptor.newBuilder()
         .setPartitionId(route.partition().partitionId())
+        .setStore(route.store())
         .setStartKey(UnsafeByteOperations.unsafeWrap(route.partition().start()))
         .setEndKey(UnsafeByteOperations.unsafeWrap(route.partition().end()))
         .setMembershipVersion(route.partition().membershipVersion())

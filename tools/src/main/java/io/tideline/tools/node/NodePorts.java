@@ -70,6 +70,9 @@ public record NodePorts(int grpc, int raft, int http) {
       if (noted.size() != nodes) {
         throw new IOException(file + " is of " + noted.size() + " nodes, not of " + nodes);
       }
+      if (noted.getFirst().grpc() == USUAL_GRPC) {
+        var _ = claimUsual(); // If another command has them, the nodes say so when they start.
+      }
       return noted;
     }
     List<NodePorts> ports = usualOrFree(nodes);

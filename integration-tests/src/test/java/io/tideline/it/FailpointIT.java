@@ -152,7 +152,10 @@ class FailpointIT {
               // Of neighbours whose copies are on different nodes by now.
               at(Failpoint.MERGE_PLANNED, Change.MERGE, ASKED),
               at(Failpoint.FLUSHED, Change.FLUSH, CATALOG),
-              at(Failpoint.JOIN_RECORDED, Change.JOIN, CATALOG))
+              at(Failpoint.JOIN_RECORDED, Change.JOIN, CATALOG),
+              // A leader whose own copy leaves gives the new one its vote.
+              at(Failpoint.MOVE_LEARNER_REMOVED, Change.MOVE, Victim.SOURCE),
+              at(Failpoint.MOVE_JOINT, Change.MOVE, Victim.SOURCE))
           .flatMap(steps -> steps)
           .toList();
 

@@ -186,6 +186,10 @@ final class MoveChanges {
     if (found.get().split() != null) {
       return Outcomes.invalid("partition_id", "is being split; its parts choose their own leaders");
     }
+    if (members.isNewCopyWithoutVote()) {
+      // Decided before the move. It would count the version up, which tells the steps of that.
+      return Outcomes.invalid("partition_id", "has a copy on its way; choose a leader afterwards");
+    }
     if (!members.nodes().getFirst().equals(node)) {
       edit.put(found.get().with(members.ledBy(node)), false);
     }

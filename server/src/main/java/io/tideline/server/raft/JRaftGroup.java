@@ -442,10 +442,11 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
     Configuration next = new Configuration(members);
     if (self.equals(out)) {
       // The new copy gets its vote first, so that writers wait for one hand-over and not for two.
-      if (in == null) {
+      // Not beside two: if it stopped then, neither it nor this one could be taken out again.
+      if (in == null || members.size() == 2) {
         Failpoint.MOVE_HANDING_OVER.pass();
         // They wait for less than if it led to its last moment.
-        await(transferLeader(heir(coming)));
+        await(transferLeader(in == null ? heir(node, coming) : Optional.empty()));
         return Replacement.COPIED;
       }
     } else if (out != null) {
@@ -466,12 +467,12 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
     return self.equals(out) ? Replacement.COPIED : Replacement.REPLACED;
   }
 
-  /** The new copy if it answers; else empty, for any other. */
-  private Optional<String> heir(GroupMembers.@Nullable Name coming) {
-    return Optional.ofNullable(coming)
-        .filter(name -> running.client().checkConnection(Membership.peer(name).getEndpoint()))
-        .map(GroupMembers.Name::nodeId)
-        .filter(aliveMembers()::contains);
+  /** The new copy if it keeps up, for writers wait until it has all; else empty, for any other. */
+  private Optional<String> heir(MemberNode node, GroupMembers.@Nullable Name coming)
+      throws InterruptedException {
+    return coming != null && hasAll(node, Membership.peer(coming))
+        ? Optional.of(coming.nodeId())
+        : Optional.empty();
   }
 
   @Override

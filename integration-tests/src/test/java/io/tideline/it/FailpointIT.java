@@ -253,7 +253,7 @@ class FailpointIT {
         client.stores().describe(STORE).partitions().stream()
             .sorted(Comparator.comparing(PartitionInfo::startKey))
             .toList();
-    int start = step.change() == Change.MERGE ? leftOfDue(partitions) : widest();
+    int start = step.change() == Change.MERGE ? leftOfDue(partitions, step) : widest();
     int middle = (start + end(start)) / 2;
     PartitionInfo partition = partitions.get(starts.headSet(start).size());
     PartitionStatus leading = replica(client, STORE, partition.partitionId(), "LEADER");
@@ -400,19 +400,23 @@ class FailpointIT {
   }
 
   /**
-   * Where the left one of two neighbours begins: of those whose copies are on different nodes, or
-   * else of those with the fewest timelines.
+   * Where the left one of two neighbours begins. For the first step of a merge they are on
+   * different nodes, if any are. For the others on the same: else the copy of the node that is to
+   * end may move away before.
    */
-  private int leftOfDue(List<PartitionInfo> partitions) {
+  private int leftOfDue(List<PartitionInfo> partitions, Step step) {
+    boolean together = step.point() != Failpoint.MERGE_PLANNED;
     return starts.headSet(starts.last()).stream()
         .min(
-            Comparator.comparing(
-                    (Integer start) -> {
-                      int place = starts.headSet(start).size();
-                      return nodes(partitions.get(place)).equals(nodes(partitions.get(place + 1)));
-                    })
+            Comparator.comparing((Integer start) -> areTogether(partitions, start) != together)
                 .thenComparing(start -> end(end(start)) - start))
         .orElseThrow();
+  }
+
+  /** Whether the partition that begins there is on the same nodes as the next one. */
+  private boolean areTogether(List<PartitionInfo> partitions, int start) {
+    int place = starts.headSet(start).size();
+    return nodes(partitions.get(place)).equals(nodes(partitions.get(place + 1)));
   }
 
   private static Set<String> nodes(PartitionInfo partition) {

@@ -186,10 +186,20 @@ public final class TestNode implements AutoCloseable {
         .build();
   }
 
-  /** How many entries a scan of a whole timeline brings in its first page. */
+  /**
+   * How many entries a scan of a whole timeline brings in its first page. Asks again, as clients
+   * do, if the copy has just moved.
+   */
   public int scanned(String store, String conversation) {
-    return timelines()
-        .scan(ScanRequest.newBuilder().setStore(store).setTimeline(timeline(conversation)).build())
+    return patiently(
+            () ->
+                timelines()
+                    .scan(
+                        ScanRequest.newBuilder()
+                            .setStore(store)
+                            .setTimeline(timeline(conversation))
+                            .build()),
+            "no replica on this node")
         .getEntriesCount();
   }
 

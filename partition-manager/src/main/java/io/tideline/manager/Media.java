@@ -55,7 +55,13 @@ public final class Media {
 
   /** Whether copies of a store may be on a node with such disks. */
   public static boolean fit(Set<Medium> disks, StorageType type) {
-    return disks.stream().anyMatch(disk -> fits(disk, type));
+    // No stream: the balancer asks this of each node three times in a look.
+    for (Medium disk : disks) {
+      if (fits(disk, type)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** For people: "SSD", "HDD" or "any". */

@@ -401,7 +401,7 @@ final class ClusterState {
       node.ofStores.merge(partition.partition.storeId(), 1, Integer::sum);
     }
     countMeasured(partition, 1);
-    placed.getFirst().led++;
+    placed.getFirst().led.add(partition);
     ReplicaMove move = partition.partition.members().move();
     if (move == null) {
       partition.reason = "";
@@ -443,7 +443,7 @@ final class ClusterState {
       node.ofStores.merge(partition.partition.storeId(), -1, (a, b) -> a + b == 0 ? null : a + b);
     }
     countMeasured(partition, -1);
-    partition.nodes.getFirst().led--;
+    partition.nodes.getFirst().led.remove(partition);
     if (moving.remove(partition)) {
       countMove(partition, -1);
       partition.leaving = null;

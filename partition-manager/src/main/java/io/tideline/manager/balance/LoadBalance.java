@@ -77,7 +77,7 @@ final class LoadBalance {
     this.state = state;
     this.proposals = proposals;
     this.nodes = state.usableNodes();
-    this.dueLeaders = nodes.stream().mapToInt(node -> node.led).average().orElse(0);
+    this.dueLeaders = nodes.stream().mapToInt(node -> node.led.size()).average().orElse(0);
   }
 
   void decide() {
@@ -179,9 +179,9 @@ final class LoadBalance {
 
   /** A node that has got new load may give up what it has had all along, too. */
   private static void forgetBeforeNewLoad(NodeState node) {
-    List<PartitionState> led = node.copies.stream().filter(one -> one.isLedBy(node)).toList();
-    long newest = led.stream().mapToLong(one -> one.newLoadMillis).max().orElse(Long.MIN_VALUE);
-    led.forEach(partition -> partition.forgetBefore(newest));
+    long newest =
+        node.led.stream().mapToLong(one -> one.newLoadMillis).max().orElse(Long.MIN_VALUE);
+    node.led.forEach(partition -> partition.forgetBefore(newest));
   }
 
   /**
@@ -189,10 +189,8 @@ final class LoadBalance {
    * much for long enough already, and all parts are on the same nodes.
    */
   private boolean leadsHotPart(NodeState node) {
-    for (PartitionState partition : node.copies) {
-      if (partition.isNew(state.nowMillis())
-          && partition.isLedBy(node)
-          && partition.served() > FLOOR) {
+    for (PartitionState partition : node.led) {
+      if (partition.isNew(state.nowMillis()) && partition.served() > FLOOR) {
         return true;
       }
     }
@@ -291,7 +289,7 @@ final class LoadBalance {
   private boolean isAbove(NodeState node, double factor) {
     double burden = burden(node);
     return burden > factor * node.dueLoad
-        && (burden > node.dueLoad + FLOOR || node.led > HOT * dueLeaders + LEADERS_FLOOR);
+        && (burden > node.dueLoad + FLOOR || node.led.size() > HOT * dueLeaders + LEADERS_FLOOR);
   }
 
   private double burden(NodeState node) {

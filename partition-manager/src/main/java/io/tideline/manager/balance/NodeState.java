@@ -4,8 +4,10 @@ import io.tideline.manager.Media;
 import io.tideline.manager.NodePlace;
 import io.tideline.proto.internal.v1.Medium;
 import io.tideline.proto.v1.StorageType;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -81,7 +83,11 @@ final class NodeState {
   /** The part of it that clients ask of the partitions that it leads. */
   long served;
 
-  int led;
+  /**
+   * Those of its {@link #copies} that it should lead, in no order. To pick them out of all copies
+   * costs several cache misses for each.
+   */
+  final List<PartitionState> led = new ArrayList<>();
 
   /** What it would have if all nodes had as much, or all of its zone if that is less. */
   double dueLoad;

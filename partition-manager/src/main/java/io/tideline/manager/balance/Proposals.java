@@ -90,15 +90,20 @@ final class Proposals {
         : "cannot be changed now: " + outcome.getOutcomeCase();
   }
 
+  /** Whether more of what waits is told. */
+  boolean tellsWaiting() {
+    return waiting.size() < TOLD_MAX;
+  }
+
   void await(PartitionState partition, String from, boolean isBlocked, String reason) {
-    if (waiting.size() < TOLD_MAX) {
+    if (tellsWaiting()) {
       waiting.add(new Plan.Waiting(partition.id, from, isBlocked, reason));
     }
   }
 
   /** As {@link #await}, of all copies of a node. */
   void awaitNode(NodeState node, boolean isBlocked, String reason) {
-    if (waiting.size() < TOLD_MAX) {
+    if (tellsWaiting()) {
       waiting.add(new Plan.Waiting(Plan.Waiting.ALL, node.id, isBlocked, reason));
     }
   }
@@ -144,12 +149,12 @@ final class Proposals {
     return due.isUrgent() ? FREE_MIN : FREE_EVENING_MIN;
   }
 
-  /** The first nodes in an order: a few are looked for in many. */
-  static List<NodeState> first(int count, List<NodeState> of, Comparator<NodeState> order) {
-    PriorityQueue<NodeState> first = new PriorityQueue<>(order.reversed());
-    for (NodeState node : of) {
-      if (first.size() < count || order.compare(node, first.element()) < 0) {
-        first.add(node);
+  /** The first ones in an order: a few are looked for in many. */
+  static <T> List<T> first(int count, List<T> of, Comparator<T> order) {
+    PriorityQueue<T> first = new PriorityQueue<>(order.reversed());
+    for (T one : of) {
+      if (first.size() < count || order.compare(one, first.element()) < 0) {
+        first.add(one);
         if (first.size() > count) {
           first.remove();
         }

@@ -3,6 +3,7 @@ package io.tideline.manager.balance;
 import io.tideline.manager.balance.ClusterState.HandedOver;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -56,6 +57,12 @@ final class Relief {
   /** Partitions of each node that are tried two at a time, the busiest first. */
   private static final int PAIRED_MAX = 16;
 
+  private static final Comparator<PartitionState> BUSIEST =
+      (a, b) ->
+          a.served() == b.served()
+              ? Long.compare(a.id, b.id)
+              : Long.compare(b.served(), a.served());
+
   private final Comparator<NodeState> coolest =
       Comparator.comparingDouble((NodeState node) -> burden(node)).thenComparing(node -> node.id);
 
@@ -89,6 +96,13 @@ final class Relief {
 
   /** The nodes by zone, the coolest first; empty until somebody asks. */
   private final Map<String, List<NodeState>> zones = new TreeMap<>();
+
+  /**
+   * What nodes could {@link #mayBePassedOn pass on}; of those that were asked about, until
+   * something is decided about one of their partitions. Nodes with too much load often have the
+   * copies of each other's partitions, so each is asked about many times in a look.
+   */
+  private final Map<NodeState, List<PartitionState>> passable = new HashMap<>();
 
   Relief(ClusterState state, Proposals proposals, Cause cause) {
     this.state = state;
@@ -130,13 +144,10 @@ final class Relief {
    * else send their copies.
    */
   private List<PartitionState> mayBeGiven(NodeState node) {
-    List<PartitionState> led = new ArrayList<>();
+    List<PartitionState> led = new ArrayList<>(node.led);
     long load = 0;
-    for (PartitionState partition : node.copies) {
-      if (partition.isLedBy(node)) {
-        led.add(partition);
-        load += partition.leading();
-      }
+    for (PartitionState partition : led) {
+      load += partition.leading();
     }
     double little = led.isEmpty() ? 0 : load / led.size() / 2;
     double least =
@@ -150,6 +161,11 @@ final class Relief {
                 || !partition.isCalm()
                 || !partition.mayChangeLeader(state.nowMillis()));
     return led;
+  }
+
+  /** What a node could give up to make room for a partition of another one. */
+  private List<PartitionState> mayBePassedOn(NodeState node) {
+    return passable.computeIfAbsent(node, one -> busiest(mayBeGiven(one)));
   }
 
   private boolean mayLead(PartitionState partition, NodeState node) {
@@ -171,6 +187,7 @@ final class Relief {
       return false;
     }
     partition.ledAnew(from, to, state.nowMillis());
+    partition.nodes.forEach(passable::remove);
     state.handedOver.addLast(new HandedOver(partition, to, state.nowMillis()));
     return true;
   }
@@ -206,16 +223,19 @@ final class Relief {
             || over.served + share.served() > meanwhileMax) {
           continue;
         }
-        for (PartitionState other : busiest(mayBeGiven(over))) {
+        for (PartitionState other : mayBePassedOn(over)) {
           Share passed = Share.led(other);
           double then =
               burdenWith(
                   over, new Share(share.load() - passed.load(), share.served() - passed.served()));
+          if (then > burden(hot)) {
+            continue;
+          }
           for (NodeState to : other.nodes) {
             double last = burdenWith(to, passed);
             if (to == hot
                 || to == over
-                || Math.max(then, last) > burden(hot)
+                || last > burden(hot)
                 || Math.max(
                         over.served + share.served() - passed.served(), to.served + passed.served())
                     > Math.max(bearable, hot.served - share.served())
@@ -255,13 +275,7 @@ final class Relief {
   }
 
   private static List<PartitionState> busiest(List<PartitionState> of) {
-    return of.stream()
-        .sorted(
-            Comparator.comparingLong(PartitionState::served)
-                .reversed()
-                .thenComparingLong(partition -> partition.id))
-        .limit(PAIRED_MAX)
-        .toList();
+    return Proposals.first(PAIRED_MAX, of, BUSIEST);
   }
 
   // --- Copies ---
@@ -355,6 +369,8 @@ final class Relief {
       return false;
     }
     partition.moved(hot, to, state.nowMillis());
+    passable.remove(hot);
+    partition.nodes.forEach(passable::remove);
     return true;
   }
 

@@ -67,7 +67,7 @@ final class Repairs {
   /** Says what becomes of the copies of nodes that do not answer. */
   void tellSilent() {
     for (NodeState node : state.nodes()) {
-      if (node.answers || node.copies.isEmpty()) {
+      if (node.answers || node.copies.isEmpty() || !proposals.tellsWaiting()) {
         continue;
       }
       boolean isStuck = node.copies.stream().anyMatch(copy -> !state.mayBeElsewhere(copy));

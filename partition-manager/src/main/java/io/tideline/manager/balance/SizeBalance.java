@@ -332,7 +332,7 @@ final class SizeBalance {
               size <= 0.4 * difference,
               Long.SIZE - Long.numberOfLeadingZeros(partition.size()),
               from.copiesOf(store) - to.copiesOf(store),
-              partition.isLedBy(from) ? from.led - to.led : 0);
+              partition.isLedBy(from) ? from.led.size() - to.led.size() : 0);
       if (best == null || BEST.compare(copy, best) > 0) {
         best = copy;
       }

@@ -36,6 +36,12 @@ public final class Engine implements Closeable {
 
   private static final long NO_GENERATION = -1;
 
+  /** From this {@link Follower#backlog} on writers are slowed down. */
+  private static final double BACKLOG_DELAYS = 0.5;
+
+  /** From this on they are refused, so that there is room for what is in the log already. */
+  private static final double BACKLOG_REFUSES = 0.9;
+
   private final Path directory;
   private final long memtableBytes;
   private final long flushAgeMillis;
@@ -62,6 +68,7 @@ public final class Engine implements Closeable {
    */
   private volatile long dueGeneration = NO_GENERATION;
 
+  private volatile @Nullable Follower follower;
   private volatile boolean closed;
 
   private Engine(
@@ -186,6 +193,13 @@ public final class Engine implements Closeable {
    */
   public void stopWaiting() {
     writes.stopWaiting();
+  }
+
+  /** Has it told of all batches that are applied from now on; called before the first. */
+  public void followedBy(Follower newFollower) {
+    follower = newFollower;
+    jobs.gateBy(newFollower::awaitDurable);
+    writes.tell(newFollower::applied);
   }
 
   /** Freezes the present state for reading. */
@@ -479,7 +493,16 @@ public final class Engine implements Closeable {
 
   /** How full the engine is. Cheap; meant to be asked before every proposal. */
   public Pressure pressure() {
-    return pressure.measure();
+    Pressure own = pressure.measure();
+    Follower following = follower;
+    double backlog = following == null ? 0 : following.backlog();
+    Pressure.Level level =
+        backlog >= BACKLOG_REFUSES
+            ? Pressure.Level.REFUSE
+            : backlog >= BACKLOG_DELAYS ? Pressure.Level.DELAY : Pressure.Level.NONE;
+    return level.compareTo(own.level()) > 0
+        ? new Pressure(level, Pressure.Reason.FOLLOWER, backlog)
+        : own;
   }
 
   /** What stopped the engine, null while it works. */

@@ -17,6 +17,7 @@ import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /**
  * What an engine does in the background: flush a memtable, merge runs. Who calls it when is {@link
@@ -38,6 +39,7 @@ final class EngineJobs {
   private final AtomicLong rowsExpired = new AtomicLong();
   private final AtomicLong rowsTrimmed = new AtomicLong();
   private BooleanSupplier cancelled = () -> false;
+  private volatile Consumer<LogPosition> gate = position -> {};
 
   EngineJobs(
       Path directory,
@@ -59,6 +61,11 @@ final class EngineJobs {
     cancelled = condition;
   }
 
+  /** As {@link Follower#awaitDurable}. */
+  void gateBy(Consumer<LogPosition> awaitDurable) {
+    gate = awaitDurable;
+  }
+
   UUID engineId() {
     return engineId;
   }
@@ -75,6 +82,7 @@ final class EngineJobs {
   void flush(FrozenMemtable frozen) throws IOException {
     Memtable memtable = frozen.memtable();
     if (memtable.isEmpty()) {
+      gate.accept(frozen.state().position());
       versions.installFlush(frozen, List.of());
       return;
     }
@@ -91,6 +99,7 @@ final class EngineJobs {
             bytes -> checkCancelled());
     try (GroupSource groups = memtable.groups(EngineView.NO_LIMIT)) {
       List<Table> tables = output.write(writer, groups);
+      gate.accept(frozen.state().position());
       output.install(writer, tables, () -> versions.installFlush(frozen, tables));
       flushes.incrementAndGet();
       bytesFlushed.addAndGet(tables.stream().mapToLong(table -> table.meta().size()).sum());

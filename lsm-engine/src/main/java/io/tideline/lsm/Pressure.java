@@ -31,6 +31,8 @@ public record Pressure(Level level, Reason reason, double fill) {
     /** Too many runs wait for compaction. */
     RUN_COUNT,
     /** The disk has too little space left. */
-    DISK_SPACE
+    DISK_SPACE,
+    /** The engine's {@link Follower} is behind. */
+    FOLLOWER
   }
 }

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,8 @@ final class WritePath {
 
   /** Whether a batch that finds no memory fails instead of waiting. */
   private volatile boolean impatient;
+
+  private volatile Consumer<WriteBatch> follower = batch -> {};
 
   /** Guarded by {@link #lock}: log index of the state before the active memtable. */
   private long rotatedLogIndex;
@@ -108,6 +111,7 @@ final class WritePath {
         faults.stop(e);
         throw e;
       }
+      follower.accept(batch);
       versions.publish(active.limit(), after);
       if (active.bytes() >= 2 * memtableBytes) {
         rotate();
@@ -161,6 +165,11 @@ final class WritePath {
       }
       checkWorking();
     }
+  }
+
+  /** As {@link Follower#applied}. */
+  void tell(Consumer<WriteBatch> applied) {
+    follower = applied;
   }
 
   /** See {@link Engine#stopWaiting}. */

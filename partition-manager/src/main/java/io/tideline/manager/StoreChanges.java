@@ -133,7 +133,11 @@ final class StoreChanges {
       if (field == null) {
         throw new IllegalArgumentException("stores have no option " + name);
       }
-      options.setField(field, alter.getOptions().getField(field));
+      if (alter.getOptions().hasField(field)) {
+        options.setField(field, alter.getOptions().getField(field));
+      } else {
+        options.clearField(field);
+      }
     }
     return options.build();
   }

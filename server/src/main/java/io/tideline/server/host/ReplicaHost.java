@@ -24,6 +24,8 @@ import io.tideline.server.log.GroupLog;
 import io.tideline.server.log.GroupLogListener;
 import io.tideline.server.log.GroupLogOptions;
 import io.tideline.server.log.GroupLogStats;
+import io.tideline.server.log.MonotonicClock;
+import io.tideline.server.metrics.IndexMetrics;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.partition.CatalogFollower;
 import io.tideline.server.partition.DamageLog;
@@ -39,6 +41,7 @@ import io.tideline.server.replica.PartitionStatus;
 import io.tideline.server.replica.Replica;
 import io.tideline.server.replica.ReplicaContext;
 import io.tideline.server.replica.TimelineWatchers;
+import io.tideline.server.search.index.NodeIndexes;
 import io.tideline.server.transfer.SnapshotTransfers;
 import io.tideline.server.transfer.TransferLimits;
 import java.io.IOException;
@@ -158,6 +161,7 @@ public final class ReplicaHost implements AutoCloseable {
   private final PeerClocks clocks;
   private final SnapshotTransfers transfers;
   private final TimelineWatchers watchers = new TimelineWatchers();
+  private final NodeIndexes indexes;
   private final PartitionHost partitions;
   private final CatalogReplica catalogReplica;
   private final StoreCatalog stores;
@@ -176,6 +180,10 @@ public final class ReplicaHost implements AutoCloseable {
     this.settings = settings;
     this.resources = resources;
     this.fatal = fatal;
+    this.indexes =
+        new NodeIndexes(
+            NodeIndexes.Budget.of(Runtime.getRuntime().maxMemory(), settings.diskReserveBytes()),
+            MonotonicClock.MILLIS);
     this.peers = new Peers(settings.members());
     this.clock = clock;
     this.clocks = peers.clocks(clock, settings.dataId());
@@ -230,6 +238,7 @@ public final class ReplicaHost implements AutoCloseable {
                 new PartitionDisks(fileSystem, settings.disks(), settings.diskReserveBytes()),
                 settings.engineOptions(),
                 resources,
+                indexes,
                 context,
                 settings.members());
         this.catalogReplica =
@@ -620,6 +629,7 @@ public final class ReplicaHost implements AutoCloseable {
   /** Registers the metrics of partitions, log and writes. */
   public void bindTo(NodeMetrics metrics) {
     metrics.observe(catalog()::partitions);
+    IndexMetrics.bind(indexes, metrics);
     metrics.gauge(
         "tideline.partitions.not.opened",
         "Partitions whose files were found damaged at start",
@@ -880,6 +890,7 @@ public final class ReplicaHost implements AutoCloseable {
   private void stopThreads() {
     timer.shutdownNow();
     answers.shutdown();
+    indexes.close();
   }
 
   private void closeLog() {

@@ -612,6 +612,7 @@ public final class TidelineServer implements AutoCloseable {
       server.awaitTermination(graceMillis, TimeUnit.MILLISECONDS);
     }
     threads.shutdownNow();
+    services.close();
   }
 
   private static void setHealth(Server grpc, HealthStatusManager health, ServingStatus status) {

@@ -76,6 +76,7 @@ final class DiskMove {
   private final Path to;
   private final Path coming;
   private final long closedBytesMax;
+  private final IndexCopy indexes;
 
   /** Files that are there, by name: a name may be used again for another one. */
   private final Map<String, FileInfo> copied = new HashMap<>();
@@ -100,6 +101,7 @@ final class DiskMove {
     this.from = from;
     this.to = to;
     this.coming = beside(to, COMING);
+    this.indexes = new IndexCopy(transfers, from, coming);
   }
 
   static boolean isLeftover(String name) {
@@ -120,7 +122,7 @@ final class DiskMove {
       flush(replica);
       delete(links);
       try {
-        bytes = copyTables(replica.linkTo(links));
+        bytes = copyTables(replica.linkTo(links)) + indexes.copyWhileOpen();
       } finally {
         delete(links);
       }
@@ -151,6 +153,7 @@ final class DiskMove {
               .formatted(missing, closedBytesMax));
     }
     copyTables(last);
+    indexes.finish(closedBytesMax);
     copy(from, last.files().getLast());
     Syncs.directory(fileSystem, coming);
     fileSystem.rename(coming, to);

@@ -105,7 +105,10 @@ final class MergedFiles {
               joinedAt,
               ofLeft.appliedState().configuration()),
           Set.of(RecordTables.PARTITION));
-      complete(opening, joined, ofLeft, ofRight, merged.partitionId());
+      LogPosition begin = complete(opening, joined, ofLeft, ofRight, merged.partitionId());
+      left.indexes()
+          .orElseThrow()
+          .passOn(merged.partitionId(), joined, begin, right.indexes().orElseThrow());
     } catch (CorruptionException damage) {
       // The replica is repaired from the others once its own engine knows.
       if (damage.file().startsWith(joined)) {
@@ -122,12 +125,13 @@ final class MergedFiles {
     return joinedAt.term();
   }
 
-  private static void complete(
+  /** Returns where the content ends. */
+  private static LogPosition complete(
       Opening opening, Path joined, Engine ofLeft, Engine ofRight, long mergedId)
       throws IOException {
     try (Engine engine = opening.open(joined)) {
       MergedPartition.complete(engine, ofLeft, ofRight, mergedId);
-      engine.flush().get();
+      return engine.flush().get().position();
     } catch (ExecutionException e) {
       throw new IOException(joined + " was not flushed: " + e.getCause(), e);
     } catch (InterruptedException e) {

@@ -31,6 +31,8 @@ import io.tideline.server.replica.Refusal;
 import io.tideline.server.replica.ReplicaContext;
 import io.tideline.server.replica.Successors;
 import io.tideline.server.replica.WriteOutcome;
+import io.tideline.server.search.index.NodeIndexes;
+import io.tideline.server.search.index.PartitionIndexes;
 import io.tideline.server.transfer.ArrivedSnapshot;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
@@ -94,6 +96,7 @@ public final class PartitionHost {
     /** Takes note of what a catalog says that may be older than one seen before. */
     void want(PartitionOptions options) {
       wanted.accumulateAndGet(options, (known, told) -> known.isOutdatedBy(told) ? told : known);
+      replica.indexes().ifPresent(indexes -> indexes.want(options));
       if (lacksOptions()) {
         replica.wake();
       }
@@ -140,6 +143,7 @@ public final class PartitionHost {
   private final PartitionDisks disks;
   private final EngineOptions engineOptions;
   private final EngineResources resources;
+  private final NodeIndexes nodeIndexes;
   private final ReplicaContext context;
   private final Members members;
   private final ReentrantLock[] locks = new ReentrantLock[LOCKS];
@@ -180,11 +184,13 @@ public final class PartitionHost {
       PartitionDisks disks,
       EngineOptions engineOptions,
       EngineResources resources,
+      NodeIndexes nodeIndexes,
       ReplicaContext context,
       Members members) {
     this.disks = disks;
     this.engineOptions = engineOptions;
     this.resources = resources;
+    this.nodeIndexes = nodeIndexes;
     this.context = context;
     this.members = members;
     Arrays.setAll(locks, i -> new ReentrantLock());
@@ -710,11 +716,13 @@ public final class PartitionHost {
   private Successors successors(
       long partitionId,
       AtomicReference<PartitionMembers> placement,
-      AtomicReference<PartitionOptions> options) {
+      AtomicReference<PartitionOptions> options,
+      PartitionIndexes indexes) {
     return new SuccessorsHere(
         partitionId,
         members.self().nodeId(),
         context,
+        indexes,
         id -> disks.beside(id, partitionId),
         () ->
             holders(Objects.requireNonNull(placement.get())).stream().map(Member::nodeId).toList(),
@@ -744,15 +752,16 @@ public final class PartitionHost {
     }
     AtomicReference<PartitionMembers> placement = new AtomicReference<>(placed);
     AtomicReference<PartitionOptions> wanted = new AtomicReference<>(options);
+    PartitionIndexes indexes = new PartitionIndexes(partitionId, options, nodeIndexes);
     PartitionReplica replica =
         PartitionReplica.open(
             partitionId,
             groupMembers(placed),
             isNew,
-            home(partitionId, options.store().getTtlMs()),
+            home(partitionId, options.store().getTtlMs()).with(indexes),
             engine,
             machine,
-            successors(partitionId, placement, wanted),
+            successors(partitionId, placement, wanted, indexes),
             context);
     return new Running(
         replica,
@@ -828,7 +837,7 @@ public final class PartitionHost {
   /** Where a partition's engine lives; for {@link #openEngine}'s arguments. */
   public EngineHome home(long partitionId, long ttlMillis) {
     return new EngineHome(
-        path(partitionId), () -> openEngine(partitionId, ttlMillis), disks.room(partitionId));
+        path(partitionId), () -> openEngine(partitionId, ttlMillis), disks.room(partitionId), null);
   }
 
   private ReentrantLock lockOf(long partitionId) {

@@ -11,6 +11,7 @@ import io.tideline.server.replica.RaftGroup.FirstElection;
 import io.tideline.server.replica.Refusal;
 import io.tideline.server.replica.ReplicaContext;
 import io.tideline.server.replica.Successors;
+import io.tideline.server.search.index.PartitionIndexes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -50,6 +51,7 @@ final class SuccessorsHere implements Successors {
   private final long partitionId;
   private final String self;
   private final ReplicaContext context;
+  private final PartitionIndexes indexes;
   private final LongFunction<Path> path;
   private final Supplier<List<String>> holders;
   private final LongConsumer splitHere;
@@ -67,6 +69,7 @@ final class SuccessorsHere implements Successors {
       long partitionId,
       String self,
       ReplicaContext context,
+      PartitionIndexes indexes,
       LongFunction<Path> path,
       Supplier<List<String>> holders,
       LongConsumer splitHere,
@@ -75,6 +78,7 @@ final class SuccessorsHere implements Successors {
     this.partitionId = partitionId;
     this.self = self;
     this.context = context;
+    this.indexes = indexes;
     this.path = path;
     this.holders = holders;
     this.splitHere = splitHere;
@@ -101,9 +105,10 @@ final class SuccessorsHere implements Successors {
       parts.add(new EnginePart(path.apply(id), KeyRange.between(start, end), position, members));
       start = end;
     }
-    for (EnginePart part : parts) {
-      engine.split(List.of(part), Set.of(RecordTables.PARTITION));
+    for (int i = 0; i < parts.size(); i++) {
+      engine.split(List.of(parts.get(i)), Set.of(RecordTables.PARTITION));
       Failpoint.SPLIT_PART_MADE.pass();
+      indexes.passOn(split.firstPartitionId() + i, parts.get(i));
     }
     Failpoint.SPLIT_PARTS_MADE.pass();
     // Last: a group that the log knows has its files.

@@ -4,6 +4,7 @@ import io.tideline.lsm.Engine;
 import io.tideline.lsm.EngineSnapshot;
 import io.tideline.lsm.EngineState;
 import io.tideline.lsm.ReadView;
+import io.tideline.server.search.index.PartitionIndexes;
 import io.tideline.server.transfer.ArrivedSnapshot;
 import io.tideline.server.transfer.SnapshotOffer;
 import io.tideline.server.transfer.SnapshotTransfers;
@@ -26,6 +27,7 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 final class EngineSlot {
 
   private final EngineHome home;
+  private final Optional<PartitionIndexes> indexes;
 
   /**
    * Held for reading while something of the engine is taken hold of that a closed engine cannot
@@ -39,6 +41,18 @@ final class EngineSlot {
   EngineSlot(EngineHome home, Engine engine) {
     this.home = home;
     this.engine = engine;
+    this.indexes = Optional.ofNullable(home.indexes());
+    indexes.ifPresent(following -> following.attach(engine));
+  }
+
+  Optional<PartitionIndexes> indexes() {
+    return indexes;
+  }
+
+  /** Closes the engine, and what follows it. */
+  void close() throws IOException {
+    indexes.ifPresent(PartitionIndexes::detach);
+    engine.close();
   }
 
   /** The present engine, for its figures and for the apply thread. */
@@ -64,7 +78,7 @@ final class EngineSlot {
 
   /** As {@link SnapshotTransfers#offer}. */
   SnapshotOffer offer(long partitionId, SnapshotTransfers transfers) throws IOException {
-    return take(present -> transfers.offer(partitionId, present));
+    return take(present -> transfers.offer(partitionId, present, home.indexes()));
   }
 
   /** As {@link Engine#snapshot}. */
@@ -106,7 +120,7 @@ final class EngineSlot {
     snapshot.requireUsable();
     lock.writeLock().lock();
     try {
-      engine.close();
+      close();
       EngineState installed = snapshot.install();
       Engine next = home.opening().open();
       try {
@@ -121,6 +135,7 @@ final class EngineSlot {
         throw e;
       }
       engine = next;
+      indexes.ifPresent(following -> following.attach(next));
       return installed;
     } finally {
       lock.writeLock().unlock();

@@ -20,6 +20,7 @@ import io.tideline.server.command.SealRecord;
 import io.tideline.server.command.StateMachine;
 import io.tideline.server.failpoint.Failpoint;
 import io.tideline.server.log.MonotonicClock;
+import io.tideline.server.search.index.PartitionIndexes;
 import io.tideline.server.transfer.ArrivedSnapshot;
 import io.tideline.server.transfer.SnapshotFetch;
 import io.tideline.server.transfer.SnapshotOffer;
@@ -172,6 +173,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
       this.group = context.groups().open(partitionId, members, isNew, new State(joined));
     } catch (IOException | RuntimeException e) {
       joined.completeExceptionally(e);
+      engine.indexes().ifPresent(PartitionIndexes::detach);
       throw e;
     }
     joined.complete(group);
@@ -381,6 +383,11 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     return load;
   }
 
+  @Override
+  public Optional<PartitionIndexes> indexes() {
+    return engine.indexes();
+  }
+
   /** Tables in which damage was found; see {@link Engine#damage}. */
   public List<Damage> damage() {
     return engine.get().damage();
@@ -517,12 +524,17 @@ public final class PartitionReplica implements Replica, AutoCloseable {
           case LOG_BACKLOG -> Refusal.Reason.LOG_BACKLOG;
           case RUN_COUNT -> Refusal.Reason.COMPACTION_BACKLOG;
           case DISK_SPACE -> Refusal.Reason.DISK_FULL;
+          case FOLLOWER -> Refusal.Reason.INDEX_LAG;
           case NONE -> Refusal.Reason.UNAVAILABLE;
         };
     // Shares are told in percent: the engine knows no bytes here.
     return new Refusal(
         reason,
-        "partition " + partitionId + " is at its limit of " + pressure.reason(),
+        "partition "
+            + partitionId
+            + (reason == Refusal.Reason.INDEX_LAG
+                ? " gets writes faster than they can be indexed"
+                : " is at its limit of " + pressure.reason()),
         Math.round(pressure.fill() * 100),
         100,
         ReplicaReads.RETRY_MILLIS);
@@ -831,7 +843,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
       proposer.abandonInFlight("the replica was closed");
       ready.completeExceptionally(new IOException("partition " + partitionId + " was closed"));
     } finally {
-      engine.get().close();
+      engine.close();
     }
   }
 

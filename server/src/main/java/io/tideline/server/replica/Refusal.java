@@ -24,6 +24,8 @@ public record Refusal(Reason reason, String detail, long used, long limit, long 
     COMPACTION_BACKLOG,
     /** Too much log is not flushed yet. */
     LOG_BACKLOG,
+    /** Too many writes wait to be indexed. */
+    INDEX_LAG,
     /** The disk is full or nearly so. */
     DISK_FULL,
     /** One timeline gets more entries than it may. */

@@ -2,6 +2,7 @@ package io.tideline.server.replica;
 
 import io.tideline.lsm.EngineState;
 import io.tideline.lsm.ScrubStatus;
+import io.tideline.server.search.index.PartitionIndexes;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -30,6 +31,9 @@ public interface Replica {
    * member may need it. A second call leaves nothing of what was applied before the first.
    */
   CompletableFuture<EngineState> flushAndCutLog();
+
+  /** Its indexes, if its store has any; empty for the catalog. */
+  Optional<PartitionIndexes> indexes();
 
   /** Cheap; any time. */
   PartitionStatus status();

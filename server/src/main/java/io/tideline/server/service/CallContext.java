@@ -76,6 +76,7 @@ final class CallContext {
 
   private int pauses;
   private volatile boolean isHeavy;
+  private volatile boolean isEnded;
 
   /**
    * @param callerDeadline null if the caller set none
@@ -122,6 +123,30 @@ final class CallContext {
     return entryBytesMax;
   }
 
+  /** A part of a call, with time and memory of its own. */
+  record Part(CallContext context) implements AutoCloseable {
+    /** Gives back its memory; work for it that is still under way ends. */
+    @Override
+    public void close() {
+      context.isEnded = true;
+      context.releaseAll();
+    }
+  }
+
+  /** Begins a part that ends after so long at most. In a thread that has the call's context. */
+  Part part(long millisMax) {
+    endHeavyWork();
+    Deadline end = Deadline.after(Math.min(millisMax, millisLeft()), TimeUnit.MILLISECONDS);
+    return new Part(new CallContext(end, waitMillisMax, memory, forwarded));
+  }
+
+  /** Whether nobody waits for its answer any more. Any thread. */
+  boolean isOver() {
+    return isEnded
+        || caller.isCancelled()
+        || (callerDeadline != null && callerDeadline.isExpired());
+  }
+
   /** Refuses work whose answer nobody waits for any more. */
   void refuseIfExpired() {
     if (callerDeadline != null && callerDeadline.isExpired()) {
@@ -134,7 +159,7 @@ final class CallContext {
 
   /** Ends work that nobody waits for any more; before it has written anything. */
   void refuseIfOver() {
-    if (caller.isCancelled() || (callerDeadline != null && callerDeadline.isExpired())) {
+    if (isOver()) {
       throw Failure.of(
               ERROR_REASON_DEADLINE_EXCEEDED,
               "the deadline passed, or the caller has gone, before there was an answer; nothing was"

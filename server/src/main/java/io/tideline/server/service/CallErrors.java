@@ -6,6 +6,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REPLICA_FAILED;
 
 import io.tideline.lsm.CorruptionException;
+import io.tideline.server.search.query.InvalidSearchException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.CompletionException;
@@ -27,6 +28,11 @@ final class CallErrors {
   static Failure toFailure(Throwable thrown) {
     return switch (cause(thrown)) {
       case FailureException failure -> failure.failure();
+      case InvalidSearchException invalid ->
+          Failure.of(invalid.reason(), String.valueOf(invalid.getMessage()))
+              .withField(invalid.path())
+              .withValue(invalid.value())
+              .withLimit(invalid.limit());
       case InterruptedException interrupted ->
           Failure.of(
               ERROR_REASON_OUTCOME_UNKNOWN,

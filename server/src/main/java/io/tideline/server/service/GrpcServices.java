@@ -22,16 +22,19 @@ public final class GrpcServices {
   private final Tails tails;
   private final NewsElsewhere newsElsewhere;
   private final NewsCalls newsCalls;
+  private final PartitionSearches searches;
   private final List<ServerServiceDefinition> definitions;
 
   private GrpcServices(
       Tails tails,
       NewsElsewhere newsElsewhere,
       NewsCalls newsCalls,
+      PartitionSearches searches,
       List<ServerServiceDefinition> definitions) {
     this.tails = tails;
     this.newsElsewhere = newsElsewhere;
     this.newsCalls = newsCalls;
+    this.searches = searches;
     this.definitions = definitions;
   }
 
@@ -43,6 +46,12 @@ public final class GrpcServices {
   /** Registers the metrics of the services. */
   public void bindTo(NodeMetrics metrics) {
     metrics.gauge("tideline.tails", "Open tails", "", tails::count);
+    searches.bindTo(metrics);
+  }
+
+  /** Waits for what calls have left running, after the server has stopped. */
+  public void close() {
+    searches.close();
   }
 
   /** Ends what does not end by itself, before the server stops. */
@@ -113,16 +122,24 @@ public final class GrpcServices {
             tailThreads,
             TAILS_SHARE * runner.memory().limitBytes());
     ClusterCalls cluster = new ClusterCalls(catalog, peers, stores, protos, node, warnings);
+    PartitionSearches searches = new PartitionSearches(catalog, stores);
     return new GrpcServices(
         tails,
         newsElsewhere,
         newsCalls,
+        searches,
         List.of(
             newsCalls.bindService(),
             new StoreCalls(catalog, stores, protos, cluster).bind(runner),
             timelines(stores, forwarding, messages, validator, clock, sync, tails, runner),
             new MetaCalls(stores, forwarding, messages).bind(runner),
             new CursorCalls(stores, forwarding).bind(runner),
+            searches.bind(runner),
+            new SearchCalls(
+                    stores,
+                    new ScatterSearch.Ways(searches, forwarding),
+                    new IndexDescriptions(catalog.members(), stores, searches, calls))
+                .bind(runner),
             new AdminCalls(
                     catalog,
                     node,

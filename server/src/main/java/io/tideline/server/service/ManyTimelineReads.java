@@ -17,6 +17,7 @@ import io.tideline.proto.v1.LatestResult;
 import io.tideline.proto.v1.Projection;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.cluster.PeerCalls;
+import io.tideline.server.projection.Projector;
 import io.tideline.server.service.Marshallers.Reply;
 import java.io.IOException;
 import java.util.Collection;

@@ -31,6 +31,7 @@ import io.tideline.server.command.DeleteMetaResult;
 import io.tideline.server.command.MetaRecord;
 import io.tideline.server.command.PutMetaResult;
 import io.tideline.server.command.RecordTables;
+import io.tideline.server.projection.Projector;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.service.Marshallers.Reply;

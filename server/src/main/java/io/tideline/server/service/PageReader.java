@@ -6,6 +6,7 @@ import io.tideline.lsm.RowCursor;
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.Entry;
+import io.tideline.server.projection.Projector;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

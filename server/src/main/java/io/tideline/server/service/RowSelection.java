@@ -4,6 +4,7 @@ import io.tideline.lsm.RowCursor;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.Projection;
+import io.tideline.server.projection.Projector;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

@@ -169,7 +169,8 @@ final class StoreCalls {
   private static StoreOptions named(AlterStoreRequest request) {
     StoreOptions.Builder options = StoreOptions.newBuilder();
     for (FieldDescriptor field : StoreOptions.getDescriptor().getFields()) {
-      if (request.getUpdateFieldsList().contains(field.getName())) {
+      if (request.getUpdateFieldsList().contains(field.getName())
+          && request.getOptions().hasField(field)) {
         options.setField(field, request.getOptions().getField(field));
       }
     }

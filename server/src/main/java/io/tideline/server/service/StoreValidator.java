@@ -206,6 +206,12 @@ final class StoreValidator {
           options.getStorageTypeValue(),
           StorageType.STORAGE_TYPE_HDD_VALUE);
     }
+    if (named.contains("message_index") && options.hasMessageIndex()) {
+      IndexSchemas.validate(path.field("message_index"), options.getMessageIndex());
+    }
+    if (named.contains("meta_index") && options.hasMetaIndex()) {
+      IndexSchemas.validate(path.field("meta_index"), options.getMetaIndex());
+    }
     if (named.contains("replicas")) {
       validateReplicas(path.field("replicas"), options.getReplicas());
     }

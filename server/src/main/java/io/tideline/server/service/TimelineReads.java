@@ -19,6 +19,7 @@ import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.server.projection.Projector;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.Marshallers.Reply;
 import java.io.IOException;

@@ -8,8 +8,11 @@ import io.tideline.lsm.SnapshotReceiver;
 import io.tideline.lsm.fs.DiskFullException;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.StorageFile;
+import io.tideline.server.search.index.IndexFiles;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A snapshot all of whose files are here, durable and verified, but not yet an engine's content.
@@ -22,23 +25,28 @@ public final class ArrivedSnapshot {
   /** A manifest and some directory entries, with room to spare: once begun, it must not fail. */
   private static final long INSTALL_BYTES = 4L << 20;
 
+  private static final Logger LOG = LoggerFactory.getLogger(ArrivedSnapshot.class);
+
   private final FileSystem fileSystem;
   private final Path staging;
   private final SnapshotReceiver receiver;
   private final EngineState promised;
   private final Path engine;
+  private final boolean hasIndexes;
 
   ArrivedSnapshot(
       FileSystem fileSystem,
       Path staging,
       SnapshotReceiver receiver,
       EngineState promised,
-      Path engine) {
+      Path engine,
+      boolean hasIndexes) {
     this.fileSystem = fileSystem;
     this.staging = staging;
     this.receiver = receiver;
     this.promised = promised;
     this.engine = engine;
+    this.hasIndexes = hasIndexes;
   }
 
   /** Log position and membership of its content; time and watermark are not known yet and 0. */
@@ -91,6 +99,13 @@ public final class ArrivedSnapshot {
     EngineState installed = receiver.install();
     if (!installed.position().equals(promised.position())) {
       throw otherThanPromised(engine, installed);
+    }
+    try {
+      if (hasIndexes) {
+        IndexFiles.replace(engine, IndexFetch.beside(staging));
+      }
+    } catch (IOException e) {
+      LOG.warn("{}: the indexes of the snapshot are not installed, but built", engine, e);
     }
     return installed;
   }

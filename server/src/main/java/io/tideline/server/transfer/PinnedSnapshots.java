@@ -6,8 +6,13 @@ import io.tideline.lsm.Engine;
 import io.tideline.lsm.EngineSnapshot;
 import io.tideline.lsm.EngineSnapshot.FileInfo;
 import io.tideline.lsm.fs.FileSystem;
+import io.tideline.proto.internal.v1.SnapshotIndexFile;
+import io.tideline.server.search.index.IndexFiles;
+import io.tideline.server.search.index.PartitionIndexes;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,6 +42,7 @@ final class PinnedSnapshots {
     private final String id;
     private final long partitionId;
     private final EngineSnapshot snapshot;
+    private final List<SnapshotIndexFile> indexFiles;
     private final Consumer<CorruptionException> suspect;
     private final Map<String, SentFile> sent = new ConcurrentHashMap<>();
     private volatile long readAtNanos;
@@ -45,12 +52,14 @@ final class PinnedSnapshots {
         String id,
         long partitionId,
         EngineSnapshot snapshot,
+        List<SnapshotIndexFile> indexFiles,
         Consumer<CorruptionException> suspect,
         long readAtNanos) {
       this.suspect = suspect;
       this.id = id;
       this.partitionId = partitionId;
       this.snapshot = snapshot;
+      this.indexFiles = indexFiles;
       this.readAtNanos = readAtNanos;
     }
 
@@ -60,6 +69,11 @@ final class PinnedSnapshots {
 
     EngineSnapshot snapshot() {
       return snapshot;
+    }
+
+    /** Below {@link IndexFiles#DIRECTORY} in the snapshot's directory. */
+    List<SnapshotIndexFile> indexFiles() {
+      return indexFiles;
     }
 
     /**
@@ -161,11 +175,13 @@ final class PinnedSnapshots {
   /**
    * Links what is durable in an engine.
    *
+   * @param indexes that follow it; null for none
    * @param directory of links on the engine's disk
    * @throws IOException if there are too many pins, the last one was not wanted a moment ago, or
    *     the engine or the disk does not allow it
    */
-  Pin pin(long partitionId, Engine engine, Path directory) throws IOException {
+  Pin pin(long partitionId, Engine engine, @Nullable PartitionIndexes indexes, Path directory)
+      throws IOException {
     TurnedDown last = turnedDown.get(partitionId);
     if (last != null && last.isRecent(ticker.read())) {
       throw new IOException("the member had no room for a snapshot a moment ago");
@@ -177,11 +193,13 @@ final class PinnedSnapshots {
     }
     String id = UUID.randomUUID().toString();
     try {
+      EngineSnapshot snapshot = engine.snapshot(directory.resolve(partitionId + "-" + id));
       Pin pin =
           new Pin(
               id,
               partitionId,
-              engine.snapshot(directory.resolve(partitionId + "-" + id)),
+              snapshot,
+              indexes == null ? List.of() : link(indexes, snapshot),
               engine::suspect,
               ticker.read());
       pins.put(id, pin);
@@ -189,6 +207,28 @@ final class PinnedSnapshots {
     } catch (IOException | RuntimeException e) {
       count.decrementAndGet();
       throw e;
+    }
+  }
+
+  /** After the engine's files: an index commits first, so its last commit is not behind them. */
+  private static List<SnapshotIndexFile> link(PartitionIndexes indexes, EngineSnapshot snapshot) {
+    Path directory = snapshot.directory().resolve(IndexFiles.DIRECTORY);
+    List<SnapshotIndexFile> files = new ArrayList<>();
+    try {
+      indexes.linkTo(directory, snapshot.state().position());
+      for (String name : IndexFiles.list(directory)) {
+        Path file = directory.resolve(name);
+        files.add(
+            SnapshotIndexFile.newBuilder()
+                .setName(name)
+                .setSize(Files.size(file))
+                .setChecksum(IndexFiles.checksum(file))
+                .build());
+      }
+      return files;
+    } catch (IOException e) {
+      LOG.warn("{} is offered without its indexes: {}", snapshot.directory(), e.toString());
+      return List.of();
     }
   }
 

@@ -166,10 +166,15 @@ public final class SnapshotFetch {
       } finally {
         receiver.close();
       }
+      boolean hasIndexes =
+          new IndexFetch(
+                  shared, staging, (name, offset, length) -> fetchChunk(from, name, offset, length))
+              .fetch(offered.indexFiles());
       return cancelled
           ? new FetchResult.Refused("cancelled")
           : new FetchResult.Arrived(
-              new ArrivedSnapshot(shared.fileSystem(), staging, receiver, offered.state(), engine));
+              new ArrivedSnapshot(
+                  shared.fileSystem(), staging, receiver, offered.state(), engine, hasIndexes));
     } catch (StatusException e) {
       return refused("not copied from " + uri + ": " + e.getStatus());
     } catch (DiskFullException | CorruptionException e) {

@@ -14,13 +14,16 @@ import io.tideline.proto.internal.v1.DescribeSnapshotResponse;
 import io.tideline.proto.internal.v1.ReadSnapshotRequest;
 import io.tideline.proto.internal.v1.ReadSnapshotResponse;
 import io.tideline.proto.internal.v1.SnapshotFile;
+import io.tideline.proto.internal.v1.SnapshotIndexFile;
 import io.tideline.proto.internal.v1.SnapshotServiceGrpc;
 import io.tideline.proto.internal.v1.WithdrawSnapshotRequest;
 import io.tideline.proto.internal.v1.WithdrawSnapshotResponse;
 import io.tideline.server.failpoint.Failpoint;
+import io.tideline.server.search.index.IndexFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -65,10 +68,11 @@ final class SnapshotService extends SnapshotServiceGrpc.SnapshotServiceImplBase 
     answer(
         observer,
         () -> {
-          EngineSnapshot snapshot =
-              find(request.getPartitionId(), request.getSnapshotId()).snapshot();
+          PinnedSnapshots.Pin pin = find(request.getPartitionId(), request.getSnapshotId());
+          EngineSnapshot snapshot = pin.snapshot();
           DescribeSnapshotResponse.Builder response =
               DescribeSnapshotResponse.newBuilder()
+                  .addAllIndexFiles(pin.indexFiles())
                   .setLogIndex(snapshot.state().position().index())
                   .setLogTerm(snapshot.state().position().term())
                   .setConfiguration(
@@ -85,16 +89,8 @@ final class SnapshotService extends SnapshotServiceGrpc.SnapshotServiceImplBase 
         observer,
         () -> {
           PinnedSnapshots.Pin pin = find(request.getPartitionId(), request.getSnapshotId());
-          EngineSnapshot snapshot = pin.snapshot();
-          FileInfo file = fileOf(snapshot, request.getName());
-          int length = lengthOf(file, request);
-          rate.pass(length);
-          byte[] bytes = read(snapshot, file, request.getOffset(), length);
-          if (!pin.verify(file, request.getOffset(), bytes)) {
-            throw Status.FAILED_PRECONDITION
-                .withDescription(file.name() + " is damaged on the node that sends it")
-                .asException();
-          }
+          byte[] bytes = read(pin, request);
+          int length = bytes.length;
           CRC32C crc = new CRC32C();
           crc.update(bytes);
           Failpoint.MOVE_SENDING.pass();
@@ -151,6 +147,26 @@ final class SnapshotService extends SnapshotServiceGrpc.SnapshotServiceImplBase 
                     .asException());
   }
 
+  private byte[] read(PinnedSnapshots.Pin pin, ReadSnapshotRequest request)
+      throws IOException, StatusException, InterruptedException {
+    EngineSnapshot snapshot = pin.snapshot();
+    for (SnapshotIndexFile file : pin.indexFiles()) {
+      if (file.getName().equals(request.getName())) {
+        // The receiver verifies it, and does without the index if it must.
+        Path path = snapshot.directory().resolve(IndexFiles.DIRECTORY).resolve(file.getName());
+        return read(() -> fileSystem.open(path, FileSystem.Mode.READ), file.getSize(), request);
+      }
+    }
+    FileInfo file = fileOf(snapshot, request.getName());
+    byte[] bytes = read(() -> snapshot.open(fileSystem, file.name()), file.size(), request);
+    if (!pin.verify(file, request.getOffset(), bytes)) {
+      throw Status.FAILED_PRECONDITION
+          .withDescription(file.name() + " is damaged on the node that sends it")
+          .asException();
+    }
+    return bytes;
+  }
+
   private static FileInfo fileOf(EngineSnapshot snapshot, String name) throws StatusException {
     return snapshot.files().stream()
         .filter(file -> file.name().equals(name))
@@ -162,12 +178,12 @@ final class SnapshotService extends SnapshotServiceGrpc.SnapshotServiceImplBase 
                     .asException());
   }
 
-  private static int lengthOf(FileInfo file, ReadSnapshotRequest request) throws StatusException {
+  private static int lengthOf(long size, ReadSnapshotRequest request) throws StatusException {
     long offset = request.getOffset();
     int length = request.getLength();
-    if (offset < 0 || offset >= file.size()) {
+    if (offset < 0 || offset >= size) {
       throw Status.INVALID_ARGUMENT
-          .withDescription(file.name() + " has " + file.size() + " bytes, none at offset " + offset)
+          .withDescription(request.getName() + " has " + size + " bytes, none at offset " + offset)
           .asException();
     }
     if (length < 1 || length > TransferLimits.CHUNK_BYTES_MAX) {
@@ -176,14 +192,17 @@ final class SnapshotService extends SnapshotServiceGrpc.SnapshotServiceImplBase 
               "length is " + length + ", allowed is 1.." + TransferLimits.CHUNK_BYTES_MAX)
           .asException();
     }
-    return (int) Math.min(length, file.size() - offset);
+    return (int) Math.min(length, size - offset);
   }
 
-  private byte[] read(EngineSnapshot snapshot, FileInfo file, long offset, int length)
-      throws IOException, StatusException {
+  private byte[] read(Answer<StorageFile> file, long size, ReadSnapshotRequest request)
+      throws IOException, StatusException, InterruptedException {
+    long offset = request.getOffset();
+    int length = lengthOf(size, request);
+    rate.pass(length);
     byte[] bytes = new byte[length];
     int read;
-    try (StorageFile open = snapshot.open(fileSystem, file.name())) {
+    try (StorageFile open = file.make()) {
       read = open.read(ByteBuffer.wrap(bytes), offset);
     } catch (NoSuchFileException e) {
       throw Status.NOT_FOUND
@@ -193,7 +212,7 @@ final class SnapshotService extends SnapshotServiceGrpc.SnapshotServiceImplBase 
     }
     if (read < length) {
       throw new IOException(
-          file.name() + " ends at " + (offset + read) + ", expected " + file.size() + " bytes");
+          request.getName() + " ends at " + (offset + read) + ", expected " + size + " bytes");
     }
     return bytes;
   }

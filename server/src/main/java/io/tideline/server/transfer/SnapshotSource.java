@@ -15,6 +15,7 @@ import io.tideline.proto.internal.v1.DescribeSnapshotResponse;
 import io.tideline.proto.internal.v1.ReadSnapshotRequest;
 import io.tideline.proto.internal.v1.ReadSnapshotResponse;
 import io.tideline.proto.internal.v1.SnapshotFile;
+import io.tideline.proto.internal.v1.SnapshotIndexFile;
 import io.tideline.proto.internal.v1.SnapshotServiceGrpc;
 import io.tideline.proto.internal.v1.WithdrawSnapshotRequest;
 import java.nio.ByteBuffer;
@@ -41,7 +42,7 @@ final class SnapshotSource implements AutoCloseable {
    *
    * @param state time and watermark are not told and 0: they arrive with the manifest
    */
-  record Description(EngineState state, List<FileInfo> files) {}
+  record Description(EngineState state, List<FileInfo> files, List<SnapshotIndexFile> indexFiles) {}
 
   private final SnapshotUri uri;
   private final long callMillis;
@@ -72,7 +73,9 @@ final class SnapshotSource implements AutoCloseable {
             0,
             0);
     return new Description(
-        state, response.getFilesList().stream().map(SnapshotSource::fromProto).toList());
+        state,
+        response.getFilesList().stream().map(SnapshotSource::fromProto).toList(),
+        response.getIndexFilesList());
   }
 
   /**

@@ -6,6 +6,7 @@ import io.grpc.StatusException;
 import io.tideline.lsm.Engine;
 import io.tideline.lsm.EngineSnapshot.FileInfo;
 import io.tideline.lsm.fs.FileSystem;
+import io.tideline.server.search.index.PartitionIndexes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,6 +21,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -169,7 +171,7 @@ public final class SnapshotTransfers implements AutoCloseable {
       try {
         if (fileSystem.exists(incoming)) {
           for (String name : fileSystem.list(incoming)) {
-            discardForgotten(incoming.resolve(name));
+            discardForgotten(IndexFetch.stagingOf(incoming.resolve(name)));
           }
         }
       } catch (IOException e) {
@@ -186,7 +188,7 @@ public final class SnapshotTransfers implements AutoCloseable {
       // A fetch may have ended meanwhile.
       if (isForgotten(staging)) {
         LOG.info("deleting {}, which is no longer needed", staging);
-        Trees.delete(fileSystem, staging);
+        delete(staging);
         restingSince.remove(staging);
       }
     } finally {
@@ -215,8 +217,18 @@ public final class SnapshotTransfers implements AutoCloseable {
    *     it; says which
    */
   public SnapshotOffer offer(long partitionId, Engine engine) throws IOException {
+    return offer(partitionId, engine, null);
+  }
+
+  /**
+   * The same, with the indexes that follow the engine.
+   *
+   * @param indexes null for none
+   */
+  public SnapshotOffer offer(long partitionId, Engine engine, @Nullable PartitionIndexes indexes)
+      throws IOException {
     PinnedSnapshots.Pin pin =
-        pins.pin(partitionId, engine, outgoing(directoryFor(engine.directory())));
+        pins.pin(partitionId, engine, indexes, outgoing(directoryFor(engine.directory())));
     return new SnapshotOffer(pins, pin, new SnapshotUri(address, partitionId, pin.id()));
   }
 
@@ -301,10 +313,15 @@ public final class SnapshotTransfers implements AutoCloseable {
   public void discard(long partitionId) throws IOException {
     for (Path directory : directories) {
       for (Purpose purpose : Purpose.values()) {
-        Path staging = staging(directory, partitionId, purpose);
-        if (fileSystem.exists(staging)) {
-          Trees.delete(fileSystem, staging);
-        }
+        delete(staging(directory, partitionId, purpose));
+      }
+    }
+  }
+
+  private void delete(Path staging) throws IOException {
+    for (Path place : List.of(staging, IndexFetch.beside(staging))) {
+      if (fileSystem.exists(place)) {
+        Trees.delete(fileSystem, place);
       }
     }
   }

@@ -18,6 +18,7 @@ import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.ScanRequest;
+import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.StoreServiceGrpc;
@@ -109,6 +110,11 @@ public final class TestNode implements AutoCloseable {
 
   public MetaServiceGrpc.MetaServiceBlockingStub metas() {
     return MetaServiceGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS);
+  }
+
+  public SearchServiceGrpc.SearchServiceBlockingStub search() {
+    return SearchServiceGrpc.newBlockingStub(channel)
         .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS);
   }
 

@@ -22,10 +22,12 @@ import io.tideline.server.FreePorts;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.command.PartitionOptions;
+import io.tideline.server.log.MonotonicClock;
 import io.tideline.server.replica.Admission;
 import io.tideline.server.replica.ChangeListener;
 import io.tideline.server.replica.ReadSettings;
 import io.tideline.server.replica.ReplicaContext;
+import io.tideline.server.search.index.NodeIndexes;
 import io.tideline.server.transfer.ArrivedSnapshot;
 import io.tideline.server.transfer.FetchResult;
 import io.tideline.server.transfer.SnapshotOffer;
@@ -101,6 +103,7 @@ public final class PartitionFixture implements AutoCloseable {
             new PartitionDisks(disk, List.of(new PartitionDisks.Disk(directory, Medium.SSD)), 0),
             EngineOptions.DEFAULTS,
             resources,
+            new NodeIndexes(NodeIndexes.Budget.of(1 << 28, 0), MonotonicClock.MILLIS),
             new ReplicaContext(
                 groups,
                 new Admission(1 << 20, 0, 1L << 30),

@@ -22,7 +22,7 @@ final class ErrorMapperTest {
   void reasonsKeepTheStatusOfTheirGroup(ErrorReason reason) {
     Status.Code code = ErrorMapper.code(reason);
     int number = reason.getNumber();
-    if (number >= 1 && number <= 14) {
+    if (number >= 1 && number <= 16) {
       assertThat(code).isEqualTo(Status.Code.INVALID_ARGUMENT);
     } else if (number >= 64 && number <= 69) {
       assertThat(code).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);

@@ -1,4 +1,4 @@
-package io.tideline.server.service;
+package io.tideline.server.projection;
 
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.Message;
@@ -7,16 +7,16 @@ import io.tideline.proto.v1.Value;
 import java.util.Map;
 
 /** Reduces entries and meta to the fields a read asked for. */
-final class Projector {
+public final class Projector {
 
   private Projector() {}
 
   /** Whether the projection leaves everything in. */
-  static boolean isAll(Projection projection) {
+  public static boolean isAll(Projection projection) {
     return !projection.getIdsOnly() && projection.getFieldNamesCount() == 0;
   }
 
-  static Entry apply(Projection projection, Entry entry) {
+  public static Entry apply(Projection projection, Entry entry) {
     if (isAll(projection) || !entry.hasMessage()) {
       return entry;
     }
@@ -26,7 +26,7 @@ final class Projector {
     return entry.toBuilder().setMessage(apply(projection, entry.getMessage())).build();
   }
 
-  static Message apply(Projection projection, Message message) {
+  public static Message apply(Projection projection, Message message) {
     if (isAll(projection)) {
       return message;
     }

@@ -1,0 +1,73 @@
+package io.tideline.server.search.index;
+
+import io.tideline.proto.v1.IndexSchema;
+import java.io.IOException;
+import java.util.Base64;
+import java.util.Map;
+
+/**
+ * What a Lucene commit says of itself, in its user data.
+ *
+ * @param position it has exactly the changes of the partition's log up to this index
+ * @param trims whether it may have documents of rows that were trimmed
+ * @param oldestMillis no message is older; {@link Long#MAX_VALUE} if there is none
+ * @param newestMillis none is newer
+ */
+record Commit(
+    long partitionId,
+    long position,
+    IndexSchema schema,
+    boolean trims,
+    long oldestMillis,
+    long newestMillis) {
+
+  /** Raised with every change of {@link Fields} or of the analyzers: indexes are built again. */
+  private static final String FORMAT = "1";
+
+  static Commit empty(long partitionId, long position, IndexSchema schema) {
+    return new Commit(partitionId, position, schema, false, Long.MAX_VALUE, Long.MIN_VALUE);
+  }
+
+  /**
+   * @throws IOException if it is of another format
+   */
+  static Commit decode(Map<String, String> data) throws IOException {
+    if (!FORMAT.equals(data.get("format"))) {
+      throw new IOException("it has format " + data.get("format") + ", not " + FORMAT);
+    }
+    return new Commit(
+        Long.parseLong(data.getOrDefault("partition", "")),
+        Long.parseLong(data.getOrDefault("position", "")),
+        IndexSchema.parseFrom(Base64.getDecoder().decode(data.getOrDefault("schema", ""))),
+        Boolean.parseBoolean(data.get("trims")),
+        Long.parseLong(data.getOrDefault("oldest", "")),
+        Long.parseLong(data.getOrDefault("newest", "")));
+  }
+
+  Map<String, String> encode() {
+    return Map.of(
+        "format", FORMAT,
+        "partition", Long.toString(partitionId),
+        "position", Long.toString(position),
+        "schema", Base64.getEncoder().encodeToString(schema.toByteArray()),
+        "trims", Boolean.toString(trims),
+        "oldest", Long.toString(oldestMillis),
+        "newest", Long.toString(newestMillis));
+  }
+
+  /** Of the same documents in the place of another log. */
+  Commit at(long otherPartitionId, long otherPosition) {
+    return new Commit(otherPartitionId, otherPosition, schema, trims, oldestMillis, newestMillis);
+  }
+
+  /** Of these documents and those of another. */
+  Commit and(Commit other) {
+    return new Commit(
+        partitionId,
+        position,
+        schema,
+        trims || other.trims,
+        Math.min(oldestMillis, other.oldestMillis),
+        Math.max(newestMillis, other.newestMillis));
+  }
+}

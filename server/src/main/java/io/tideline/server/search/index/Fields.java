@@ -1,0 +1,150 @@
+package io.tideline.server.search.index;
+
+import io.tideline.proto.v1.IndexFieldType;
+import io.tideline.proto.v1.IndexKind;
+import io.tideline.proto.v1.IndexSchema;
+import io.tideline.proto.v1.StoreOptions;
+import io.tideline.proto.v1.Value;
+import java.time.DateTimeException;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeFormatterBuilder;
+import java.time.format.ResolverStyle;
+import java.time.temporal.TemporalAccessor;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.apache.lucene.search.Sort;
+import org.apache.lucene.search.SortField;
+import org.apache.lucene.util.NumericUtils;
+
+/**
+ * The fields of documents, and how values are kept in them. Nothing is stored: hits are read from
+ * the engine. All numbers, also doubles, dates and booleans, are longs that are ordered alike.
+ */
+public final class Fields {
+
+  /** The encoded identifier: a term, and sorted doc values. */
+  public static final String TIMELINE = "_timeline";
+
+  /** The sequence id: numeric doc values. */
+  public static final String ID = "_id";
+
+  /** Milliseconds: numeric doc values with a skip index. */
+  public static final String TIME = "_time";
+
+  /** Names of fields whose value is left out: a keyword. */
+  public static final String DIRTY = "_dirty";
+
+  /** Names a document: a term of the timeline and, in a message, the sequence id. */
+  static final String KEY = "_key";
+
+  /** Names, mail addresses and most URLs fit; what is longer is text. */
+  public static final int KEYWORD_BYTES_MAX = 1_024;
+
+  /** More than the members of the largest fan-out; each takes some hundred bytes of heap. */
+  static final int LIST_VALUES_MAX = 16_384;
+
+  /** Lucene stops early only where a search is sorted as the index is, ties included. */
+  private static final Sort NEWEST_FIRST =
+      new Sort(numberOrder(TIME, true), timelineOrder(false), numberOrder(ID, true));
+
+  private static final Sort BY_TIMELINE = new Sort(timelineOrder(false));
+
+  private static final DateTimeFormatter ISO_8601 =
+      new DateTimeFormatterBuilder()
+          .append(DateTimeFormatter.ISO_LOCAL_DATE)
+          .optionalStart()
+          .appendLiteral('T')
+          .append(DateTimeFormatter.ISO_LOCAL_TIME)
+          .optionalStart()
+          .appendOffsetId()
+          .toFormatter(Locale.ROOT)
+          .withResolverStyle(ResolverStyle.STRICT);
+
+  private Fields() {}
+
+  /** The order of the documents in an index. */
+  public static Sort order(IndexKind kind) {
+    return kind == IndexKind.INDEX_KIND_META ? BY_TIMELINE : NEWEST_FIRST;
+  }
+
+  /** By {@link #TIME} or {@link #ID}. */
+  public static SortField numberOrder(String field, boolean descending) {
+    return new SortField(field, SortField.Type.LONG, descending);
+  }
+
+  public static SortField timelineOrder(boolean descending) {
+    return new SortField(TIMELINE, SortField.Type.STRING, descending);
+  }
+
+  /** The field that has the values of a keyword backwards. */
+  public static String reversed(String field) {
+    return "_reversed." + field;
+  }
+
+  public static String reverse(String value) {
+    return new StringBuilder(value).reverse().toString();
+  }
+
+  /** The schema of one of a store's indexes; empty if it has none. */
+  public static Optional<IndexSchema> schema(StoreOptions options, IndexKind kind) {
+    IndexSchema schema =
+        kind == IndexKind.INDEX_KIND_META ? options.getMetaIndex() : options.getMessageIndex();
+    return schema.getFieldsCount() == 0 ? Optional.empty() : Optional.of(schema);
+  }
+
+  /** A value as a field of this type keeps it; empty if it does not fit, or that is no number. */
+  public static OptionalLong number(IndexFieldType type, Value value) {
+    boolean isInteger = value.hasInt64Value();
+    return switch (type) {
+      case INDEX_FIELD_TYPE_LONG -> when(isInteger, value.getInt64Value());
+      case INDEX_FIELD_TYPE_BOOL -> when(value.hasBoolValue(), value.getBoolValue() ? 1 : 0);
+      case INDEX_FIELD_TYPE_DOUBLE -> {
+        // The sum makes -0.0 equal to 0.0.
+        double number = (isInteger ? (double) value.getInt64Value() : value.getDoubleValue()) + 0.0;
+        yield when(isInteger || value.hasDoubleValue(), NumericUtils.doubleToSortableLong(number));
+      }
+      case INDEX_FIELD_TYPE_DATE ->
+          value.hasStringValue()
+              ? millis(value.getStringValue())
+              : when(isInteger, value.getInt64Value());
+      default -> OptionalLong.empty();
+    };
+  }
+
+  /** The inverse of {@link #number}. */
+  public static Value value(IndexFieldType type, long number) {
+    Value.Builder value = Value.newBuilder();
+    return (switch (type) {
+          case INDEX_FIELD_TYPE_BOOL -> value.setBoolValue(number != 0);
+          case INDEX_FIELD_TYPE_DOUBLE ->
+              value.setDoubleValue(NumericUtils.sortableLongToDouble(number));
+          default -> value.setInt64Value(number);
+        })
+        .build();
+  }
+
+  private static OptionalLong when(boolean fits, long number) {
+    return fits ? OptionalLong.of(number) : OptionalLong.empty();
+  }
+
+  private static OptionalLong millis(String date) {
+    try {
+      OffsetDateTime time =
+          switch (ISO_8601.parseBest(
+              date, OffsetDateTime::from, LocalDateTime::from, LocalDate::from)) {
+            case OffsetDateTime whole -> whole;
+            case LocalDateTime local -> local.atOffset(ZoneOffset.UTC);
+            case TemporalAccessor day ->
+                LocalDate.from(day).atStartOfDay().atOffset(ZoneOffset.UTC);
+          };
+      return OptionalLong.of(time.toInstant().toEpochMilli());
+    } catch (DateTimeException | ArithmeticException noDate) {
+      return OptionalLong.empty();
+    }
+  }
+}

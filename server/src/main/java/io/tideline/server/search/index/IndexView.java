@@ -1,0 +1,86 @@
+package io.tideline.server.search.index;
+
+import io.tideline.lsm.ReadView;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.lucene.document.NumericDocValuesField;
+import org.apache.lucene.index.DirectoryReader;
+import org.apache.lucene.search.Query;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * An index and the rows it was made of, at the same moment. Holds files and memory until it is
+ * closed.
+ *
+ * <p>Threading: for one thread at a time.
+ */
+public final class IndexView implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(IndexView.class);
+
+  private final OpenIndex index;
+  private final OpenIndex.Refreshed refreshed;
+  private final ReadView rows;
+  private final Runnable releaseRows;
+
+  /**
+   * @param refreshed with a reference to its reader that this one gives back
+   */
+  IndexView(OpenIndex index, OpenIndex.Refreshed refreshed, ReadView rows, Runnable releaseRows) {
+    this.index = index;
+    this.refreshed = refreshed;
+    this.rows = rows;
+    this.releaseRows = releaseRows;
+  }
+
+  /** Also has documents of rows that have expired or were trimmed: see {@link #filters}. */
+  public DirectoryReader reader() {
+    return refreshed.reader();
+  }
+
+  public ReadView rows() {
+    return rows;
+  }
+
+  /** What a document must match for its row to be there. */
+  public List<Query> filters() {
+    List<Query> filters = new ArrayList<>();
+    long expireBefore = rows.state().expireBeforeMillis();
+    if (expireBefore > refreshed.oldestMillis()) {
+      filters.add(
+          NumericDocValuesField.newSlowRangeQuery(Fields.TIME, expireBefore, Long.MAX_VALUE));
+    }
+    if (index.trims()) {
+      filters.add(TrimmedRows.kept(rows));
+    }
+    return filters;
+  }
+
+  /**
+   * Has the index built again, for it is damaged.
+   *
+   * @return what the search is to be told
+   */
+  public IndexUnavailableException damaged(Exception cause) {
+    index.failed(cause);
+    return IndexUnavailableException.rebuilding("failed, and is built again: " + cause);
+  }
+
+  /** Has the checksums of the index verified soon, for something strange was read. */
+  public void suspect() {
+    index.verify(refreshed.reader());
+  }
+
+  @Override
+  public void close() {
+    try {
+      refreshed.reader().decRef();
+    } catch (IOException e) {
+      LOG.warn("a reader of {} did not close cleanly", index.directory(), e);
+    } finally {
+      releaseRows.run();
+    }
+  }
+}

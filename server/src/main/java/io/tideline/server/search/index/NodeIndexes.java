@@ -1,0 +1,248 @@
+package io.tideline.server.search.index;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
+
+/**
+ * What all indexes of a node share: threads, and memory for what waits and what is buffered. A node
+ * without indexes starts none of the threads.
+ *
+ * <p>Threading: safe for many threads. None of its own is ever interrupted: that would close the
+ * writer it works for.
+ *
+ * <p>Lifetime: closed after the replicas.
+ */
+public final class NodeIndexes implements AutoCloseable {
+
+  /**
+   * Limits of a node's indexes.
+   *
+   * @param feedBytes heap for changes that wait to be indexed
+   * @param bufferBytes heap for what is indexed but not in files yet
+   * @param diskReserveBytes no index is built where less is free
+   * @param idleMillis an index that nobody has used for so long is closed
+   * @param gateMillis longest wait of a flush for an index's commit
+   */
+  public record Budget(
+      long feedBytes, long bufferBytes, long diskReserveBytes, long idleMillis, long gateMillis) {
+
+    /** Some 100,000 messages: seconds of work. More would only make searches wait. */
+    private static final long FEED_BYTES_MAX = 32L << 20;
+
+    /** A writer that has anything buffered takes 256 KiB; this is for 250 at once. */
+    private static final long BUFFER_BYTES_MIN = 64L << 20;
+
+    /** Opening it again takes some milliseconds. */
+    private static final long IDLE_MILLIS = 20_000;
+
+    /** Many times what backlog and commit take. The threads that flush serve all partitions. */
+    private static final long GATE_MILLIS = 2_000;
+
+    /** A twentieth of a large heap; of a small one at most three sixteenths. */
+    public static Budget of(long heapBytes, long diskReserveBytes) {
+      return new Budget(
+          Math.min(FEED_BYTES_MAX, heapBytes / 16),
+          Math.min(Math.max(BUFFER_BYTES_MIN, heapBytes / 20), heapBytes / 8),
+          diskReserveBytes,
+          IDLE_MILLIS,
+          GATE_MILLIS);
+    }
+  }
+
+  /** What the indexes of a node count. */
+  public enum Event {
+    /** A document was added or replaced, also by a rebuild. */
+    INDEXED,
+    DIRTY_VALUE,
+    REFRESH,
+    COMMIT,
+    /** A flush went on without the index's commit. */
+    LATE_COMMIT,
+    /** An index was built from rows that were there before it. */
+    REBUILD,
+    FAILURE
+  }
+
+  private static final long TICK_MILLIS = 1_000;
+
+  /** Threads that have had no work for so long end. */
+  private static final long THREAD_IDLE_SECONDS = 60;
+
+  /** Below this, merges take a fraction of a second, and must not wait for larger ones. */
+  private static final long SMALL_MERGE_BYTES = 16L << 20;
+
+  private final Budget budget;
+  private final LongSupplier monotonicMillis;
+  private final ThreadPoolExecutor indexers;
+  private final ThreadPoolExecutor smallMerges;
+  private final ThreadPoolExecutor largeMerges;
+  private final ScheduledThreadPoolExecutor timer =
+      new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name("index-tick").factory());
+  private final AtomicBoolean ticking = new AtomicBoolean();
+  private final Set<PartitionIndex> indexes = ConcurrentHashMap.newKeySet();
+  private final AtomicLong feedBytes = new AtomicLong();
+  private final AtomicLong bufferBytes = new AtomicLong();
+  private final AtomicLongArray events = new AtomicLongArray(Event.values().length);
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition room = lock.newCondition();
+
+  public NodeIndexes(Budget budget, LongSupplier monotonicMillis) {
+    this.budget = budget;
+    this.monotonicMillis = monotonicMillis;
+    int processors = Runtime.getRuntime().availableProcessors();
+    // Two at least: a commit waits for the disk.
+    this.indexers = pool("indexer-", Math.max(2, processors / 2));
+    this.smallMerges = pool("index-merge-", Math.max(1, processors / 4));
+    this.largeMerges = pool("index-merge-large-", Math.max(1, processors / 4));
+  }
+
+  private static ThreadPoolExecutor pool(String name, int threads) {
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(
+            threads,
+            threads,
+            THREAD_IDLE_SECONDS,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Thread.ofPlatform().daemon().name(name, 0).factory());
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
+  }
+
+  Budget budget() {
+    return budget;
+  }
+
+  long nowMillis() {
+    return monotonicMillis.getAsLong();
+  }
+
+  Executor indexers() {
+    return indexers;
+  }
+
+  /** For background work that reads so many bytes. */
+  Executor merges(long bytes) {
+    return bytes < SMALL_MERGE_BYTES ? smallMerges : largeMerges;
+  }
+
+  void add(PartitionIndex index) {
+    indexes.add(index);
+    if (ticking.compareAndSet(false, true)) {
+      var _ =
+          timer.scheduleWithFixedDelay(this::tick, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  void remove(PartitionIndex index) {
+    indexes.remove(index);
+  }
+
+  /** Has each index do what time has made due. Happens by itself every second. */
+  void tick() {
+    indexes.forEach(PartitionIndex::tick);
+  }
+
+  void count(Event event) {
+    events.incrementAndGet(event.ordinal());
+  }
+
+  /** How often it has happened since the start. */
+  public long counted(Event event) {
+    return events.get(event.ordinal());
+  }
+
+  /** Takes note of bytes that wait to be indexed, or no longer do. */
+  void queued(long bytes) {
+    feedBytes.addAndGet(bytes);
+    if (bytes < 0) {
+      lock.lock();
+      try {
+        room.signalAll();
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
+  double backlog() {
+    return (double) feedBytes.get() / budget.feedBytes();
+  }
+
+  /** Indexers wait for nobody but the disk, so this ends. */
+  void awaitRoom(IndexFeed feed) {
+    if (feed.backlog() < 1) {
+      return;
+    }
+    lock.lock();
+    try {
+      while (feed.backlog() >= 1) {
+        room.awaitUninterruptibly();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Takes note that buffers have grown or shrunk; has the largest written out if all are too much.
+   */
+  void buffered(long moreBytes) {
+    if (bufferBytes.addAndGet(moreBytes) <= budget.bufferBytes() || moreBytes <= 0) {
+      return;
+    }
+    record Buffer(PartitionIndex index, long bytes) {}
+    List<Buffer> staying =
+        indexes.stream()
+            .map(index -> new Buffer(index, index.stayingBytes()))
+            .sorted(Comparator.comparingLong(Buffer::bytes).reversed())
+            .toList();
+    long bytes = staying.stream().mapToLong(Buffer::bytes).sum();
+    for (int i = 0; bytes > budget.bufferBytes() * 3 / 4; i++) {
+      staying.get(i).index().askToWriteOut();
+      bytes -= staying.get(i).bytes();
+    }
+  }
+
+  /** Heap of changes that wait to be indexed. */
+  public long feedBytes() {
+    return feedBytes.get();
+  }
+
+  /** Heap of what is indexed but not in files yet. */
+  public long bufferBytes() {
+    return bufferBytes.get();
+  }
+
+  /** Merges that wait for a thread. */
+  public long mergesWaiting() {
+    return (long) smallMerges.getQueue().size() + largeMerges.getQueue().size();
+  }
+
+  /** The sum of a figure over all indexes. */
+  public long sum(ToLongFunction<IndexStatus> figure) {
+    return indexes.stream().map(PartitionIndex::status).mapToLong(figure).sum();
+  }
+
+  @Override
+  public void close() {
+    timer.shutdown();
+    indexers.shutdown();
+    smallMerges.shutdown();
+    largeMerges.shutdown();
+  }
+}

@@ -1,0 +1,688 @@
+package io.tideline.server.search.index;
+
+import io.tideline.lsm.Engine;
+import io.tideline.lsm.EngineState;
+import io.tideline.lsm.ReadView;
+import io.tideline.proto.v1.IndexField;
+import io.tideline.proto.v1.IndexKind;
+import io.tideline.proto.v1.IndexSchema;
+import io.tideline.proto.v1.IndexState;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One index of one replica: follows the log, commits before the engine flushes, shows searches an
+ * exact moment, and builds itself again when it must.
+ *
+ * <p>All of it happens in <em>turns</em> on the node's indexer threads, one at a time. A turn takes
+ * the requests that have come, indexes whole log entries, and then serves the requests. So commits
+ * and refreshes always lie between two entries.
+ *
+ * <p><b>A search</b> needs documents and rows of the same moment. Its turn first takes a view of
+ * the engine, say at position 17; indexes the feed up to 17 and no further; and refreshes. All
+ * searches that waited share that. Each came before the view was taken, so it sees what was
+ * acknowledged before it. If nothing has changed since the last refresh, a search needs no turn.
+ *
+ * <p><b>A crash</b> leaves the engine at its durable position, say 10, and the log is applied from
+ * 11. If the last commit is at 14, the entries up to 14 are passed over. If it is at 9, entry 10 is
+ * missing and the index is built again. That is why a flush waits for a commit. It waits only for
+ * seconds: being late costs a rebuild at worst, never a wrong answer.
+ *
+ * <p><b>A new schema</b> is built beside the old index, which is fed and answers meanwhile.
+ *
+ * <p>Invariants: (1) a commit and a reader hold exactly the entries up to their positions; (2) an
+ * index is gone on with only if the feed has all changes after its commit; (3) no failure in here
+ * reaches the engine.
+ *
+ * <p>Threading: safe for many threads.
+ */
+final class PartitionIndex {
+
+  /** A search waits so long for an index that is being built: enough for a small one. */
+  private static final long BUILD_WAIT_MILLIS = 250;
+
+  /** Pause after the second failure in a row; doubled with each further one. */
+  private static final long RETRY_MILLIS_MIN = 1_000;
+
+  /** Comes to about a minute. */
+  private static final int RETRY_DOUBLINGS_MAX = 6;
+
+  /** After so long without a failure, the next one is the first. */
+  private static final long FORGET_MILLIS = 600_000;
+
+  /** Expired documents are deleted so many times in their time to live, within the bounds below. */
+  private static final int EXPIRY_STEPS = 12;
+
+  private static final long EXPIRY_MILLIS_MIN = 1_000;
+  private static final long EXPIRY_MILLIS_MAX = 3_600_000;
+
+  private static final Logger LOG = LoggerFactory.getLogger(PartitionIndex.class);
+
+  /** A search that waits for a turn. */
+  private record Waiter(
+      Set<IndexField> fields, long sinceMillis, CompletableFuture<IndexView> view) {}
+
+  private final long partitionId;
+  private final String name;
+  private final OpenIndex.Setting setting;
+  private final Engine engine;
+  private final NodeIndexes node;
+  private final IndexFeed feed;
+  private final IndexHome home;
+  private final Consumer<PartitionIndex> dropped;
+
+  /** Null if the index is to be dropped. */
+  private volatile @Nullable IndexSchema wanted;
+
+  /** The index that answers, while it is open. Set on turns. */
+  private volatile @Nullable OpenIndex serving;
+
+  private volatile IndexStatus status = IndexStatus.NEW;
+  private volatile long bufferBytes;
+  private volatile long oldestMillis = Long.MAX_VALUE;
+  private volatile long searchedAtMillis;
+  private volatile boolean isWriteOutAsked;
+
+  // Guarded by this.
+  private final List<Waiter> newWaiters = new ArrayList<>();
+  private final List<CompletableFuture<Void>> newGates = new ArrayList<>();
+  private boolean isScheduled;
+  private boolean isDue;
+  private boolean closed;
+
+  /** Held during a turn. It guards the fields below. */
+  private final ReentrantLock turnLock = new ReentrantLock();
+
+  private final List<Waiter> waiters = new ArrayList<>();
+  private @Nullable IndexBuild build;
+  private boolean hasLooked;
+
+  /** The feed is taken up to here. */
+  private long taken;
+
+  private long changedAtMillis;
+  private String failure = "";
+  private int failures;
+  private long retryAtMillis;
+
+  /**
+   * @param from the feed will be offered every batch after this position
+   * @param dropped told when it is not wanted and its files are gone
+   */
+  PartitionIndex(
+      long partitionId,
+      IndexKind kind,
+      Engine engine,
+      NodeIndexes node,
+      long from,
+      Consumer<PartitionIndex> dropped) {
+    this.partitionId = partitionId;
+    this.name =
+        (kind == IndexKind.INDEX_KIND_META ? "meta" : "message")
+            + " index of partition "
+            + partitionId;
+    this.engine = engine;
+    this.node = node;
+    this.feed = new IndexFeed(kind, node, from);
+    this.home = new IndexHome(partitionId, engine.directory(), kind);
+    this.setting = new OpenIndex.Setting(kind, engine, feed, node, this::schedule);
+    this.dropped = dropped;
+    this.taken = from;
+    this.searchedAtMillis = node.nowMillis() - node.budget().idleMillis();
+    this.changedAtMillis = searchedAtMillis;
+    this.retryAtMillis = searchedAtMillis;
+  }
+
+  // --- For other threads ---
+
+  IndexKind kind() {
+    return setting.kind();
+  }
+
+  IndexFeed feed() {
+    return feed;
+  }
+
+  IndexHome home() {
+    return home;
+  }
+
+  /**
+   * @param schema null to have it dropped
+   */
+  void want(@Nullable IndexSchema schema) {
+    wanted = schema;
+    schedule();
+  }
+
+  boolean isWanted() {
+    return wanted != null;
+  }
+
+  IndexStatus status() {
+    IndexStatus last = status;
+    StoredIndex stored = home.stored();
+    boolean isOutdated = stored == null || !stored.commit().schema().equals(wanted);
+    return new IndexStatus(
+        last.state() == IndexState.INDEX_STATE_READY && isOutdated
+            ? IndexState.INDEX_STATE_BUILDING
+            : last.state(),
+        last.documents(),
+        last.bytes(),
+        last.segments(),
+        feed.changes(),
+        last.timelinesBuilt(),
+        last.timelinesTotal(),
+        last.failure());
+  }
+
+  /** As {@link PartitionIndexes#view}. */
+  CompletableFuture<IndexView> view(Set<IndexField> fields, ReadView rows, List<byte[]> timelines) {
+    long now = node.nowMillis();
+    searchedAtMillis = now;
+    OpenIndex index = serving;
+    OpenIndex.Refreshed last = index == null ? null : index.refreshed();
+    if (index != null
+        && last != null
+        && has(index, fields)
+        && feed.isUnchangedSince(
+            Math.min(last.position(), rows.state().position().index()), timelines)
+        && last.reader().tryIncRef()) {
+      return CompletableFuture.completedFuture(new IndexView(index, last, rows, rows::close));
+    }
+    rows.close();
+    Waiter waiter = new Waiter(fields, now, new CompletableFuture<>());
+    if (!request(newWaiters, waiter)) {
+      waiter.view().completeExceptionally(IndexUnavailableException.closed());
+    }
+    return waiter.view();
+  }
+
+  private static boolean has(OpenIndex index, Set<IndexField> fields) {
+    return index.failure() == null && index.schema().getFieldsList().containsAll(fields);
+  }
+
+  /** Completes when all up to a position that views show is committed, or there is no index. */
+  CompletableFuture<Void> commit(long position) {
+    StoredIndex stored = home.stored();
+    CompletableFuture<Void> gate = new CompletableFuture<>();
+    boolean isDone =
+        stored != null && stored.inheritance() == null && stored.commit().position() >= position;
+    if (isDone || !request(newGates, gate)) {
+      gate.complete(null);
+    }
+    return gate;
+  }
+
+  /** Returns false if it is closed. */
+  private synchronized <T> boolean request(List<T> requests, T request) {
+    if (!closed) {
+      requests.add(request);
+      schedule();
+    }
+    return !closed;
+  }
+
+  /** Buffered bytes that nobody has asked it to write out yet. */
+  long stayingBytes() {
+    return isWriteOutAsked ? 0 : bufferBytes;
+  }
+
+  void askToWriteOut() {
+    isWriteOutAsked = true;
+    schedule();
+  }
+
+  /** Called every second. A closed index that is well costs no turn. */
+  void tick() {
+    if (serving != null || status.state() != IndexState.INDEX_STATE_READY || isExpiryDue()) {
+      schedule();
+    }
+  }
+
+  private boolean isExpiryDue() {
+    EngineState state = engine.appliedState();
+    long ttlMillis = state.timeMillis() - state.expireBeforeMillis();
+    long step = Math.clamp(ttlMillis / EXPIRY_STEPS, EXPIRY_MILLIS_MIN, EXPIRY_MILLIS_MAX);
+    return oldestMillis < state.expireBeforeMillis() - step;
+  }
+
+  /** Has a turn begin after this call. */
+  synchronized void schedule() {
+    isDue = true;
+    if (!isScheduled && !closed) {
+      isScheduled = true;
+      node.indexers().execute(this::turn);
+    }
+  }
+
+  /** Waits for the turn under way, and gives up what is not committed. Must not be interrupted. */
+  void close() {
+    synchronized (this) {
+      closed = true;
+    }
+    feed.close();
+    turnLock.lock();
+    try {
+      closeBuild();
+      closeServing();
+      takeRequests().forEach(gate -> gate.complete(null));
+      refuse(IndexUnavailableException.closed(), waiter -> true);
+      publish();
+    } finally {
+      turnLock.unlock();
+    }
+  }
+
+  // --- A turn ---
+
+  private void turn() {
+    turnLock.lock();
+    try {
+      synchronized (this) {
+        isDue = false;
+        if (closed) {
+          return;
+        }
+      }
+      List<CompletableFuture<Void>> gates = takeRequests();
+      try {
+        work(!gates.isEmpty());
+        publish();
+      } catch (Throwable e) {
+        // Also errors: a damaged mapped file throws one, and the partition must go on.
+        fail(e);
+      } finally {
+        gates.forEach(gate -> gate.complete(null));
+        endTurn();
+      }
+    } finally {
+      turnLock.unlock();
+    }
+  }
+
+  /** Adds the new searches to {@link #waiters}; returns the flushes that wait. */
+  private synchronized List<CompletableFuture<Void>> takeRequests() {
+    waiters.addAll(newWaiters);
+    newWaiters.clear();
+    List<CompletableFuture<Void>> gates = List.copyOf(newGates);
+    newGates.clear();
+    return gates;
+  }
+
+  private synchronized void endTurn() {
+    isScheduled = false;
+    if (isDue || build != null) {
+      schedule(); // Behind the other indexes.
+    }
+  }
+
+  private void work(boolean commits) throws IOException {
+    IndexSchema schema = wanted;
+    if (schema == null) {
+      drop();
+      return;
+    }
+    prepare(schema);
+    if (waiters.isEmpty() && build == null) {
+      index(Long.MAX_VALUE);
+    } else {
+      try (SharedRows rows = new SharedRows(rowsNotBehind())) {
+        index(rows.view().state().position().index());
+        advanceBuild(rows.view());
+        answer(rows);
+      }
+    }
+    if (commits && home.stored() != null) {
+      home.commit(opened());
+    }
+    tidy();
+  }
+
+  private void drop() throws IOException {
+    closeBuild();
+    closeServing();
+    index(Long.MAX_VALUE, false);
+    home.clear();
+    refuse(IndexUnavailableException.closed(), waiter -> true);
+
+    dropped.accept(this);
+  }
+
+  /** Finds the index on disk, and begins to build one if that is not the wanted one. */
+  private void prepare(IndexSchema schema) throws IOException {
+    if (!hasLooked) {
+      hasLooked = true;
+      home.find(feed.from());
+    }
+    requireWell(serving);
+    StoredIndex stored = home.stored();
+    if (stored != null && stored.inheritance() != null) {
+      var _ = opened();
+    }
+    if (build != null && !build.index().schema().equals(schema)) {
+      closeBuild();
+    }
+    if (stored != null && stored.commit().schema().equals(schema)) {
+      failure = "";
+    } else if (build == null && node.nowMillis() >= retryAtMillis) {
+      beginBuild(schema);
+    }
+  }
+
+  private static void requireWell(@Nullable OpenIndex index) throws IOException {
+    Throwable cause = index == null ? null : index.failure();
+    if (cause != null) {
+      throw new IOException(cause.toString(), cause);
+    }
+  }
+
+  /** The index that answers; there is one on disk. */
+  private OpenIndex opened() throws IOException {
+    OpenIndex index = serving;
+    if (index != null) {
+      return index;
+    }
+    StoredIndex stored = Objects.requireNonNull(home.stored());
+    index = new OpenIndex(setting, stored.directory(), stored.commit(), false);
+    serving = index;
+    // While it was closed there were no changes, or it would have been opened for them.
+    index.reached(taken);
+    Inheritance inheritance = stored.inheritance();
+    if (inheritance != null) {
+      index.inherit(inheritance);
+      home.commit(index);
+      Inheritance.clear(stored.directory());
+    }
+    if (home.takeUnverified()) {
+      index.verify(index.refresh().reader());
+    }
+    return index;
+  }
+
+  /** The feed gets a batch a moment before views show it. */
+  private ReadView rowsNotBehind() {
+    while (true) {
+      ReadView rows = engine.view();
+      if (rows.state().position().index() >= taken) {
+        return rows;
+      }
+      rows.close();
+      Thread.yield();
+    }
+  }
+
+  private void index(long through) throws IOException {
+    index(through, home.stored() != null);
+  }
+
+  /**
+   * Indexes what the feed has up to a position.
+   *
+   * @param hasServing false if there is no index to answer, and a build alone gets the changes
+   */
+  private void index(long through, boolean hasServing) throws IOException {
+    IndexFeed.Taken next = feed.take(through);
+    ArrayDeque<IndexFeed.Batch> batches = new ArrayDeque<>(next.batches());
+    try {
+      while (!batches.isEmpty()) {
+        apply(batches.getFirst(), hasServing ? opened() : null);
+        feed.done(batches.removeFirst());
+        changedAtMillis = node.nowMillis();
+      }
+    } finally {
+      batches.forEach(feed::done);
+      taken = next.position();
+    }
+    OpenIndex index = serving;
+    if (index != null) {
+      index.reached(taken);
+    }
+  }
+
+  private void apply(IndexFeed.Batch batch, @Nullable OpenIndex index) throws IOException {
+    if (index != null && index.lacks(batch.position())) {
+      for (Change change : batch.changes()) {
+        index.apply(change);
+      }
+    }
+    try {
+      if (build != null) {
+        for (Change change : batch.changes()) {
+          build.apply(change);
+        }
+      }
+    } catch (IOException | RuntimeException e) {
+      failBuild(e);
+    }
+  }
+
+  // --- Building ---
+
+  private void beginBuild(IndexSchema schema) {
+    try {
+      requireRoom();
+      Commit empty = Commit.empty(partitionId, taken, schema);
+      build = new IndexBuild(kind(), new OpenIndex(setting, home.create(), empty, true));
+      failure = "";
+    } catch (IOException | RuntimeException e) {
+      failBuild(e);
+    }
+  }
+
+  private void requireRoom() throws IOException {
+    long usable = engine.directory().toFile().getUsableSpace();
+    long reserve = node.budget().diskReserveBytes();
+    if (usable < reserve) {
+      throw new IOException(
+          "the disk has " + usable + " bytes left and " + reserve + " are kept in reserve");
+    }
+  }
+
+  private void advanceBuild(ReadView rows) throws IOException {
+    IndexBuild building = build;
+    if (building == null) {
+      return;
+    }
+    StoredIndex old = home.stored();
+    try {
+      requireWell(building.index());
+      requireRoom();
+      if (!building.advance(rows)) {
+        return;
+      }
+      building.index().reached(taken);
+      home.commit(building.index());
+    } catch (IOException | RuntimeException e) {
+      failBuild(e);
+      return;
+    }
+    build = null;
+    closeServing();
+    serving = building.index();
+    if (building.timelinesBuilt() > 0) {
+      node.count(NodeIndexes.Event.REBUILD);
+      LOG.info("the {} is built, of {} timelines", name, building.timelinesBuilt());
+    }
+    if (old != null) {
+      IndexFiles.delete(old.directory());
+    }
+  }
+
+  private void closeBuild() {
+    IndexBuild building = build;
+    build = null;
+    if (building != null) {
+      building.index().close();
+      try {
+        IndexFiles.delete(building.index().directory());
+      } catch (IOException e) {
+        LOG.warn("{} is deleted at the next start", building.index().directory(), e);
+      }
+    }
+  }
+
+  // --- Searches ---
+
+  private void answer(SharedRows rows) throws IOException {
+    OpenIndex index = waiters.isEmpty() || home.stored() == null ? null : opened();
+    if (index != null && waiters.stream().anyMatch(waiter -> has(index, waiter.fields()))) {
+      OpenIndex.Refreshed refreshed = index.refresh();
+      for (Iterator<Waiter> all = waiters.iterator(); all.hasNext(); ) {
+        Waiter waiter = all.next();
+        if (has(index, waiter.fields())) {
+          all.remove();
+          refreshed.reader().incRef();
+          IndexView view = new IndexView(index, refreshed, rows.share(), rows::close);
+          if (!waiter.view().complete(view)) {
+            view.close();
+          }
+        }
+      }
+    }
+    if (!waiters.isEmpty()) {
+      publish();
+      long since = node.nowMillis() - BUILD_WAIT_MILLIS;
+      refuse(
+          IndexUnavailableException.rebuilding(status.progress()),
+          waiter -> build == null || waiter.sinceMillis() <= since);
+    }
+  }
+
+  private void refuse(IndexUnavailableException why, Predicate<Waiter> which) {
+    List<Waiter> refused = waiters.stream().filter(which).toList();
+    waiters.removeAll(Set.copyOf(refused));
+    refused.forEach(waiter -> waiter.view().completeExceptionally(why));
+  }
+
+  // --- Housekeeping ---
+
+  private void tidy() throws IOException {
+    if (home.stored() != null && isExpiryDue()) {
+      opened().expire(engine.appliedState().expireBeforeMillis());
+      home.commit(opened());
+    }
+    if (isWriteOutAsked) {
+      writeOut();
+    }
+    OpenIndex index = serving;
+    long idleSince = node.nowMillis() - node.budget().idleMillis();
+    if (index == null || searchedAtMillis > idleSince) {
+      return;
+    }
+    index.releaseReader();
+    if (changedAtMillis <= idleSince && index.isIdle()) {
+      if (index.hasUncommitted()) {
+        home.commit(index);
+      }
+      if (index.isIdle()) { // The commit may have made a merge due.
+        closeServing();
+      }
+    }
+  }
+
+  private void writeOut() throws IOException {
+    OpenIndex index = serving;
+    if (index != null) {
+      index.writeOut();
+    }
+    try {
+      if (build != null) {
+        build.index().writeOut();
+      }
+    } catch (IOException | RuntimeException e) {
+      failBuild(e);
+    }
+    bufferedNow(0);
+    isWriteOutAsked = false;
+  }
+
+  private void closeServing() {
+    OpenIndex index = serving;
+    serving = null;
+    if (index != null) {
+      index.close();
+    }
+  }
+
+  /** Gives up both indexes. The rows have everything. */
+  private void fail(Throwable cause) {
+    closeBuild();
+    closeServing();
+    try {
+      home.clear();
+      index(Long.MAX_VALUE, false);
+    } catch (IOException | RuntimeException e) {
+      cause.addSuppressed(e);
+      feed.take(Long.MAX_VALUE).batches().forEach(feed::done);
+    }
+    noteFailure(cause);
+    publish();
+    refuse(IndexUnavailableException.rebuilding(status.progress()), waiter -> true);
+  }
+
+  /** The old index goes on. */
+  private void failBuild(Throwable cause) {
+    closeBuild();
+    noteFailure(cause);
+  }
+
+  private void noteFailure(Throwable cause) {
+    long now = node.nowMillis();
+    failures = now - retryAtMillis > FORGET_MILLIS ? 1 : failures + 1;
+    long pause =
+        failures == 1 ? 0 : RETRY_MILLIS_MIN << Math.min(failures - 2, RETRY_DOUBLINGS_MAX);
+    retryAtMillis = now + pause;
+    failure = cause.toString();
+    node.count(NodeIndexes.Event.FAILURE);
+    LOG.error("the {} has failed and is built again in {} ms", name, pause, cause);
+  }
+
+  /** Tells other threads how it is. */
+  private void publish() {
+    OpenIndex index = serving;
+    StoredIndex stored = home.stored();
+    OpenIndex.Refreshed last = index == null ? null : index.refreshed();
+    IndexState state =
+        !failure.isEmpty()
+            ? IndexState.INDEX_STATE_FAILED
+            : build != null || stored == null
+                ? IndexState.INDEX_STATE_BUILDING
+                : IndexState.INDEX_STATE_READY;
+    status =
+        new IndexStatus(
+            state,
+            index != null ? index.documents() : stored != null ? stored.documents() : 0,
+            stored == null ? 0 : stored.bytes(),
+            last == null ? 0 : last.reader().leaves().size(),
+            0,
+            build == null ? 0 : build.timelinesBuilt(),
+            build == null ? 0 : build.timelinesTotal(),
+            failure);
+    oldestMillis =
+        index != null
+            ? index.oldestMillis()
+            : stored != null ? stored.commit().oldestMillis() : Long.MAX_VALUE;
+    bufferedNow(
+        (index == null ? 0 : index.bufferBytes())
+            + (build == null ? 0 : build.index().bufferBytes()));
+  }
+
+  private void bufferedNow(long bytes) {
+    long before = bufferBytes;
+    bufferBytes = bytes;
+    node.buffered(bytes - before);
+  }
+}

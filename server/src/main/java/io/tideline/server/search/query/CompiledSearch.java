@@ -1,0 +1,158 @@
+package io.tideline.server.search.query;
+
+import io.tideline.lsm.CorruptionException;
+import io.tideline.lsm.UnreadableException;
+import io.tideline.proto.internal.v1.PartitionResult;
+import io.tideline.proto.internal.v1.SearchPlan;
+import io.tideline.proto.internal.v1.SortValue;
+import io.tideline.proto.v1.IndexField;
+import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.search.index.Fields;
+import io.tideline.server.search.index.IndexUnavailableException;
+import io.tideline.server.search.index.IndexView;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import org.apache.lucene.document.SortedDocValuesField;
+import org.apache.lucene.index.CorruptIndexException;
+import org.apache.lucene.index.ExitableDirectoryReader;
+import org.apache.lucene.index.Term;
+import org.apache.lucene.search.BooleanClause;
+import org.apache.lucene.search.BooleanQuery;
+import org.apache.lucene.search.IndexOrDocValuesQuery;
+import org.apache.lucene.search.MultiTermQuery;
+import org.apache.lucene.search.Query;
+import org.apache.lucene.search.TermInSetQuery;
+import org.apache.lucene.search.TermQuery;
+import org.apache.lucene.search.TermRangeQuery;
+import org.apache.lucene.util.BytesRef;
+
+/**
+ * A search that has passed all checks, ready to run on any partition.
+ *
+ * <p>Threading: safe for many threads.
+ */
+public final class CompiledSearch {
+
+  private final SearchPlan plan;
+  private final SearchFields fields;
+  private final Query query;
+  private final boolean walksTerms;
+  private final HitOrder order;
+  private final HitSearch hits;
+  private final Grouping grouping;
+
+  /**
+   * @param plan with a valid schema, and sizes of pages within their limits
+   * @throws InvalidSearchException if it breaks a rule
+   */
+  public CompiledSearch(SearchPlan plan) {
+    this.plan = plan;
+    this.fields = new SearchFields(plan.getKind(), plan.getSchema());
+    QueryCompiler compiler = new QueryCompiler(fields);
+    this.query = compiler.compile(plan.getQuery());
+    this.walksTerms = TimedSearcher.walksTerms(query) || !plan.getPrefix().isEmpty();
+    this.order = new HitOrder(plan.getKind(), plan.getHits().getPage().getSortList(), fields);
+    this.hits = new HitSearch(plan.getKind(), plan.getHits(), order, compiler.marks());
+    this.grouping = new Grouping(plan.getGroups(), fields);
+    if (plan.getHits().getAfterCount() > 0 && !order.fits(plan.getHits().getAfterList())) {
+      throw PageTokens.altered();
+    }
+  }
+
+  public SearchPlan plan() {
+    return plan;
+  }
+
+  /** The declared fields that an index must have to answer it. */
+  public Set<IndexField> fields() {
+    return fields.used();
+  }
+
+  /** For what partitions answer to a search for hits. */
+  public HitPage newPage() {
+    return new HitPage(order, plan.getHits().getPage().getLimit(), SearchLimits.PAGE_BYTES_MAX);
+  }
+
+  /** For what partitions answer to a search for groups. */
+  public Groups newGroups() {
+    return new Groups(grouping);
+  }
+
+  /**
+   * Searches one partition.
+   *
+   * @param timelines encoded identifiers to search in; none for all
+   * @param before as {@link HitPage#horizon}
+   * @param isOver asked now and then
+   * @throws TimeoutException once that says so
+   * @throws IndexUnavailableException if the index is found damaged
+   * @throws IOException if rows cannot be read
+   * @throws InvalidSearchException if it finds more than it may
+   */
+  public PartitionResult run(
+      IndexView index, List<byte[]> timelines, List<SortValue> before, BooleanSupplier isOver)
+      throws IOException, TimeoutException, IndexUnavailableException {
+    if (!before.isEmpty() && !order.fits(before)) {
+      throw PageTokens.altered();
+    }
+    PartitionResult.Builder result =
+        PartitionResult.newBuilder().setPosition(index.rows().state().position().index());
+    try {
+      TimedSearcher searcher = new TimedSearcher(index.reader(), walksTerms, isOver);
+      searcher.requireTime();
+      Query scoped = scoped(index, timelines);
+      if (plan.hasGroups()) {
+        Groups groups = newGroups();
+        searcher.search(scoped, new GroupCollector(grouping, groups, searcher::requireTime));
+        groups.writeTo(result);
+      } else {
+        hits.search(searcher, scoped, index.rows(), before, result);
+      }
+      return result.build();
+    } catch (ExitableDirectoryReader.ExitingReaderException e) {
+      throw new TimeoutException();
+    } catch (CorruptIndexException | HitSearch.StrayDocumentException e) {
+      throw index.damaged(e);
+    } catch (InvalidSearchException | CorruptionException | UnreadableException e) {
+      throw e;
+    } catch (IOException | RuntimeException e) {
+      // It may as well be a defect: a query alone must not cause a rebuild.
+      index.suspect();
+      throw e;
+    }
+  }
+
+  private Query scoped(IndexView index, List<byte[]> timelines) {
+    BooleanQuery.Builder scoped = new BooleanQuery.Builder().add(query, BooleanClause.Occur.MUST);
+    index.filters().forEach(filter -> scoped.add(filter, BooleanClause.Occur.FILTER));
+    if (!timelines.isEmpty()) {
+      scoped.add(anyOf(timelines), BooleanClause.Occur.FILTER);
+    }
+    if (!plan.getPrefix().isEmpty()) {
+      scoped.add(beginningWith(plan.getPrefix().toByteArray()), BooleanClause.Occur.FILTER);
+    }
+    return scoped.build();
+  }
+
+  private static Query beginningWith(byte[] prefix) {
+    BytesRef start = new BytesRef(prefix);
+    byte[] after = IdentifierCodec.prefixEnd(prefix);
+    BytesRef end = after == null ? null : new BytesRef(after);
+    return new IndexOrDocValuesQuery(
+        new TermRangeQuery(Fields.TIMELINE, start, end, true, false),
+        SortedDocValuesField.newSlowRangeQuery(Fields.TIMELINE, start, end, true, false));
+  }
+
+  private static Query anyOf(List<byte[]> timelines) {
+    if (timelines.size() == 1) {
+      return new TermQuery(new Term(Fields.TIMELINE, new BytesRef(timelines.getFirst())));
+    }
+    return TermInSetQuery.newIndexOrDocValuesQuery(
+        MultiTermQuery.CONSTANT_SCORE_BLENDED_REWRITE,
+        Fields.TIMELINE,
+        timelines.stream().map(BytesRef::new).toList());
+  }
+}

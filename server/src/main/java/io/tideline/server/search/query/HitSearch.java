@@ -1,0 +1,187 @@
+package io.tideline.server.search.query;
+
+import com.google.protobuf.ByteString;
+import io.tideline.lsm.Direction;
+import io.tideline.lsm.ReadView;
+import io.tideline.lsm.RowCursor;
+import io.tideline.proto.internal.v1.HitsPlan;
+import io.tideline.proto.internal.v1.PartitionHit;
+import io.tideline.proto.internal.v1.PartitionResult;
+import io.tideline.proto.internal.v1.SortValue;
+import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.IndexField;
+import io.tideline.proto.v1.IndexKind;
+import io.tideline.proto.v1.Message;
+import io.tideline.proto.v1.MessageHit;
+import io.tideline.proto.v1.Meta;
+import io.tideline.proto.v1.MetaHit;
+import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.command.MetaRecord;
+import io.tideline.server.command.RecordTables;
+import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.projection.Projector;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.apache.lucene.search.FieldDoc;
+import org.apache.lucene.search.Query;
+import org.apache.lucene.search.ScoreDoc;
+import org.apache.lucene.search.TopFieldCollectorManager;
+
+/**
+ * Finds the hits of one partition, and reads their rows.
+ *
+ * <p>Threading: safe for many threads.
+ */
+final class HitSearch {
+
+  /** The index has a document that the rows have not. */
+  static final class StrayDocumentException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    StrayDocumentException(byte[] timeline) {
+      super("it has a document of " + IdentifierCodec.describe(timeline) + " without a row");
+    }
+  }
+
+  private final IndexKind kind;
+  private final HitsPlan plan;
+  private final HitOrder order;
+  private final Highlighter highlighter;
+
+  HitSearch(IndexKind kind, HitsPlan plan, HitOrder order, Map<IndexField, Query> marks) {
+    this.kind = kind;
+    this.plan = plan;
+    this.order = order;
+    this.highlighter = new Highlighter(plan.getPage().getHighlight() ? marks : Map.of());
+  }
+
+  /**
+   * @param before hits after these sort values are not wanted; empty for no such bound
+   */
+  void search(
+      TimedSearcher searcher,
+      Query query,
+      ReadView rows,
+      List<SortValue> before,
+      PartitionResult.Builder result)
+      throws IOException {
+    if (plan.getPage().getExactTotal()) {
+      result.setTotal(searcher.count(query));
+    }
+    int limit = plan.getPage().getLimit();
+    if (limit == 0) {
+      return;
+    }
+    FieldDoc after = plan.getAfterCount() == 0 ? null : order.after(plan.getAfterList());
+    // One more tells whether there is a next page.
+    ScoreDoc[] found =
+        searcher.search(
+                query, new TopFieldCollectorManager(order.sort(), limit + 1, after, limit + 1))
+            .scoreDocs;
+    long bytes = 0;
+    for (int i = 0; i < found.length; i++) {
+      searcher.requireTime();
+      List<SortValue> values = order.values((FieldDoc) found[i]);
+      if (!before.isEmpty() && order.compare(values, before) > 0) {
+        return;
+      }
+      PartitionHit hit = i == limit ? null : hit(values, rows);
+      bytes += hit == null ? 0 : hit.getSerializedSize();
+      if (hit == null || (i > 0 && bytes > SearchLimits.PAGE_BYTES_MAX)) {
+        result.setMore(true);
+        return;
+      }
+      result.addHits(hit);
+    }
+  }
+
+  private PartitionHit hit(List<SortValue> values, ReadView rows) throws IOException {
+    PartitionHit.Builder hit = PartitionHit.newBuilder().addAllSort(values);
+    if (!plan.getKeysOnly()) {
+      hit.setHit(kind == IndexKind.INDEX_KIND_META ? meta(values, rows) : message(values, rows));
+    }
+    return hit.build();
+  }
+
+  private ByteString meta(List<SortValue> values, ReadView rows) throws IOException {
+    byte[] timeline = order.timeline(values);
+    MetaRecord record =
+        rows.record(RecordTables.META, timeline)
+            .map(MetaRecord::decode)
+            .orElseThrow(() -> new StrayDocumentException(timeline));
+    Message fields = Message.parseFrom(record.value());
+    return MetaHit.newBuilder()
+        .setMeta(
+            Meta.newBuilder()
+                .setTimeline(identifier(timeline))
+                .setRevision(record.revision())
+                .setUpdateTimeMs(record.updateTimeMillis())
+                .setFields(Projector.apply(plan.getPage().getProjection(), fields)))
+        .setScore(order.score(values))
+        .addAllHighlights(highlighter.highlights(fields))
+        .build()
+        .toByteString();
+  }
+
+  private ByteString message(List<SortValue> values, ReadView rows) throws IOException {
+    byte[] timeline = order.timeline(values);
+    long id = order.sequenceId(values);
+    MessageHit.Builder hit =
+        MessageHit.newBuilder().setTimeline(identifier(timeline)).setScore(order.score(values));
+    long room = SearchLimits.NEIGHBOUR_BYTES_MAX;
+    try (RowCursor row =
+        rows.scan(
+            timeline,
+            id,
+            plan.getEntriesAfter() > 0 ? Long.MAX_VALUE : id + 1,
+            Direction.FORWARD)) {
+      if (!row.next() || row.sequenceId() != id) {
+        throw new StrayDocumentException(timeline);
+      }
+      Entry entry = entry(row);
+      hit.setEntry(project(entry)).addAllHighlights(highlighter.highlights(entry.getMessage()));
+      hit.addAllAfter(neighbours(row, plan.getEntriesAfter(), room / 2, hit));
+    }
+    if (plan.getEntriesBefore() > 0) {
+      room -= hit.getAfterList().stream().mapToLong(Entry::getSerializedSize).sum();
+      try (RowCursor row = rows.scan(timeline, Long.MIN_VALUE, id, Direction.BACKWARD)) {
+        hit.addAllBefore(neighbours(row, plan.getEntriesBefore(), room, hit).reversed());
+      }
+    }
+    return hit.build().toByteString();
+  }
+
+  /** The nearest first. */
+  private List<Entry> neighbours(RowCursor row, int count, long room, MessageHit.Builder hit)
+      throws IOException {
+    List<Entry> entries = new ArrayList<>();
+    for (long bytes = 0; entries.size() < count && row.next(); ) {
+      Entry entry = project(entry(row));
+      bytes += entry.getSerializedSize();
+      if (bytes > room) {
+        hit.setNeighboursCut(true);
+        break;
+      }
+      entries.add(entry);
+    }
+    return entries;
+  }
+
+  private static Entry entry(RowCursor row) throws IOException {
+    return Entry.newBuilder()
+        .mergeFrom(row.value())
+        .setSequenceId(row.sequenceId())
+        .setAppendTimeMs(row.timestampMillis())
+        .build();
+  }
+
+  private Entry project(Entry entry) {
+    return Projector.apply(plan.getPage().getProjection(), entry);
+  }
+
+  static TimelineId identifier(byte[] timeline) {
+    return TimelineId.newBuilder().addAllFields(IdentifierCodec.decode(timeline)).build();
+  }
+}

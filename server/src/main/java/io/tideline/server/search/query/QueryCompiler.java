@@ -1,0 +1,316 @@
+package io.tideline.server.search.query;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FIELD_TYPE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVERTED_RANGE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_FINITE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_DEEP;
+import static io.tideline.server.search.query.SearchFields.BOOL;
+import static io.tideline.server.search.query.SearchFields.DATE;
+import static io.tideline.server.search.query.SearchFields.DOUBLE;
+import static io.tideline.server.search.query.SearchFields.GEO_POINT;
+import static io.tideline.server.search.query.SearchFields.KEYWORD;
+import static io.tideline.server.search.query.SearchFields.LONG;
+import static io.tideline.server.search.query.SearchFields.TEXT;
+
+import io.tideline.proto.v1.BoolQuery;
+import io.tideline.proto.v1.GeoBoxQuery;
+import io.tideline.proto.v1.GeoDistanceQuery;
+import io.tideline.proto.v1.GeoPoint;
+import io.tideline.proto.v1.IndexField;
+import io.tideline.proto.v1.IndexFieldType;
+import io.tideline.proto.v1.RangeQuery;
+import io.tideline.proto.v1.TermsQuery;
+import io.tideline.proto.v1.Value;
+import io.tideline.server.search.index.Fields;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.apache.lucene.document.KeywordField;
+import org.apache.lucene.document.LatLonPoint;
+import org.apache.lucene.document.LongField;
+import org.apache.lucene.document.NumericDocValuesField;
+import org.apache.lucene.geo.GeoEncodingUtils;
+import org.apache.lucene.search.BooleanClause;
+import org.apache.lucene.search.BooleanQuery;
+import org.apache.lucene.search.FieldExistsQuery;
+import org.apache.lucene.search.MatchAllDocsQuery;
+import org.apache.lucene.search.MatchNoDocsQuery;
+import org.apache.lucene.search.Query;
+import org.apache.lucene.search.TermRangeQuery;
+import org.apache.lucene.util.BytesRef;
+
+/**
+ * Checks one query of the contract and makes Lucene's of it. Words and patterns are {@link
+ * TextQueries}'.
+ *
+ * <p>Threading: confined.
+ */
+final class QueryCompiler {
+
+  /** More than lies between any two places. */
+  private static final long METERS_MAX = 40_000_000;
+
+  private final SearchFields fields;
+  private final Clauses clauses = new Clauses();
+  private final TextQueries texts = new TextQueries(clauses);
+
+  QueryCompiler(SearchFields fields) {
+    this.fields = fields;
+  }
+
+  /**
+   * @throws InvalidSearchException if it breaks a rule
+   */
+  Query compile(io.tideline.proto.v1.Query query) {
+    return compile("query", query, 1, true);
+  }
+
+  /** What is to be highlighted of the query that was compiled. */
+  Map<IndexField, Query> marks() {
+    return texts.marks();
+  }
+
+  /**
+   * @param isWanted false below a must_not: such words are not highlighted
+   */
+  private Query compile(
+      String parent, io.tideline.proto.v1.Query query, int depth, boolean isWanted) {
+    if (depth > SearchLimits.DEPTH_MAX) {
+      throw new InvalidSearchException(
+          ERROR_REASON_TOO_DEEP,
+          "query",
+          "more than " + SearchLimits.DEPTH_MAX + " levels",
+          SearchLimits.DEPTH_MAX + " levels",
+          "is nested deeper than " + SearchLimits.DEPTH_MAX + " levels; flatten it");
+    }
+    clauses.add(1);
+    String path = parent + "." + query.getKindCase().name().toLowerCase(Locale.ROOT);
+    return switch (query.getKindCase()) {
+      case MATCH ->
+          texts.match(
+              path, field(path, query.getMatch().getField(), TEXT), query.getMatch(), isWanted);
+      case PHRASE ->
+          texts.phrase(
+              path, field(path, query.getPhrase().getField(), TEXT), query.getPhrase(), isWanted);
+      case PREFIX ->
+          texts.prefix(
+              path + ".pattern",
+              field(path, query.getPrefix().getField(), KEYWORD, TEXT),
+              query.getPrefix().getPattern(),
+              isWanted);
+      case SUFFIX ->
+          TextQueries.suffix(
+              path,
+              field(path, query.getSuffix().getField(), KEYWORD),
+              query.getSuffix().getPattern());
+      case WILDCARD ->
+          texts.wildcard(
+              path + ".pattern",
+              field(path, query.getWildcard().getField(), KEYWORD, TEXT),
+              query.getWildcard().getPattern(),
+              isWanted);
+      case TERMS -> terms(path, query.getTerms());
+      case RANGE -> range(path, query.getRange());
+      case EXISTS -> new FieldExistsQuery(fields.find(path, query.getExists()).getName());
+      case BOOL -> bool(path, query.getBool(), depth, isWanted);
+      case GEO_DISTANCE -> distance(path, query.getGeoDistance());
+      case GEO_BOX -> box(path, query.getGeoBox());
+      case KIND_NOT_SET -> MatchAllDocsQuery.INSTANCE;
+    };
+  }
+
+  private IndexField field(String path, String name, IndexFieldType... types) {
+    String kind = path.substring(path.lastIndexOf('.') + 1);
+    return fields.require(path + ".field", name, "a " + kind + " query", types);
+  }
+
+  private Query bool(String path, BoolQuery bool, int depth, boolean isWanted) {
+    int minimum =
+        bool.hasMinimumShouldMatch()
+            ? bool.getMinimumShouldMatch()
+            : Math.min(1, bool.getShouldCount());
+    InvalidSearchException.requireRange(
+        path + ".minimum_should_match",
+        minimum,
+        0,
+        bool.getShouldCount(),
+        "it counts the queries in should");
+    BooleanQuery.Builder all = new BooleanQuery.Builder().setMinimumNumberShouldMatch(minimum);
+    add(all, path + ".must", bool.getMustList(), BooleanClause.Occur.MUST, depth, isWanted);
+    add(all, path + ".filter", bool.getFilterList(), BooleanClause.Occur.FILTER, depth, isWanted);
+    add(all, path + ".must_not", bool.getMustNotList(), BooleanClause.Occur.MUST_NOT, depth, false);
+    add(all, path + ".should", bool.getShouldList(), BooleanClause.Occur.SHOULD, depth, isWanted);
+    if (bool.getMustCount() + bool.getFilterCount() + minimum == 0) {
+      all.add(MatchAllDocsQuery.INSTANCE, BooleanClause.Occur.FILTER);
+    }
+    return all.build();
+  }
+
+  private void add(
+      BooleanQuery.Builder all,
+      String path,
+      List<io.tideline.proto.v1.Query> queries,
+      BooleanClause.Occur occur,
+      int depth,
+      boolean isWanted) {
+    for (int i = 0; i < queries.size(); i++) {
+      all.add(compile(path + "[" + i + "]", queries.get(i), depth + 1, isWanted), occur);
+    }
+  }
+
+  private Query terms(String path, TermsQuery terms) {
+    IndexField field = field(path, terms.getField(), KEYWORD, LONG, DOUBLE, BOOL, DATE);
+    int count = terms.getValuesCount();
+    InvalidSearchException.require(count > 0, path + ".values", "give at least one");
+    clauses.add(count - 1);
+    String name = field.getName();
+    if (field.getType() == KEYWORD) {
+      List<BytesRef> keywords =
+          IntStream.range(0, count)
+              .mapToObj(i -> keyword(path + ".values[" + i + "]", field, terms.getValues(i)))
+              .toList();
+      return count == 1
+          ? KeywordField.newExactQuery(name, keywords.getFirst())
+          : KeywordField.newSetQuery(name, keywords);
+    }
+    long[] numbers =
+        IntStream.range(0, count)
+            .mapToLong(i -> number(path + ".values[" + i + "]", field, terms.getValues(i)))
+            .toArray();
+    if (count == 1) {
+      return between(field, numbers[0], numbers[0]);
+    }
+    return SearchFields.isBuiltIn(field)
+        ? NumericDocValuesField.newSlowSetQuery(name, numbers)
+        : LongField.newSetQuery(name, numbers);
+  }
+
+  private Query range(String path, RangeQuery range) {
+    IndexField field = field(path, range.getField(), KEYWORD, LONG, DOUBLE, DATE);
+    if (field.getType() == KEYWORD) {
+      return keywordRange(path, field, range);
+    }
+    long from = range.hasFrom() ? number(path + ".from", field, range.getFrom()) : Long.MIN_VALUE;
+    long to = range.hasTo() ? number(path + ".to", field, range.getTo()) : Long.MAX_VALUE;
+    requireOrder(path, from <= to);
+    int above = range.hasFrom() && range.getExcludeFrom() ? 1 : 0;
+    int below = range.hasTo() && range.getExcludeTo() ? 1 : 0;
+    return from == to && above + below > 0
+        ? MatchNoDocsQuery.INSTANCE
+        : between(field, from + above, to - below);
+  }
+
+  private static Query keywordRange(String path, IndexField field, RangeQuery range) {
+    BytesRef from = range.hasFrom() ? keyword(path + ".from", field, range.getFrom()) : null;
+    BytesRef to = range.hasTo() ? keyword(path + ".to", field, range.getTo()) : null;
+    requireOrder(path, from == null || to == null || from.compareTo(to) <= 0);
+    return new TermRangeQuery(
+        field.getName(), from, to, !range.getExcludeFrom(), !range.getExcludeTo());
+  }
+
+  private static void requireOrder(String path, boolean isInOrder) {
+    if (!isInOrder) {
+      throw new InvalidSearchException(
+          ERROR_REASON_INVERTED_RANGE,
+          path + ".from",
+          "",
+          "at most to",
+          "is beyond to; give the range from the smaller to the larger value");
+    }
+  }
+
+  private static Query between(IndexField field, long from, long to) {
+    if (from > to) {
+      return MatchNoDocsQuery.INSTANCE;
+    }
+    return SearchFields.isBuiltIn(field)
+        ? NumericDocValuesField.newSlowRangeQuery(field.getName(), from, to)
+        : LongField.newRangeQuery(field.getName(), from, to);
+  }
+
+  private static BytesRef keyword(String path, IndexField field, Value value) {
+    if (!value.hasStringValue()) {
+      throw wrongType(path, field, value, "a string");
+    }
+    return new BytesRef(Clauses.text(path, value.getStringValue()));
+  }
+
+  private static long number(String path, IndexField field, Value value) {
+    if (!Double.isFinite(value.getDoubleValue())) {
+      throw new InvalidSearchException(
+          ERROR_REASON_NOT_FINITE,
+          path,
+          value.getDoubleValue(),
+          "a finite number",
+          "is " + value.getDoubleValue() + "; leave a bound unset to have none");
+    }
+    return Fields.number(field.getType(), value)
+        .orElseThrow(
+            () ->
+                wrongType(
+                    path,
+                    field,
+                    value,
+                    switch (field.getType()) {
+                      case INDEX_FIELD_TYPE_DOUBLE -> "a double or an int64";
+                      case INDEX_FIELD_TYPE_BOOL -> "a bool";
+                      case INDEX_FIELD_TYPE_DATE ->
+                          "milliseconds as an int64, or a string such as 2026-01-31T08:00:00Z";
+                      default -> "an int64";
+                    }));
+  }
+
+  private static InvalidSearchException wrongType(
+      String path, IndexField field, Value value, String wanted) {
+    return new InvalidSearchException(
+        ERROR_REASON_FIELD_TYPE,
+        path,
+        value.hasStringValue()
+            ? value.getStringValue()
+            : value.getKindCase().name().toLowerCase(Locale.ROOT),
+        wanted,
+        "does not fit the %s field \"%s\"; give %s"
+            .formatted(SearchFields.describe(field.getType()), field.getName(), wanted));
+  }
+
+  private Query distance(String path, GeoDistanceQuery near) {
+    String name = field(path, near.getField(), GEO_POINT).getName();
+    GeoPoint center = point(path + ".center", near.hasCenter(), near.getCenter());
+    InvalidSearchException.requireRange(
+        path + ".meters", near.getMeters(), 0, METERS_MAX, "give a distance in meters");
+    return LatLonPoint.newDistanceQuery(
+        name, center.getLatitude(), center.getLongitude(), near.getMeters());
+  }
+
+  private Query box(String path, GeoBoxQuery box) {
+    String name = field(path, box.getField(), GEO_POINT).getName();
+    GeoPoint southWest = point(path + ".south_west", box.hasSouthWest(), box.getSouthWest());
+    GeoPoint northEast = point(path + ".north_east", box.hasNorthEast(), box.getNorthEast());
+    if (southWest.getLatitude() > northEast.getLatitude()) {
+      throw new InvalidSearchException(
+          ERROR_REASON_INVERTED_RANGE,
+          path + ".south_west.latitude",
+          southWest.getLatitude(),
+          "at most " + northEast.getLatitude(),
+          "lies north of north_east; swap the latitudes");
+    }
+    // Points are rounded down in the index. So are the edges, or a point on one would be outside.
+    return LatLonPoint.newBoxQuery(
+        name,
+        GeoEncodingUtils.decodeLatitude(GeoEncodingUtils.encodeLatitude(southWest.getLatitude())),
+        northEast.getLatitude(),
+        GeoEncodingUtils.decodeLongitude(
+            GeoEncodingUtils.encodeLongitude(southWest.getLongitude())),
+        northEast.getLongitude());
+  }
+
+  private static GeoPoint point(String path, boolean present, GeoPoint point) {
+    InvalidSearchException.require(present, path, "give a point");
+    String whatToDo = "use WGS 84 degrees";
+    InvalidSearchException.requireRange(path + ".latitude", point.getLatitude(), -90, 90, whatToDo);
+    InvalidSearchException.requireRange(
+        path + ".longitude", point.getLongitude(), -180, 180, whatToDo);
+    return point;
+  }
+}

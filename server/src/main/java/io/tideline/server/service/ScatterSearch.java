@@ -1,0 +1,228 @@
+package io.tideline.server.service;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
+
+import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.Context;
+import io.tideline.manager.PartitionDescriptor;
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.PartitionResult;
+import io.tideline.proto.internal.v1.PartitionSearch;
+import io.tideline.proto.internal.v1.PartitionSearchServiceGrpc;
+import io.tideline.proto.internal.v1.SortValue;
+import io.tideline.proto.v1.PartitionAnswer;
+import io.tideline.proto.v1.PartitionCoverage;
+import io.tideline.proto.v1.SearchCoverage;
+import io.tideline.server.search.query.CompiledSearch;
+import io.tideline.server.search.query.HitPage;
+import io.tideline.server.search.query.SearchLimits;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One round of a search: asks one replica of each partition, several at a time, and says what the
+ * answers cover. The replica on this node is asked first, then those elsewhere.
+ *
+ * <p>Threading: {@link #run} is called once, and blocks.
+ */
+final class ScatterSearch {
+
+  /** Each answer may take some mebibytes until it is joined with the others. */
+  private static final int PARALLEL = 8;
+
+  /** Partitions whose failure is told in words: all of them must fit into a reply. */
+  private static final int DETAILS_MAX = 20;
+
+  /** What the searches of a node use. */
+  record Ways(PartitionSearches here, Forwarding elsewhere) {}
+
+  /** Joins what partitions answer. Called by one thread at a time. */
+  interface Gather {
+    /** Returns the heap that all answers take from now on, in bytes. */
+    long add(PartitionResult result);
+
+    /** As {@link HitPage#horizon}. */
+    default List<SortValue> horizon() {
+      return List.of();
+    }
+  }
+
+  private final Ways ways;
+  private final StoreDescriptor store;
+  private final CompiledSearch search;
+  private final List<Scope.Share> shares;
+  private final Gather gather;
+  private final boolean allowsPartial;
+  private final CallContext context;
+  private final AtomicInteger next = new AtomicInteger();
+
+  // Guarded by this; by the place of the share.
+  private final long[] positions;
+  private final SortedMap<Integer, Failure> failures = new TreeMap<>();
+  private long reservedBytes;
+
+  /** What ends the whole search; null while nothing does. */
+  private volatile @Nullable Failure fatal;
+
+  /**
+   * @param context ends when partitions are not waited for any more
+   */
+  ScatterSearch(
+      Ways ways,
+      StoreDescriptor store,
+      Scope scope,
+      CompiledSearch search,
+      Gather gather,
+      boolean allowsPartial,
+      CallContext context) {
+    this.ways = ways;
+    this.store = store;
+    this.search = search;
+    this.shares = scope.shares(store);
+    this.gather = gather;
+    this.allowsPartial = allowsPartial;
+    this.context = context;
+    this.positions = new long[shares.size()];
+  }
+
+  /** Returns when all partitions have answered or failed; throws unless the search goes on then. */
+  void run() {
+    if (shares.size() == 1) {
+      work();
+    } else {
+      try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+        for (int i = 0; i < Math.min(PARALLEL, shares.size()); i++) {
+          // With the call's context, its calls to other nodes end when it does.
+          threads.execute(Context.current().wrap(this::work));
+        }
+      }
+    }
+    Failure failure = fatal;
+    if (failure != null) {
+      throw failure.withStore(store.name()).toException();
+    }
+  }
+
+  private void work() {
+    for (int i = next.getAndIncrement();
+        i < shares.size() && fatal == null;
+        i = next.getAndIncrement()) {
+      try (CallContext.Part part = context.part(SearchLimits.MILLIS_MAX)) {
+        add(i, ask(shares.get(i), part.context()));
+      } catch (Throwable e) {
+        fail(i, CallErrors.toFailure(e));
+      }
+    }
+  }
+
+  private PartitionResult ask(Scope.Share share, CallContext part) throws Exception {
+    part.refuseIfOver();
+    PartitionDescriptor partition = share.partition();
+    List<SortValue> before = horizon();
+    if (!ways.elsewhere().hasReplica(partition)) {
+      return askElsewhere(share, before, part);
+    }
+    try {
+      return ways.here().search(store, partition, search, share.timelines(), before, part);
+    } catch (Exception e) {
+      Failure here = CallErrors.toFailure(e);
+      if (!isOfPartition(here) || part.isOver() || ways.elsewhere().holders(partition).isEmpty()) {
+        throw here.toException();
+      }
+      try {
+        return askElsewhere(share, before, part);
+      } catch (FailureException there) {
+        // That others do not answer says less than why this one cannot.
+        boolean saysMore = there.failure().reason() != ERROR_REASON_PARTITION_UNAVAILABLE;
+        throw saysMore ? there : here.toException();
+      }
+    }
+  }
+
+  private PartitionResult askElsewhere(Scope.Share share, List<SortValue> before, CallContext part)
+      throws Exception {
+    PartitionSearch.Builder request =
+        PartitionSearch.newBuilder()
+            .setStore(store.name())
+            .setOptionsRevision(store.optionsRevision())
+            .setPartitionId(share.partition().partitionId())
+            .setPlan(search.plan())
+            .addAllBefore(before);
+    share.timelines().forEach(one -> request.addTimelines(UnsafeByteOperations.unsafeWrap(one)));
+    return ways.elsewhere()
+        .search(
+            share.partition(),
+            PartitionSearchServiceGrpc.getSearchPartitionMethod(),
+            request.build(),
+            PartitionResult.parser(),
+            part);
+  }
+
+  private synchronized List<SortValue> horizon() {
+    return gather.horizon();
+  }
+
+  private synchronized void add(int place, PartitionResult result) {
+    positions[place] = result.getPosition();
+    try {
+      long bytes = gather.add(result);
+      if (bytes > reservedBytes) {
+        context.reserve(bytes - reservedBytes);
+        reservedBytes = bytes;
+      }
+    } catch (RuntimeException e) {
+      fatal = CallErrors.toFailure(e); // Some of it may be in the answer already.
+    }
+  }
+
+  private synchronized void fail(int place, Failure failure) {
+    failures.put(place, failure);
+    if (fatal == null && !(allowsPartial && isOfPartition(failure))) {
+      fatal = failure;
+    }
+  }
+
+  /**
+   * Whether it says nothing against the search, so that other replicas or partitions may answer.
+   */
+  private static boolean isOfPartition(Failure failure) {
+    return switch (ErrorMapper.code(failure.reason())) {
+      case UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, DATA_LOSS, INTERNAL -> true;
+      default -> false;
+    };
+  }
+
+  /** Why partitions have not answered. */
+  synchronized List<Failure> failures() {
+    return List.copyOf(failures.values());
+  }
+
+  synchronized SearchCoverage coverage() {
+    SearchCoverage.Builder coverage = SearchCoverage.newBuilder().setPartial(!failures.isEmpty());
+    int details = 0;
+    for (int i = 0; i < shares.size(); i++) {
+      PartitionCoverage.Builder partition =
+          coverage.addPartitionsBuilder().setPartitionId(shares.get(i).partition().partitionId());
+      Failure failure = failures.get(i);
+      if (failure == null) {
+        partition.setAnswer(PartitionAnswer.PARTITION_ANSWER_COMPLETE).setPosition(positions[i]);
+        continue;
+      }
+      partition.setAnswer(
+          switch (failure.reason()) {
+            case ERROR_REASON_DEADLINE_EXCEEDED -> PartitionAnswer.PARTITION_ANSWER_TIMED_OUT;
+            case ERROR_REASON_INDEX_REBUILDING -> PartitionAnswer.PARTITION_ANSWER_REBUILDING;
+            default -> PartitionAnswer.PARTITION_ANSWER_UNAVAILABLE;
+          });
+      if (++details <= DETAILS_MAX) {
+        partition.setDetail(Texts.shorten(failure.message(), Limits.ERROR_MESSAGE_CHARS_MAX));
+      }
+    }
+    return coverage.build();
+  }
+}

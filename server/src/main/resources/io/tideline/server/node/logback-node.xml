@@ -18,6 +18,8 @@
   <logger name="com.alipay.sofa.jraft.core.ReplicatorGroupImpl" level="OFF"/>
   <!-- JRaft's generated code is older than our protobuf: it says so once per class, and works. -->
   <logger name="com.google.protobuf" level="ERROR"/>
+  <!-- Lucene advises an incubating module for the search of vectors, of which we have none. -->
+  <logger name="org.apache.lucene.internal.vectorization" level="ERROR"/>
   <logger name="io.netty" level="WARN"/>
   <logger name="io.grpc" level="WARN"/>
   <root level="INFO">

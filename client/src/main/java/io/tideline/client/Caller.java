@@ -88,7 +88,7 @@ final class Caller {
    * Where to send a call: to the node that leads the timeline's partition if it is known and
    * connected, else to any.
    *
-   * @param timeline what is written, null for what any node may serve
+   * @param timeline what is written or searched, null for what any node may serve
    */
   UnaryAttempt.Way wayOf(@Nullable TimelineKey timeline) {
     ServerAddress leader = timeline == null ? null : routes.leaderOf(timeline);
@@ -110,7 +110,8 @@ final class Caller {
   }
 
   /**
-   * @param timeline a timeline the call writes to, whose leader it is sent to; null for any node
+   * @param timeline a timeline the call writes to or searches, whose leader it is sent to; null for
+   *     any node
    */
   <Q, R> CompletableFuture<R> call(
       MethodDescriptor<Q, R> method,

@@ -23,6 +23,10 @@ public enum ErrorCode {
   MALFORMED_REQUEST(12, Effect.REFUSED),
   INVERTED_RANGE(13, Effect.REFUSED),
   INVALID_TOKEN(14, Effect.REFUSED),
+  /** A search names a field that the index does not have. */
+  FIELD_NOT_INDEXED(15, Effect.REFUSED),
+  /** A query, a value, an order or a metric does not fit the type of its field in the index. */
+  FIELD_TYPE(16, Effect.REFUSED),
 
   // --- The present state forbids it; nothing was written. ---
   STORE_NOT_FOUND(30, Effect.REFUSED),
@@ -45,6 +49,8 @@ public enum ErrorCode {
   /** The position has expired or was trimmed. */
   NOT_RETAINED(42, Effect.REFUSED),
   PARTITION_NOT_FOUND(43, Effect.REFUSED),
+  /** The store has no such index. */
+  INDEX_NOT_FOUND(44, Effect.REFUSED),
 
   // --- Not now, or not here; nothing was written. Retried. ---
   NOT_LEADER(60, Effect.NOT_NOW),
@@ -61,6 +67,12 @@ public enum ErrorCode {
   WRONG_CLUSTER(70, Effect.NOT_NOW),
   /** The timeline gets more entries a second than one may. */
   HOT_TIMELINE(71, Effect.NOT_NOW),
+  /** Too many writes wait to be indexed on the node. */
+  INDEX_LAG(72, Effect.NOT_NOW),
+  /** Too many searches wait on the node. */
+  SEARCH_BUSY(73, Effect.NOT_NOW),
+  /** The index of a partition is being built; the value says how far it is. */
+  INDEX_REBUILDING(74, Effect.NOT_NOW),
 
   // --- A write may or may not have happened. Retried if that cannot write twice. ---
   OUTCOME_UNKNOWN(80, Effect.UNKNOWN_OUTCOME),

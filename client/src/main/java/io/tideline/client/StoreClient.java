@@ -1,20 +1,36 @@
 package io.tideline.client;
 
+import io.grpc.Status;
+import io.tideline.client.search.IndexKind;
+import io.tideline.client.search.IndexSchema;
+import io.tideline.client.search.IndexStatus;
 import io.tideline.proto.v1.CreateStoreResponse;
+import io.tideline.proto.v1.DescribeIndexesRequest;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.DescribeStoreResponse;
 import io.tideline.proto.v1.DropStoreRequest;
 import io.tideline.proto.v1.ListStoresRequest;
+import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.StoreServiceGrpc;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
- * Creates, describes, changes and drops stores. Get it from {@link TidelineClient#stores()}.
+ * Creates, describes, changes and drops stores and their indexes. Get it from {@link
+ * TidelineClient#stores()}.
  *
  * <p>Thread-safe. Every method blocks and throws {@link TidelineException}.
  */
 public final class StoreClient {
+
+  /** Small indexes are built in milliseconds, so the first pause between two looks is short. */
+  private static final long INDEX_PAUSE_MILLIS_MIN = 20;
+
+  /** Each look asks every node of the store; a progress bar needs no more. */
+  private static final long INDEX_PAUSE_MILLIS_MAX = 500;
 
   private final Caller caller;
   private final MessageKeys requestIds;
@@ -100,6 +116,93 @@ public final class StoreClient {
                     settings),
                 true)
             .getStore());
+  }
+
+  /**
+   * Has an index built again from the rows, with the same fields; the old one answers meanwhile.
+   * Reads the schema and sets its next generation, so it may undo a change of the schema that is
+   * made at the same time. Does not wait. Errors: STORE_NOT_FOUND, INDEX_NOT_FOUND.
+   */
+  public StoreInfo rebuildIndex(String store, IndexKind kind) {
+    IndexSchema schema =
+        describe(store)
+            .store()
+            .options()
+            .index(kind)
+            .orElseThrow(
+                () ->
+                    Failure.local(
+                            ErrorCode.INDEX_NOT_FOUND,
+                            Status.Code.FAILED_PRECONDITION,
+                            "store " + store + " has no " + kind + " index")
+                        .toException());
+    return alter(store, StoreAlteration.builder().index(kind, schema.nextGeneration()).build());
+  }
+
+  /** How far the indexes of a store are, on every replica. Errors: STORE_NOT_FOUND. */
+  public IndexStatus describeIndexes(String store) {
+    return WireIndexes.fromWire(
+        Caller.await(
+            caller.call(
+                SearchServiceGrpc.getDescribeIndexesMethod(),
+                DescribeIndexesRequest.newBuilder().setStore(store).build(),
+                WriteKind.READ,
+                store,
+                settings),
+            false));
+  }
+
+  /**
+   * Waits until the indexes of a store {@linkplain IndexStatus#isBuilt are built}. Errors:
+   * STORE_NOT_FOUND; INDEX_REBUILDING after the timeout, and the building goes on.
+   */
+  public IndexStatus awaitIndexes(String store, Duration timeout) {
+    return awaitIndexes(store, timeout, status -> {});
+  }
+
+  /**
+   * As {@link #awaitIndexes(String, Duration)}.
+   *
+   * @param progress told on this thread of each state that is seen, about twice a second
+   */
+  public IndexStatus awaitIndexes(String store, Duration timeout, Consumer<IndexStatus> progress) {
+    long start = caller.clock().nanoTime();
+    long pauseMillis = INDEX_PAUSE_MILLIS_MIN;
+    while (true) {
+      IndexStatus status = describeIndexes(store);
+      progress.accept(status);
+      if (status.isBuilt()) {
+        return status;
+      }
+      if (Duration.ofNanos(caller.clock().nanoTime() - start).compareTo(timeout) >= 0) {
+        throw Failure.local(
+                ErrorCode.INDEX_REBUILDING,
+                Status.Code.UNAVAILABLE,
+                "the indexes of store "
+                    + store
+                    + " are not built after "
+                    + timeout.toMillis()
+                    + " ms")
+            .withVerdict(true, false)
+            .toException();
+      }
+      pause(pauseMillis);
+      pauseMillis = Math.min(2 * pauseMillis, INDEX_PAUSE_MILLIS_MAX);
+    }
+  }
+
+  private static void pause(long millis) {
+    try {
+      TimeUnit.MILLISECONDS.sleep(millis);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new TidelineException(
+          Failure.local(
+              ErrorCode.CANCELLED,
+              Status.Code.CANCELLED,
+              "the thread was interrupted while it waited for indexes"),
+          e);
+    }
   }
 
   /**

@@ -1,5 +1,7 @@
 package io.tideline.client;
 
+import io.tideline.client.search.IndexKind;
+import io.tideline.client.search.IndexSchema;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -16,6 +18,8 @@ import java.util.OptionalLong;
  * @param replicas copies of each partition
  * @param dedupWindow how long a message key is remembered
  * @param storageType on which disks the copies are
+ * @param messageIndex what of the messages can be searched; empty for nothing
+ * @param metaIndex the same of the meta
  */
 public record StoreOptions(
     SequenceMode sequenceMode,
@@ -24,7 +28,14 @@ public record StoreOptions(
     OptionalLong retentionMaxBytes,
     int replicas,
     Duration dedupWindow,
-    StorageType storageType) {
+    StorageType storageType,
+    Optional<IndexSchema> messageIndex,
+    Optional<IndexSchema> metaIndex) {
+
+  /** One of the two indexes; empty if the store does not have it. */
+  public Optional<IndexSchema> index(IndexKind kind) {
+    return kind == IndexKind.MESSAGES ? messageIndex : metaIndex;
+  }
 
   static StoreOptions of(io.tideline.proto.v1.StoreOptions options) {
     return new StoreOptions(
@@ -34,7 +45,13 @@ public record StoreOptions(
         positive(options.getRetentionMaxBytes()),
         options.getReplicas(),
         Duration.ofMillis(options.getDedupWindowMs()),
-        WireStores.fromWire(options.getStorageType()));
+        WireStores.fromWire(options.getStorageType()),
+        Optional.of(options.getMessageIndex())
+            .filter(index -> options.hasMessageIndex())
+            .map(WireIndexes::fromWire),
+        Optional.of(options.getMetaIndex())
+            .filter(index -> options.hasMetaIndex())
+            .map(WireIndexes::fromWire));
   }
 
   private static OptionalLong positive(long value) {

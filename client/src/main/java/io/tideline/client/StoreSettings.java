@@ -1,6 +1,8 @@
 package io.tideline.client;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import io.tideline.client.search.IndexKind;
+import io.tideline.client.search.IndexSchema;
 import java.time.Duration;
 import java.util.Set;
 import java.util.TreeSet;
@@ -61,9 +63,41 @@ public abstract sealed class StoreSettings<B extends StoreSettings<B>>
     return set("storage_type", WireStores.toWire(type).getValueDescriptor());
   }
 
+  /** What of the messages can be searched; see {@link #index}. */
+  public B messageIndex(IndexSchema schema) {
+    return index(IndexKind.MESSAGES, schema);
+  }
+
+  /** What of the timelines' meta can be searched; see {@link #index}. */
+  public B metaIndex(IndexSchema schema) {
+    return index(IndexKind.META, schema);
+  }
+
+  /**
+   * Sets the whole schema of an index; by default a store has none. After a change the index is
+   * built while the store serves: {@link StoreClient#awaitIndexes} waits for that.
+   */
+  public B index(IndexKind kind, IndexSchema schema) {
+    return set(optionOf(kind), WireIndexes.toWire(schema));
+  }
+
+  /** Without this index: its files are deleted. Messages and meta stay. */
+  public B dropIndex(IndexKind kind) {
+    options.clearField(field(optionOf(kind)));
+    named.add(optionOf(kind));
+    return self();
+  }
+
+  private static String optionOf(IndexKind kind) {
+    return kind == IndexKind.MESSAGES ? "message_index" : "meta_index";
+  }
+
+  private static FieldDescriptor field(String name) {
+    return io.tideline.proto.v1.StoreOptions.getDescriptor().findFieldByName(name);
+  }
+
   private B set(String name, Object value) {
-    FieldDescriptor field = io.tideline.proto.v1.StoreOptions.getDescriptor().findFieldByName(name);
-    options.setField(field, value);
+    options.setField(field(name), value);
     named.add(name);
     return self();
   }

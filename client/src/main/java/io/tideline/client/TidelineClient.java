@@ -117,6 +117,11 @@ public final class TidelineClient implements AutoCloseable {
     return new MetaClient(core.caller(), settings);
   }
 
+  /** Finds messages and timelines by their fields and by full text. */
+  public SearchClient search() {
+    return new SearchClient(core.caller(), settings);
+  }
+
   /** Keeps how far readers have come, and counts what is unread. */
   public CursorClient cursors() {
     return new CursorClient(core.caller(), settings);

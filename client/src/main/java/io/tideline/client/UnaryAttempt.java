@@ -8,6 +8,7 @@ import io.grpc.ClientStreamTracer;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -61,7 +62,10 @@ final class UnaryAttempt<Q, R> extends ClientCall.Listener<R> {
   private final Way way;
   private final long patienceNanos;
 
-  /** Whether others may be answered long before it: it may write to ten thousand timelines. */
+  /**
+   * Whether others may be answered long before it: it may write to ten thousand timelines, or
+   * search a whole store.
+   */
   private final boolean takesLong;
 
   private final Outcome<R> outcome;
@@ -84,7 +88,9 @@ final class UnaryAttempt<Q, R> extends ClientCall.Listener<R> {
       Way way, MethodDescriptor<Q, R> method, CallSettings settings, Outcome<R> outcome) {
     this.way = way;
     this.patienceNanos = settings.patienceNanos();
-    this.takesLong = method.equals(TimelineServiceGrpc.getFanOutMethod());
+    this.takesLong =
+        method.equals(TimelineServiceGrpc.getFanOutMethod())
+            || SearchServiceGrpc.SERVICE_NAME.equals(method.getServiceName());
     this.outcome = outcome;
     CallOptions options =
         CallOptions.DEFAULT

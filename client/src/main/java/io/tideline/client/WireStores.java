@@ -244,7 +244,7 @@ final class WireStores {
     };
   }
 
-  private static TidelineException tooNew(String what) {
+  static TidelineException tooNew(String what) {
     return Failure.local(
             ErrorCode.UNKNOWN_REASON,
             io.grpc.Status.Code.INTERNAL,

@@ -31,14 +31,18 @@ final class WireValues {
     } else if (value instanceof Value.TextList v) {
       out.setStringListValue(StringList.newBuilder().addAllValues(v.values()));
     } else if (value instanceof Value.Geo v) {
-      out.setGeoPointValue(
-          io.tideline.proto.v1.GeoPoint.newBuilder()
-              .setLatitude(v.value().latitude())
-              .setLongitude(v.value().longitude()));
+      out.setGeoPointValue(toWire(v.value()));
     } else {
       throw new AssertionError("unknown kind of value " + value.getClass());
     }
     return out.build();
+  }
+
+  static io.tideline.proto.v1.GeoPoint toWire(GeoPoint point) {
+    return io.tideline.proto.v1.GeoPoint.newBuilder()
+        .setLatitude(point.latitude())
+        .setLongitude(point.longitude())
+        .build();
   }
 
   static io.tideline.proto.v1.Message toWire(Message message) {
@@ -62,7 +66,8 @@ final class WireValues {
     return Message.of(sorted);
   }
 
-  private static @Nullable Value fromWire(io.tideline.proto.v1.Value value) {
+  /** Null if it is unset, or of a kind of a newer server. */
+  static @Nullable Value fromWire(io.tideline.proto.v1.Value value) {
     return switch (value.getKindCase()) {
       case STRING_VALUE -> Value.of(value.getStringValue());
       case INT64_VALUE -> Value.of(value.getInt64Value());

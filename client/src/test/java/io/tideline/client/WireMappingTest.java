@@ -365,7 +365,9 @@ class WireMappingTest {
                     OptionalLong.empty(),
                     3,
                     Duration.ofHours(2),
-                    StorageType.HDD),
+                    StorageType.HDD,
+                    Optional.empty(),
+                    Optional.empty()),
                 Instant.ofEpochMilli(11),
                 Optional.empty()));
     assertThat(created.partitions().get(0).endKey()).isEqualTo("01fe");

@@ -1,0 +1,105 @@
+package io.tideline.client;
+
+import io.tideline.client.search.Query;
+import io.tideline.client.search.SearchScope;
+import io.tideline.proto.v1.BoolQuery;
+import io.tideline.proto.v1.PatternQuery;
+import io.tideline.proto.v1.RangeQuery;
+import io.tideline.proto.v1.TimelineList;
+import java.util.List;
+
+/** Queries and scopes to the wire. */
+final class WireQueries {
+
+  private WireQueries() {}
+
+  static io.tideline.proto.v1.Query toWire(Query query) {
+    var out = io.tideline.proto.v1.Query.newBuilder();
+    if (query instanceof Query.Match q) {
+      out.getMatchBuilder()
+          .setField(q.field())
+          .setText(q.text())
+          .setMinimumMatch(q.minimumMatch())
+          .setPrefix(q.isPrefix());
+    } else if (query instanceof Query.Phrase q) {
+      out.getPhraseBuilder().setField(q.field()).setText(q.text()).setSlop(q.slop());
+    } else if (query instanceof Query.Terms q) {
+      out.getTermsBuilder()
+          .setField(q.field())
+          .addAllValues(q.values().stream().map(WireValues::toWire).toList());
+    } else if (query instanceof Query.Range q) {
+      out.setRange(range(q));
+    } else if (query instanceof Query.Prefix q) {
+      out.setPrefix(pattern(q.field(), q.prefix()));
+    } else if (query instanceof Query.Suffix q) {
+      out.setSuffix(pattern(q.field(), q.suffix()));
+    } else if (query instanceof Query.Wildcard q) {
+      out.setWildcard(pattern(q.field(), q.pattern()));
+    } else if (query instanceof Query.Exists q) {
+      out.setExists(q.field());
+    } else if (query instanceof Query.GeoDistance q) {
+      out.getGeoDistanceBuilder()
+          .setField(q.field())
+          .setCenter(WireValues.toWire(q.center()))
+          .setMeters(q.meters());
+    } else if (query instanceof Query.GeoBox q) {
+      out.getGeoBoxBuilder()
+          .setField(q.field())
+          .setSouthWest(WireValues.toWire(q.southWest()))
+          .setNorthEast(WireValues.toWire(q.northEast()));
+    } else if (query instanceof Query.Bool q) {
+      out.setBool(bool(q));
+    } else if (!(query instanceof Query.All)) {
+      throw new AssertionError("unknown kind of query " + query.getClass());
+    }
+    return out.build();
+  }
+
+  private static RangeQuery range(Query.Range range) {
+    RangeQuery.Builder out = RangeQuery.newBuilder().setField(range.field());
+    range
+        .lower()
+        .ifPresent(b -> out.setFrom(WireValues.toWire(b.value())).setExcludeFrom(!b.inclusive()));
+    range
+        .upper()
+        .ifPresent(b -> out.setTo(WireValues.toWire(b.value())).setExcludeTo(!b.inclusive()));
+    return out.build();
+  }
+
+  private static PatternQuery pattern(String field, String pattern) {
+    return PatternQuery.newBuilder().setField(field).setPattern(pattern).build();
+  }
+
+  private static BoolQuery bool(Query.Bool bool) {
+    BoolQuery.Builder out =
+        BoolQuery.newBuilder()
+            .addAllMust(toWire(bool.must()))
+            .addAllFilter(toWire(bool.filter()))
+            .addAllMustNot(toWire(bool.mustNot()))
+            .addAllShould(toWire(bool.should()));
+    if (!bool.should().isEmpty()) {
+      out.setMinimumShouldMatch(bool.minimumShouldMatch());
+    }
+    return out.build();
+  }
+
+  private static List<io.tideline.proto.v1.Query> toWire(List<Query> queries) {
+    return queries.stream().map(WireQueries::toWire).toList();
+  }
+
+  static io.tideline.proto.v1.SearchScope toWire(SearchScope scope) {
+    var out = io.tideline.proto.v1.SearchScope.newBuilder();
+    if (scope instanceof SearchScope.Timelines s) {
+      out.setTimelines(
+          TimelineList.newBuilder()
+              .addAllTimelines(s.timelines().stream().map(WireValues::toWire).toList()));
+    } else if (scope instanceof SearchScope.Prefix s) {
+      out.setPrefix(WireValues.toWire(s.leadingFields()));
+    } else if (scope instanceof SearchScope.ByMeta s) {
+      out.getMetaBuilder().setStore(s.store()).setQuery(toWire(s.query()));
+    } else if (!(scope instanceof SearchScope.WholeStore)) {
+      throw new AssertionError("unknown kind of scope " + scope.getClass());
+    }
+    return out.build();
+  }
+}

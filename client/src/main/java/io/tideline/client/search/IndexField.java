@@ -1,0 +1,46 @@
+package io.tideline.client.search;
+
+/**
+ * One field of an index.
+ *
+ * @param name as in the messages; 1 to 255 bytes, not beginning with "_"
+ * @param type which values it takes
+ * @param analyzer how a TEXT field is cut into words; DEFAULT for other types
+ * @param suffixes whether a KEYWORD field can be searched by its end, which doubles its terms
+ */
+public record IndexField(String name, FieldType type, TextAnalyzer analyzer, boolean suffixes) {
+
+  /** In every index, a DATE: when the message was appended, or the meta last changed. */
+  public static final String TIME = "_time";
+
+  /** In every index of messages, a LONG: the sequence id. */
+  public static final String ID = "_id";
+
+  /** In every index, for sorting and grouping only: the timeline. */
+  public static final String TIMELINE = "_timeline";
+
+  /**
+   * In every index, a KEYWORD: names of the fields whose value is left out of the index, because it
+   * has the wrong type or is too long.
+   */
+  public static final String DIRTY = "_dirty";
+
+  /** For sorting only: how well a hit matches. */
+  public static final String SCORE = "_score";
+
+  public IndexField {
+    if (analyzer != TextAnalyzer.DEFAULT && type != FieldType.TEXT) {
+      throw new IllegalArgumentException(
+          "field " + name + " is " + type + "; only TEXT fields have an analyzer");
+    }
+    if (suffixes && type != FieldType.KEYWORD) {
+      throw new IllegalArgumentException(
+          "field " + name + " is " + type + "; only KEYWORD fields have suffixes");
+    }
+  }
+
+  /** A field with the default analyzer and without suffixes. */
+  public static IndexField of(String name, FieldType type) {
+    return new IndexField(name, type, TextAnalyzer.DEFAULT, false);
+  }
+}

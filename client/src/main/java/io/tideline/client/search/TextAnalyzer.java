@@ -1,0 +1,16 @@
+package io.tideline.client.search;
+
+/** How text is cut into words. None has stop words or stemming. */
+public enum TextAnalyzer {
+  /**
+   * For chat in any mix of languages. Runs of letters, runs of digits and emoji are words; case is
+   * ignored. In Chinese, Japanese, Korean and Thai every sequence of characters is found.
+   */
+  DEFAULT,
+  /** Words by Unicode Standard Annex 29, in lower case. */
+  STANDARD,
+  /** Words are what stands between blanks, as it is written. */
+  WHITESPACE,
+  /** As DEFAULT, but every sequence of letters and digits is found: "ello" finds "Hello". */
+  NGRAM
+}

@@ -120,7 +120,7 @@ class ErrorDecodingTest {
 
   @Test
   void numbersOutsideTheTableAreUnknownReasons() {
-    for (int number : new int[] {-1, 0, 15, 127, 128, Integer.MAX_VALUE, Integer.MIN_VALUE}) {
+    for (int number : new int[] {-1, 0, 29, 127, 128, Integer.MAX_VALUE, Integer.MIN_VALUE}) {
       assertThat(ErrorCode.ofReason(number)).isEqualTo(ErrorCode.UNKNOWN_REASON);
     }
   }

@@ -14,6 +14,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.grpc.Status;
+import io.tideline.client.search.Query;
+import io.tideline.client.search.SearchSpec;
 import io.tideline.client.testing.FakeServer;
 import io.tideline.client.testing.Fault;
 import io.tideline.proto.v1.AppendRequest;
@@ -116,6 +118,10 @@ class RetryMatrixTest {
         new Operation("FlushPartitions", WriteKind.REPEATABLE, c -> c.admin().flushPartitions()),
         new Operation("Scan", WriteKind.READ, c -> c.scanPage(ScanSpec.of(TIMELINE))),
         new Operation("Heads", WriteKind.READ, c -> c.head(TIMELINE)),
+        new Operation(
+            "SearchMessages",
+            WriteKind.READ,
+            c -> c.search().messages(SearchSpec.of("chat", Query.all()))),
         new Operation("ListStores", WriteKind.READ, c -> c.stores().list()),
         new Operation("ListNodes", WriteKind.READ, c -> c.admin().nodes()));
   }
@@ -132,7 +138,10 @@ class RetryMatrixTest {
             Arguments.of(RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_COMPACTION_BACKLOG),
             Arguments.of(RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_LOG_BACKLOG),
             Arguments.of(RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_DISK_FULL),
-            Arguments.of(RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_HOT_TIMELINE));
+            Arguments.of(RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_HOT_TIMELINE),
+            Arguments.of(RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_INDEX_LAG),
+            Arguments.of(RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_SEARCH_BUSY),
+            Arguments.of(UNAVAILABLE, ErrorReason.ERROR_REASON_INDEX_REBUILDING));
     List<Arguments> unknown =
         List.of(
             Arguments.of(UNKNOWN, ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN),
@@ -144,6 +153,7 @@ class RetryMatrixTest {
         List.of(
             Arguments.of(INVALID_ARGUMENT, ErrorReason.ERROR_REASON_TOO_LARGE),
             Arguments.of(NOT_FOUND, ErrorReason.ERROR_REASON_STORE_NOT_FOUND),
+            Arguments.of(FAILED_PRECONDITION, ErrorReason.ERROR_REASON_INDEX_NOT_FOUND),
             Arguments.of(FAILED_PRECONDITION, ErrorReason.ERROR_REASON_CONDITION_FAILED),
             Arguments.of(FAILED_PRECONDITION, ErrorReason.ERROR_REASON_DEDUP_WINDOW_EXPIRED),
             Arguments.of(ABORTED, ErrorReason.ERROR_REASON_MESSAGE_KEY_REUSED),

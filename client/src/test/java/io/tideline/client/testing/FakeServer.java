@@ -73,6 +73,7 @@ public final class FakeServer implements AutoCloseable {
               .addService(services.timelines())
               .addService(services.metas())
               .addService(services.stores())
+              .addService(services.searches())
               .addService(services.admin())
               .build()
               .start();

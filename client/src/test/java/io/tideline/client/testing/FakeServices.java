@@ -57,6 +57,10 @@ public final class FakeServices {
     return new ScriptedServices.Stores(this);
   }
 
+  BindableService searches() {
+    return new ScriptedServices.Searches(this);
+  }
+
   BindableService admin() {
     return new ScriptedServices.Admin(this);
   }

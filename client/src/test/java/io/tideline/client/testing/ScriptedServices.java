@@ -2,12 +2,16 @@ package io.tideline.client.testing;
 
 import io.grpc.stub.StreamObserver;
 import io.tideline.proto.v1.AdminServiceGrpc;
+import io.tideline.proto.v1.AggregateRequest;
+import io.tideline.proto.v1.AggregateResponse;
 import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.AlterStoreResponse;
 import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.CreateStoreResponse;
 import io.tideline.proto.v1.DeleteMetaRequest;
 import io.tideline.proto.v1.DeleteMetaResponse;
+import io.tideline.proto.v1.DescribeIndexesRequest;
+import io.tideline.proto.v1.DescribeIndexesResponse;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.DescribeStoreResponse;
 import io.tideline.proto.v1.DropStoreRequest;
@@ -29,6 +33,11 @@ import io.tideline.proto.v1.ListStoresResponse;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.PutMetaRequest;
 import io.tideline.proto.v1.PutMetaResponse;
+import io.tideline.proto.v1.SearchMessagesRequest;
+import io.tideline.proto.v1.SearchMessagesResponse;
+import io.tideline.proto.v1.SearchMetaRequest;
+import io.tideline.proto.v1.SearchMetaResponse;
+import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.UpdateMetaRequest;
 import io.tideline.proto.v1.UpdateMetaResponse;
@@ -142,6 +151,57 @@ final class ScriptedServices {
           DropStoreResponse.class,
           out,
           DropStoreResponse::getDefaultInstance);
+    }
+  }
+
+  /** SearchService. */
+  static final class Searches extends SearchServiceGrpc.SearchServiceImplBase {
+    private final FakeServices services;
+
+    Searches(FakeServices services) {
+      this.services = services;
+    }
+
+    @Override
+    public void searchMessages(
+        SearchMessagesRequest request, StreamObserver<SearchMessagesResponse> out) {
+      services.serve(
+          "SearchMessages",
+          request,
+          SearchMessagesResponse.class,
+          out,
+          SearchMessagesResponse::getDefaultInstance);
+    }
+
+    @Override
+    public void searchMeta(SearchMetaRequest request, StreamObserver<SearchMetaResponse> out) {
+      services.serve(
+          "SearchMeta",
+          request,
+          SearchMetaResponse.class,
+          out,
+          SearchMetaResponse::getDefaultInstance);
+    }
+
+    @Override
+    public void aggregate(AggregateRequest request, StreamObserver<AggregateResponse> out) {
+      services.serve(
+          "Aggregate",
+          request,
+          AggregateResponse.class,
+          out,
+          AggregateResponse::getDefaultInstance);
+    }
+
+    @Override
+    public void describeIndexes(
+        DescribeIndexesRequest request, StreamObserver<DescribeIndexesResponse> out) {
+      services.serve(
+          "DescribeIndexes",
+          request,
+          DescribeIndexesResponse.class,
+          out,
+          DescribeIndexesResponse::getDefaultInstance);
     }
   }
 

@@ -16,6 +16,9 @@ public final class Output {
   /** Rows laid out together; a longer list is printed in pieces, so that memory stays bounded. */
   private static final int TABLE_ROWS_MAX = 1_000;
 
+  private static final String RED = "\u001b[1;31m";
+  private static final String PLAIN = "\u001b[0m";
+
   private final ToolContext context;
   private final OutputFormat format;
 
@@ -64,7 +67,22 @@ public final class Output {
     List<String> lines = TableText.lines(columns, rows);
     PrintWriter out = context.out();
     out.println(context.colour() ? "\u001b[1m" + lines.getFirst() + "\u001b[0m" : lines.getFirst());
-    lines.stream().skip(1).forEachOrdered(out::println);
+    lines.stream().skip(1).map(this::coloured).forEachOrdered(out::println);
+  }
+
+  /** Text for a cell of a table that stands out there: in colour, or else between « and ». */
+  public String marked(String text) {
+    return context.colour() ? TableText.MARK_START + text + TableText.MARK_END : "«" + text + "»";
+  }
+
+  /** The colour also ends with the line, whose cell may have been cut inside a mark. */
+  private String coloured(String line) {
+    if (!context.colour() || line.indexOf(TableText.MARK_START) < 0) {
+      return line;
+    }
+    return line.replace(String.valueOf(TableText.MARK_START), RED)
+            .replace(String.valueOf(TableText.MARK_END), PLAIN)
+        + PLAIN;
   }
 
   /** One result: lines of {@code title value}, or one JSON object. */
@@ -95,6 +113,12 @@ public final class Output {
     if (!isJson()) {
       context.out().println();
     }
+  }
+
+  /** What nobody may miss, on standard error; also in JSON mode. */
+  public void warn(String sentence) {
+    context.err().println(context.colour() ? RED + sentence + PLAIN : sentence);
+    context.err().flush();
   }
 
   /** A remark for people beside the result, on standard error; nothing in JSON mode. */

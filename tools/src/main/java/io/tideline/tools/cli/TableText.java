@@ -14,6 +14,11 @@ final class TableText {
   /** Cells longer than this are cut with an ellipsis: one long message must not ruin the table. */
   private static final int CELL_WIDTH_MAX = 100;
 
+  /** Around text that is to stand out, until the line is printed. Noncharacters, of no width. */
+  static final char MARK_START = '\uFDD0';
+
+  static final char MARK_END = '\uFDD1';
+
   private TableText() {}
 
   /** Lines of the table, heading first. */
@@ -72,7 +77,9 @@ final class TableText {
       return 1;
     }
     int type = Character.getType(codePoint);
-    if (type == Character.NON_SPACING_MARK
+    if (codePoint == MARK_START
+        || codePoint == MARK_END
+        || type == Character.NON_SPACING_MARK
         || type == Character.ENCLOSING_MARK
         || type == Character.FORMAT) {
       return 0;

@@ -32,6 +32,15 @@ class OutputTest {
   }
 
   @Test
+  void markedTextIsInColourAndTakesNoMoreRoom() {
+    TestSurroundings terminal = new TestSurroundings(true, Map.of());
+    Output output = new Output(terminal.context(), OutputFormat.TABLE);
+    output.list(COLUMNS, Stream.of(row("a" + output.marked("b"), 1)), "");
+
+    assertThat(terminal.out()).contains("a\u001b[1;31mb\u001b[0m          1");
+  }
+
+  @Test
   void controlCharactersCannotReachTheTerminal() {
     output(OutputFormat.TABLE).list(COLUMNS, Stream.of(row("a\u001b[2J\nb", 1)), "");
 

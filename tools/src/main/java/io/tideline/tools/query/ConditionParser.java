@@ -1,0 +1,271 @@
+package io.tideline.tools.query;
+
+import io.tideline.client.GeoPoint;
+import io.tideline.client.search.FieldType;
+import io.tideline.client.search.IndexField;
+import io.tideline.client.search.Query;
+import java.time.ZonedDateTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** Reads one condition of a query: what follows the colon, as the type of the field asks. */
+final class ConditionParser {
+  private final QueryScanner in;
+  private final ZonedDateTime now;
+
+  ConditionParser(QueryScanner in, ZonedDateTime now) {
+    this.in = in;
+    this.now = now;
+  }
+
+  /** A word or a phrase without a field: in one of these. */
+  Query inAny(List<IndexField> texts) {
+    Word word = in.word("");
+    if (word.isStar()) {
+      return Query.all();
+    }
+    if (texts.isEmpty()) {
+      throw in.error(word.start(), "the index has no text field for this; write FIELD:VALUE");
+    }
+    int slop = slop(word);
+    List<Query> parts = texts.stream().map(field -> text(field, word, slop)).toList();
+    return parts.size() == 1 ? parts.getFirst() : Query.or(parts);
+  }
+
+  Query of(IndexField field) {
+    if (in.takeKeyword("*")) {
+      return Query.exists(field.name());
+    }
+    if (field.type() == FieldType.GEO_POINT) {
+      return geo(field);
+    }
+    if (in.sees("[") || in.sees("{") || in.sees(">") || in.sees("<")) {
+      if (field.type() == FieldType.TEXT || field.type() == FieldType.BOOL) {
+        throw in.error(in.index(), describe(field) + ", which has no ranges");
+      }
+      return in.sees(">") || in.sees("<") ? comparison(field) : range(field);
+    }
+    Word word = value("");
+    if (word.isQuoted() && in.sees("~") && field.type() != FieldType.TEXT) {
+      throw in.error(in.index(), describe(field) + "; '~' is for phrases in text");
+    }
+    return switch (field.type()) {
+      case TEXT -> text(field, word, slop(word));
+      case KEYWORD -> keyword(field, word);
+      case DATE -> during(field, period(word));
+      case LONG, DOUBLE, BOOL, GEO_POINT -> Query.term(field.name(), scalar(field, word));
+    };
+  }
+
+  private Word value(String ends) {
+    Word word = in.word(ends);
+    if (word.raw().isEmpty() && !word.isQuoted()) {
+      throw in.error(word.start(), "a value is missing here");
+    }
+    return word;
+  }
+
+  private int slop(Word word) {
+    if (!word.isQuoted() || !in.take("~")) {
+      return 0;
+    }
+    Word number = in.word("");
+    if (!number.raw().matches("\\d{1,9}")) {
+      throw in.error(number.start(), "write by how many words the phrase may differ, like ~2");
+    }
+    return Integer.parseInt(number.raw());
+  }
+
+  private Query text(IndexField field, Word word, int slop) {
+    if (word.isQuoted()) {
+      return Query.phrase(field.name(), word.text()).slop(slop);
+    }
+    // Who ends a word with "?" asks a question.
+    if (word.shape().matches("x?\\?*")) {
+      return Query.match(field.name(), word.text());
+    }
+    if (word.shape().equals("x*")) {
+      return Query.match(field.name(), withoutLast(word.text())).prefix();
+    }
+    return wildcard(field, word);
+  }
+
+  private Query keyword(IndexField field, Word word) {
+    if (word.shape().equals("x")) {
+      return Query.term(field.name(), word.text());
+    }
+    if (word.shape().equals("x*")) {
+      return Query.prefix(field.name(), withoutLast(word.text()));
+    }
+    return word.shape().equals("*x") && field.suffixes()
+        ? Query.suffix(field.name(), word.text().substring(1))
+        : wildcard(field, word);
+  }
+
+  private Query wildcard(IndexField field, Word word) {
+    if (!word.shape().startsWith("x") && !field.suffixes()) {
+      throw in.error(
+          word.start(),
+          field.type() == FieldType.TEXT
+              ? "a word of a text cannot begin with a wildcard"
+              : "to begin with a wildcard, index the field as "
+                  + field.name()
+                  + ":keyword:suffixes");
+    }
+    return Query.wildcard(field.name(), word.raw());
+  }
+
+  private static String withoutLast(String text) {
+    return text.substring(0, text.length() - 1);
+  }
+
+  // --- Ranges. ---
+
+  private Query comparison(IndexField field) {
+    Query.Range all = Query.range(field.name());
+    boolean isLower = in.sees(">");
+    var _ = in.take(isLower ? ">" : "<");
+    boolean inclusive = in.take("=");
+    Word bound = value("");
+    return isLower ? lower(all, field, bound, inclusive) : upper(all, field, bound, inclusive);
+  }
+
+  private Query range(IndexField field) {
+    boolean withLower = in.sees("[");
+    var _ = in.take(withLower ? "[" : "{");
+    in.skipBlanks();
+    Word lower = value("]}");
+    in.skipBlanks();
+    if (!in.takeKeyword("TO")) {
+      throw in.error(in.index(), "TO is missing here; a range is written [1 TO 5]");
+    }
+    in.skipBlanks();
+    Word upper = value("]}");
+    in.skipBlanks();
+    boolean withUpper = in.take("]");
+    if (!withUpper && !in.take("}")) {
+      throw in.error(in.index(), "']' or '}' is missing here");
+    }
+    return upper(
+        lower(Query.range(field.name()), field, lower, withLower), field, upper, withUpper);
+  }
+
+  /** A bound that is a day, say, belongs to the range with all of it or with nothing. */
+  private Query.Range lower(Query.Range range, IndexField field, Word bound, boolean inclusive) {
+    if (bound.isStar()) {
+      return range;
+    }
+    if (field.type() == FieldType.DATE) {
+      TimeText.Period period = period(bound);
+      return range.from(inclusive ? period.startMillis() : period.endMillis());
+    }
+    return inclusive ? range.from(scalar(field, bound)) : range.above(scalar(field, bound));
+  }
+
+  private Query.Range upper(Query.Range range, IndexField field, Word bound, boolean inclusive) {
+    if (bound.isStar()) {
+      return range;
+    }
+    if (field.type() == FieldType.DATE) {
+      TimeText.Period period = period(bound);
+      return range.below(inclusive ? period.endMillis() : period.startMillis());
+    }
+    return inclusive ? range.through(scalar(field, bound)) : range.below(scalar(field, bound));
+  }
+
+  private static Query during(IndexField field, TimeText.Period period) {
+    return Query.range(field.name()).from(period.startMillis()).below(period.endMillis());
+  }
+
+  // --- Values. ---
+
+  private TimeText.Period period(Word word) {
+    return at(word, () -> TimeText.parse(word.text(), now));
+  }
+
+  private Object scalar(IndexField field, Word word) {
+    String text = word.text();
+    return switch (field.type()) {
+      case LONG -> {
+        try {
+          yield Long.valueOf(text);
+        } catch (NumberFormatException wrong) {
+          throw in.error(word.start(), describe(field) + "; '" + text + "' is no 64-bit integer");
+        }
+      }
+      case DOUBLE -> number(word, text);
+      case BOOL -> {
+        if (!text.equals("true") && !text.equals("false")) {
+          throw in.error(word.start(), describe(field) + "; write true or false");
+        }
+        yield Boolean.valueOf(text);
+      }
+      case KEYWORD, TEXT, DATE, GEO_POINT -> text;
+    };
+  }
+
+  private double number(Word word, String text) {
+    if (!text.matches("[-+]?(\\d+\\.?\\d*|\\.\\d+)([eE][-+]?\\d+)?")
+        || Double.isInfinite(Double.parseDouble(text))) {
+      throw in.error(word.start(), "'" + word.text() + "' is not a number");
+    }
+    return Double.parseDouble(text);
+  }
+
+  private Query geo(IndexField field) {
+    if (in.take("near(")) {
+      List<Word> words = arguments(3);
+      return Query.near(field.name(), point(words.get(0), words.get(1)), meters(words.get(2)));
+    }
+    if (in.take("box(")) {
+      List<Word> words = arguments(4);
+      return Query.inBox(
+          field.name(), point(words.get(0), words.get(1)), point(words.get(2), words.get(3)));
+    }
+    throw in.error(
+        in.index(),
+        describe(field) + "; write near(LATITUDE,LONGITUDE,5km) or box(SOUTH,WEST,NORTH,EAST)");
+  }
+
+  private List<Word> arguments(int count) {
+    List<Word> words = new ArrayList<>();
+    while (words.size() < count) {
+      in.skipBlanks();
+      words.add(value(","));
+      in.skipBlanks();
+      String next = words.size() < count ? "," : ")";
+      if (!in.take(next)) {
+        throw in.error(in.index(), "'" + next + "' is missing here; it takes " + count + " values");
+      }
+    }
+    return words;
+  }
+
+  private GeoPoint point(Word latitude, Word longitude) {
+    double north = number(latitude, latitude.text());
+    double east = number(longitude, longitude.text());
+    return at(Math.abs(north) > 90 ? latitude : longitude, () -> new GeoPoint(north, east));
+  }
+
+  private double meters(Word word) {
+    String text = word.text();
+    if (!text.matches("[\\d.]+k?m")) {
+      throw in.error(word.start(), "'" + text + "' is not a distance; write 500m or 2.5km");
+    }
+    return number(word, text.replaceFirst("k?m", "")) * (text.endsWith("km") ? 1_000 : 1);
+  }
+
+  /** What {@code reading} refuses is wrong at this word. */
+  private <T> T at(Word word, Supplier<T> reading) {
+    try {
+      return reading.get();
+    } catch (IllegalArgumentException wrong) {
+      throw in.error(word.start(), String.valueOf(wrong.getMessage()));
+    }
+  }
+
+  private static String describe(IndexField field) {
+    return "field '" + field.name() + "' has type " + SchemaText.write(field.type());
+  }
+}

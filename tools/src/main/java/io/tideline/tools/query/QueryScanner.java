@@ -1,0 +1,112 @@
+package io.tideline.tools.query;
+
+import java.util.Optional;
+
+/** Goes through the characters of a query; the parser says what to expect. Not thread-safe. */
+final class QueryScanner {
+  /** Beside blanks, these end every word. */
+  private static final String DELIMITERS = "()\"";
+
+  private final String query;
+  private int index;
+
+  QueryScanner(String query) {
+    this.query = query;
+  }
+
+  int index() {
+    return index;
+  }
+
+  /** Skips blanks; returns where the next thing begins. */
+  int skipBlanks() {
+    while (!atEnd() && Character.isWhitespace(query.charAt(index))) {
+      index++;
+    }
+    return index;
+  }
+
+  boolean atEnd() {
+    return index == query.length();
+  }
+
+  boolean sees(String text) {
+    return query.startsWith(text, index);
+  }
+
+  boolean take(String text) {
+    boolean seen = sees(text);
+    index += seen ? text.length() : 0;
+    return seen;
+  }
+
+  /** Whether this comes next as a whole word. */
+  boolean seesKeyword(String keyword) {
+    return sees(keyword) && endsWord(index + keyword.length(), "");
+  }
+
+  boolean takeKeyword(String keyword) {
+    return seesKeyword(keyword) && take(keyword);
+  }
+
+  boolean seesNegativeNumber() {
+    return sees("-") && index + 1 < query.length() && Character.isDigit(query.charAt(index + 1));
+  }
+
+  /** As in "lunch - today", where it negates nothing. */
+  boolean seesLoneDash() {
+    return seesKeyword("-") && !sees("-(") && !sees("-\"");
+  }
+
+  /** Takes a name and its colon, if they come next. */
+  Optional<Word> takeField() {
+    int start = index;
+    Word name = word(":");
+    if (!name.raw().isEmpty() && take(":")) {
+      return Optional.of(name);
+    }
+    index = start;
+    return Optional.empty();
+  }
+
+  /**
+   * Takes a text in quotes, or a word, which may be empty.
+   *
+   * @param ends characters that end a word here, beside those that always do
+   */
+  Word word(String ends) {
+    int start = index;
+    if (take("\"")) {
+      while (!take("\"")) {
+        if (atEnd()) {
+          throw error(start, "this quote is not closed");
+        }
+        step();
+      }
+      return new Word(start, query.substring(start + 1, index - 1), true);
+    }
+    while (!endsWord(index, ends)) {
+      step();
+    }
+    return new Word(start, query.substring(start, index), false);
+  }
+
+  private void step() {
+    if (take("\\") && atEnd()) {
+      throw error(index - 1, "nothing follows the backslash; write \\\\ for one");
+    }
+    index++;
+  }
+
+  private boolean endsWord(int at, String ends) {
+    if (at == query.length()) {
+      return true;
+    }
+    char next = query.charAt(at);
+    return Character.isWhitespace(next) || DELIMITERS.indexOf(next) >= 0 || ends.indexOf(next) >= 0;
+  }
+
+  QuerySyntaxException error(int at, String problem) {
+    return new QuerySyntaxException(query, at, problem);
+  }
+}

@@ -1,0 +1,25 @@
+package io.tideline.tools.query;
+
+/**
+ * A value as it was typed.
+ *
+ * @param start index in the query of its first character
+ * @param raw with its backslashes, without its quotes
+ * @param isQuoted whether it stood in quotes, where "*" and "?" mean themselves
+ */
+record Word(int start, String raw, boolean isQuoted) {
+
+  /** Without the backslashes. */
+  String text() {
+    return raw.replaceAll("(?s)\\\\(.)", "$1");
+  }
+
+  boolean isStar() {
+    return !isQuoted && raw.equals("*");
+  }
+
+  /** Its wildcards in order, with one "x" for each run of other characters: "x*" is a prefix. */
+  String shape() {
+    return isQuoted ? "x" : raw.replaceAll("(?s)\\\\.", "x").replaceAll("[^*?]+", "x");
+  }
+}

@@ -1,0 +1,176 @@
+package io.tideline.tools.query;
+
+import static io.tideline.client.search.Query.all;
+import static io.tideline.client.search.Query.and;
+import static io.tideline.client.search.Query.exists;
+import static io.tideline.client.search.Query.inBox;
+import static io.tideline.client.search.Query.match;
+import static io.tideline.client.search.Query.near;
+import static io.tideline.client.search.Query.not;
+import static io.tideline.client.search.Query.or;
+import static io.tideline.client.search.Query.phrase;
+import static io.tideline.client.search.Query.prefix;
+import static io.tideline.client.search.Query.range;
+import static io.tideline.client.search.Query.suffix;
+import static io.tideline.client.search.Query.term;
+import static io.tideline.client.search.Query.wildcard;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
+
+import io.tideline.client.GeoPoint;
+import io.tideline.client.search.IndexKind;
+import io.tideline.client.search.Query;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.ZonedDateTime;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+class QueryParserTest {
+  private static final ZonedDateTime NOW = ZonedDateTime.parse("2026-03-10T12:00+08:00");
+
+  private static final SearchFields FIELDS =
+      fields("sender:keyword,text:text,file:keyword:suffixes,n:long,x:double,ok:bool,place:geo");
+
+  private static final Query ANA = term("sender", "ana");
+  private static final Query A = match("text", "a");
+  private static final Query B = match("text", "b");
+
+  private static SearchFields fields(String schema) {
+    return new SearchFields(SchemaText.parse(List.of(schema.split(","))), IndexKind.MESSAGES);
+  }
+
+  private static Instant at(String localTime) {
+    return OffsetDateTime.parse(localTime + "+08:00").toInstant();
+  }
+
+  private static Query during(String start, String end) {
+    return range("_time").from(at(start)).below(at(end));
+  }
+
+  static Stream<Arguments> queries() {
+    return Stream.of(
+        arguments(" ", all()),
+        arguments("*", all()),
+        arguments(
+            "sender:ana AND text:\"天气 不错\" AND time:[2026-01-01 TO *]",
+            and(ANA, phrase("text", "天气 不错"), range("_time").from(at("2026-01-01T00:00")))),
+        arguments("a sender:ana OR b", or(and(A, ANA), B)),
+        arguments("sender:ana (a OR b)", and(ANA, or(A, B))),
+        arguments("a -b NOT sender:ana", and(A, not(B), not(ANA))),
+        arguments("-(a OR b) -\"c d\"", and(not(or(A, B)), not(phrase("text", "c d")))),
+        arguments("a or - ORDER\u3000why?", match("text", "a or - ORDER why?")),
+        arguments("\"a \\\"b\\\" c*\"~2", phrase("text", "a \"b\" c*").slop(2)),
+        arguments("a lun*", and(A, match("text", "lun").prefix())),
+        arguments("lu?ch", wildcard("text", "lu?ch")),
+        arguments("sender:(ana OR user:7)", or(ANA, term("sender", "user:7"))),
+        arguments("sender:\"a b*\"", term("sender", "a b*")),
+        arguments("\"sender\":a\\ b\\*", term("sender", "a b*")),
+        arguments("sender:an*", prefix("sender", "an")),
+        arguments("sender:an\\**a", wildcard("sender", "an\\**a")),
+        arguments("file:*.png", suffix("file", ".png")),
+        arguments("(file:*) place:*", and(exists("file"), exists("place"))),
+        arguments("n:-5 n:(-1 OR NOT 2)", and(term("n", -5), or(term("n", -1), not(term("n", 2))))),
+        arguments("x:1 ok:true", and(term("x", 1.0), term("ok", true))),
+        arguments("n:[1 TO 5}", range("n").from(1).below(5)),
+        arguments("sender:{ a TO \"*\" ]", range("sender").above("a").through("*")),
+        arguments("id:(>3 <=9)", and(range("_id").above(3), range("_id").through(9))),
+        arguments("x:>=-1e3", range("x").from(-1000.0)),
+        arguments("time:2026", during("2026-01-01T00:00", "2027-01-01T00:00")),
+        arguments("_time:2026-02", during("2026-02-01T00:00", "2026-03-01T00:00")),
+        arguments("time:2026-02-01T08:00Z", during("2026-02-01T16:00", "2026-02-01T16:01")),
+        arguments(
+            "time:[2026-02-01 TO 2026-02-03]", during("2026-02-01T00:00", "2026-02-04T00:00")),
+        arguments(
+            "time:{2026-02-01 TO 2026-02-03}", during("2026-02-02T00:00", "2026-02-03T00:00")),
+        arguments("time:>=now-2d", range("_time").from(at("2026-03-08T12:00"))),
+        arguments("time:<1767603600000", range("_time").below(1767603600000L)),
+        arguments("dirty:n", term("_dirty", "n")),
+        arguments(
+            "place:near(31.2, -121.5, 2.5km)", near("place", new GeoPoint(31.2, -121.5), 2500)),
+        arguments("place:box(1,2,3,4)", inBox("place", new GeoPoint(1, 2), new GeoPoint(3, 4))));
+  }
+
+  @ParameterizedTest
+  @MethodSource("queries")
+  void readsWhatWasMeant(String text, Query expected) {
+    assertThat(QueryParser.parse(text, FIELDS, NOW)).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          a sendr:ana           |  3 | 'sendr' is not indexed; the index has sender, text, file, n,
+          timeline:x            |  1 | use --timeline
+          a AND                 |  6 | is missing
+          a OR OR b             |  6 | is missing
+          ()                    |  2 | is missing
+          a (b                  |  3 | not closed
+          a) b                  |  2 | closes nothing
+          😀 "b                 |  3 | quote is not closed
+          a\\                   |  2 | backslash
+          sender: ana           |  8 | a value is missing
+          "a b"~x               |  7 | like ~2
+          sender:"a"~1          | 11 | for phrases
+          sender:*na            |  8 | sender:keyword:suffixes
+          *unch                 |  1 | cannot begin with a wildcard
+          text:>a               |  6 | no ranges
+          n:1.5                 |  3 | no 64-bit integer
+          x:NaN                 |  3 | not a number
+          ok:yes                |  4 | true or false
+          n:[1 5]               |  6 | TO is missing
+          n:[1 TO 5             | 10 | ']' or '}'
+          time:>2026-02-30      |  7 | not a time
+          place:here            |  7 | write near(
+          place:near(1,200,5km) | 14 | longitude 200
+          place:near(1,2,5)     | 16 | not a distance
+          place:box(1,2,3)      | 16 | it takes 4 values
+          """)
+  void saysWhatIsWrongAndWhere(String text, int column, String problem) {
+    QuerySyntaxException wrong = refusal(text, FIELDS);
+    assertThat(wrong).hasMessageContaining(problem);
+    assertThat(wrong.column()).isEqualTo(column);
+  }
+
+  @Test
+  void theCaretCountsWideCharactersTwice() {
+    assertThat(refusal("天气\tn:x", FIELDS).picture().lines())
+        .containsExactly("    天气 n:x", " ".repeat(4 + 7) + "^");
+  }
+
+  @Test
+  void theSchemaDecidesWhatNamesAndBareWordsMean() {
+    assertThat(QueryParser.parse("a id:7", fields("title:text,text:text,id:keyword"), NOW))
+        .isEqualTo(and(or(match("title", "a"), A), term("id", "7")));
+    assertThat(refusal("a", fields("id:keyword"))).hasMessageContaining("no text field");
+  }
+
+  @Test
+  void noQueryOverflowsTheStack() {
+    assertThat(refusal("(".repeat(100_000), FIELDS)).hasMessageContaining("levels deep");
+  }
+
+  @Test
+  void aSchemaIsWrittenAsItWasTyped() {
+    String schema = "a:keyword:suffixes,b:text:ngram,c:text,d:date,e:geo";
+    assertThat(SchemaText.write(fields(schema).schema())).isEqualTo(schema);
+    assertThatThrownBy(() -> fields("a:string")).hasMessageContaining("must be keyword, text");
+    assertThatThrownBy(() -> fields("a:long:ngram")).hasMessageContaining("option 'ngram'");
+    assertThatThrownBy(() -> fields("a:long,a:text")).hasMessageContaining("twice");
+  }
+
+  private static QuerySyntaxException refusal(String text, SearchFields fields) {
+    return catchThrowableOfType(
+        QuerySyntaxException.class, () -> QueryParser.parse(text, fields, NOW));
+  }
+}

@@ -252,7 +252,7 @@ final class Forwarding {
           throw told.get().toException();
         }
         prefer.accept(holders.get((i + 1) % holders.size()));
-        String why = "node " + holder.nodeId() + ": " + failed.status().getStatus();
+        String why = "node " + holder.nodeId() + ": " + failed.getMessage();
         if (told.isEmpty() && failed.wasSent() && !repeatable) {
           throw Outcomes.unknown(why).toException();
         }

@@ -1,5 +1,11 @@
 package io.tideline.server.service;
 
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FIELD_NOT_INDEXED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FIELD_TYPE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_DEEP;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 import static io.tideline.server.service.Searches.ALL;
 import static io.tideline.server.service.Searches.field;
 import static io.tideline.server.service.Searches.in;
@@ -13,6 +19,7 @@ import io.tideline.proto.v1.AggregateRequest;
 import io.tideline.proto.v1.BoolQuery;
 import io.tideline.proto.v1.CalendarUnit;
 import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.GeoBoxQuery;
 import io.tideline.proto.v1.GeoDistanceQuery;
 import io.tideline.proto.v1.GeoPoint;
@@ -33,6 +40,7 @@ import io.tideline.proto.v1.SearchMessagesRequest;
 import io.tideline.proto.v1.SearchMessagesResponse;
 import io.tideline.proto.v1.SearchMetaRequest;
 import io.tideline.proto.v1.SearchMetaResponse;
+import io.tideline.proto.v1.SearchPage;
 import io.tideline.proto.v1.SearchScope;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TextAnalyzer;
@@ -43,6 +51,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -402,6 +411,70 @@ final class SearchQueriesTest {
     assertThat(hit.getAfterList())
         .map(Entry::getMessage)
         .containsExactly(Searches.message("sender", "ana"));
+  }
+
+  private static void refuses(
+      ErrorReason reason, String field, SearchMessagesRequest.Builder request) {
+    assertThat(Refusals.assertRefused(reason, () -> store.search(request)).getField())
+        .isEqualTo(field);
+  }
+
+  private static SearchMessagesRequest.Builder request(Query.Builder query) {
+    return store.request(query.build());
+  }
+
+  @Test
+  void searchesThatWouldReadEverythingAreRefusedByName() {
+    for (String pattern : List.of("*", "?*?*?*x")) {
+      refuses(
+          ERROR_REASON_OUT_OF_RANGE,
+          "query.wildcard.pattern",
+          request(query().setWildcard(pattern("sender", pattern))));
+    }
+    refuses(
+        ERROR_REASON_TOO_LARGE,
+        "query.wildcard.pattern",
+        request(query().setWildcard(pattern("sender", "ab*a" + "?".repeat(28)))));
+    refuses(
+        ERROR_REASON_TOO_MANY,
+        "query",
+        store.request(term("likes", IntStream.range(0, 10_000).boxed().toArray())));
+    refuses(ERROR_REASON_TOO_DEEP, "query", store.request(nested(11)));
+    // Protobuf itself does not read so far.
+    Refusals.assertRefused(ERROR_REASON_TOO_DEEP, () -> store.names(nested(200)));
+    finds(nested(10), "z1");
+    refuses(
+        ERROR_REASON_OUT_OF_RANGE,
+        "page.offset",
+        store.request(ALL).setPage(SearchPage.newBuilder().setOffset(1_000_000_000)));
+  }
+
+  private static Query nested(int depth) {
+    return depth == 1
+        ? term("sender", "cy")
+        : query().setBool(BoolQuery.newBuilder().addMust(nested(depth - 1))).build();
+  }
+
+  @Test
+  void whatDoesNotFitTheSchemaIsRefusedWithItsPlace() {
+    refuses(
+        ERROR_REASON_FIELD_NOT_INDEXED,
+        "query.bool.should[1].match.field",
+        request(
+            query().setBool(BoolQuery.newBuilder().addShould(ALL).addShould(match("txt", "a")))));
+    refuses(ERROR_REASON_FIELD_TYPE, "query.match.field", store.request(match("sender", "ana")));
+    refuses(
+        ERROR_REASON_FIELD_TYPE, "query.terms.values[1]", store.request(term("sent", 1, "soon")));
+    refuses(
+        ERROR_REASON_FIELD_TYPE,
+        "query.suffix.field",
+        request(query().setSuffix(pattern("sender", "a"))));
+    SearchScope.Builder scope = SearchScope.newBuilder();
+    scope.getMetaBuilder().setQuery(term("_id", 1));
+    refuses(
+        ERROR_REASON_FIELD_NOT_INDEXED,
+        "scope.meta.query.terms.field",
+        store.request(ALL).setScope(scope));
   }
 
   private static AggregateRequest.Builder aggregate() {

@@ -17,7 +17,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,7 +49,7 @@ import org.slf4j.LoggerFactory;
  */
 final class PartitionIndex {
 
-  /** A search waits so long for an index that is being built: enough for a small one. */
+  /** Searches wait for a build until it is so old: enough for a small one. */
   private static final long BUILD_WAIT_MILLIS = 250;
 
   /** Pause after the second failure in a row; doubled with each further one. */
@@ -71,8 +70,7 @@ final class PartitionIndex {
   private static final Logger LOG = LoggerFactory.getLogger(PartitionIndex.class);
 
   /** A search that waits for a turn. */
-  private record Waiter(
-      Set<IndexField> fields, long sinceMillis, CompletableFuture<IndexView> view) {}
+  private record Waiter(Set<IndexField> fields, CompletableFuture<IndexView> view) {}
 
   private final long partitionId;
   private final String name;
@@ -94,6 +92,9 @@ final class PartitionIndex {
   private volatile long oldestMillis = Long.MAX_VALUE;
   private volatile long searchedAtMillis;
   private volatile boolean isWriteOutAsked;
+
+  /** From when on searches do not wait for the build under way; never if there is none. */
+  private volatile long buildIsLongAtMillis = Long.MAX_VALUE;
 
   // Guarded by this.
   private final List<Waiter> newWaiters = new ArrayList<>();
@@ -203,7 +204,13 @@ final class PartitionIndex {
       return CompletableFuture.completedFuture(new IndexView(index, last, rows, rows::close));
     }
     rows.close();
-    Waiter waiter = new Waiter(fields, now, new CompletableFuture<>());
+    StoredIndex stored = home.stored();
+    if (now >= buildIsLongAtMillis
+        && (stored == null || !stored.commit().schema().getFieldsList().containsAll(fields))) {
+      return CompletableFuture.failedFuture(
+          IndexUnavailableException.rebuilding(status.progress()));
+    }
+    Waiter waiter = new Waiter(fields, new CompletableFuture<>());
     if (!request(newWaiters, waiter)) {
       waiter.view().completeExceptionally(IndexUnavailableException.closed());
     }
@@ -279,7 +286,7 @@ final class PartitionIndex {
       closeBuild();
       closeServing();
       takeRequests().forEach(gate -> gate.complete(null));
-      refuse(IndexUnavailableException.closed(), waiter -> true);
+      refuse(IndexUnavailableException.closed());
       publish();
     } finally {
       turnLock.unlock();
@@ -356,7 +363,7 @@ final class PartitionIndex {
     closeServing();
     index(Long.MAX_VALUE, false);
     home.clear();
-    refuse(IndexUnavailableException.closed(), waiter -> true);
+    refuse(IndexUnavailableException.closed());
 
     dropped.accept(this);
   }
@@ -476,6 +483,7 @@ final class PartitionIndex {
       requireRoom();
       Commit empty = Commit.empty(partitionId, taken, schema);
       build = new IndexBuild(kind(), new OpenIndex(setting, home.create(), empty, true));
+      buildIsLongAtMillis = node.nowMillis() + BUILD_WAIT_MILLIS;
       failure = "";
     } catch (IOException | RuntimeException e) {
       failBuild(e);
@@ -509,7 +517,7 @@ final class PartitionIndex {
       failBuild(e);
       return;
     }
-    build = null;
+    endBuild();
     closeServing();
     serving = building.index();
     if (building.timelinesBuilt() > 0) {
@@ -521,9 +529,14 @@ final class PartitionIndex {
     }
   }
 
+  private void endBuild() {
+    build = null;
+    buildIsLongAtMillis = Long.MAX_VALUE;
+  }
+
   private void closeBuild() {
     IndexBuild building = build;
-    build = null;
+    endBuild();
     if (building != null) {
       building.index().close();
       try {
@@ -552,19 +565,15 @@ final class PartitionIndex {
         }
       }
     }
-    if (!waiters.isEmpty()) {
+    if (!waiters.isEmpty() && (build == null || node.nowMillis() >= buildIsLongAtMillis)) {
       publish();
-      long since = node.nowMillis() - BUILD_WAIT_MILLIS;
-      refuse(
-          IndexUnavailableException.rebuilding(status.progress()),
-          waiter -> build == null || waiter.sinceMillis() <= since);
+      refuse(IndexUnavailableException.rebuilding(status.progress()));
     }
   }
 
-  private void refuse(IndexUnavailableException why, Predicate<Waiter> which) {
-    List<Waiter> refused = waiters.stream().filter(which).toList();
-    waiters.removeAll(Set.copyOf(refused));
-    refused.forEach(waiter -> waiter.view().completeExceptionally(why));
+  private void refuse(IndexUnavailableException why) {
+    waiters.forEach(waiter -> waiter.view().completeExceptionally(why));
+    waiters.clear();
   }
 
   // --- Housekeeping ---
@@ -630,7 +639,7 @@ final class PartitionIndex {
     }
     noteFailure(cause);
     publish();
-    refuse(IndexUnavailableException.rebuilding(status.progress()), waiter -> true);
+    refuse(IndexUnavailableException.rebuilding(status.progress()));
   }
 
   /** The old index goes on. */

@@ -1,0 +1,534 @@
+package io.tideline.server.search.index;
+
+import static io.tideline.server.search.index.IndexedEngine.OTHER;
+import static io.tideline.server.search.index.IndexedEngine.WORD;
+import static io.tideline.server.search.index.IndexedEngine.row;
+import static io.tideline.server.search.index.IndexedEngine.schema;
+import static io.tideline.server.search.index.IndexedEngine.timeline;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.tideline.lsm.Engine;
+import io.tideline.lsm.EngineOptions;
+import io.tideline.lsm.EnginePart;
+import io.tideline.lsm.EngineResources;
+import io.tideline.lsm.EngineState;
+import io.tideline.lsm.KeyRange;
+import io.tideline.lsm.LogPosition;
+import io.tideline.lsm.Pressure;
+import io.tideline.lsm.ReadView;
+import io.tideline.lsm.WriteBatch;
+import io.tideline.lsm.fs.RealFileSystem;
+import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.IndexKind;
+import io.tideline.proto.v1.IndexState;
+import io.tideline.server.command.RecordTables;
+import io.tideline.server.search.index.NodeIndexes.Event;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Indexes beside a real engine: commits, crashes, rebuilds, and what they hold. */
+final class PartitionIndexTest {
+
+  private static final IndexKind MESSAGES = IndexKind.INDEX_KIND_MESSAGES;
+  private static final long IDLE_MILLIS = 20_000;
+  private static final long PATIENT_MILLIS = 60_000;
+
+  @TempDir private Path directory;
+
+  private final AtomicLong now = new AtomicLong();
+  private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+  private EngineResources resources;
+  private NodeIndexes node;
+
+  @BeforeEach
+  void open() throws IOException {
+    resources = closing(EngineResources.create(new RealFileSystem(), 16L << 20, 4L << 20, 1));
+    node = node(32L << 20, PATIENT_MILLIS);
+  }
+
+  @AfterEach
+  void close() throws Exception {
+    while (!opened.isEmpty()) {
+      opened.pop().close();
+    }
+    assertThat(node.feedBytes()).isZero();
+    assertThat(node.bufferBytes()).isZero();
+  }
+
+  private <T extends AutoCloseable> T closing(T part) {
+    opened.push(part);
+    return part;
+  }
+
+  private NodeIndexes node(long bytes, long gateMillis) {
+    return closing(
+        new NodeIndexes(
+            new NodeIndexes.Budget(bytes, bytes, 0, IDLE_MILLIS, gateMillis), now::get));
+  }
+
+  private IndexedEngine partition(long id) throws IOException {
+    IndexedEngine partition =
+        closing(
+            new IndexedEngine(id, directory.resolve("p" + id), resources, node, schema(0, WORD)));
+    partition.awaitReady();
+    return partition;
+  }
+
+  /** Keeps all indexers busy until the result is closed. */
+  private AutoCloseable stallIndexers() throws InterruptedException {
+    int threads = ((ThreadPoolExecutor) node.indexers()).getCorePoolSize();
+    CountDownLatch stalled = new CountDownLatch(threads);
+    CountDownLatch free = new CountDownLatch(1);
+    for (int i = 0; i < threads; i++) {
+      node.indexers()
+          .execute(
+              () -> {
+                stalled.countDown();
+                Uninterruptibles.awaitUninterruptibly(free);
+              });
+    }
+    stalled.await();
+    return closing(free::countDown);
+  }
+
+  private static Path messageIndex(IndexedEngine partition) throws IOException {
+    Path root = partition.directory.resolve(IndexFiles.DIRECTORY);
+    return root.resolve(IndexFiles.names(root).getFirst());
+  }
+
+  @Test
+  void aFlushThatAnotherEnginesNeedForMemoryCausedLosesNothing() throws Exception {
+    IndexedEngine partition = partition(1);
+    partition.append(1, 100, 1, "a");
+    partition.write(
+        batch ->
+            batch.putRecord(RecordTables.CURSOR, timeline(1), new byte[5 << 20], WriteBatch.NEVER));
+    try (Engine other =
+        Engine.open(directory.resolve("other"), EngineOptions.DEFAULTS, resources)) {
+      WriteBatch large = new WriteBatch().clear(new LogPosition(1, 1));
+      IntStream.range(0, 3).forEach(i -> large.append(timeline(i), 1, 1, 1, new byte[4 << 20]));
+      other.apply(large);
+    }
+    assertThat(partition.engine.durableState().position().index()).isEqualTo(2);
+
+    assertThat(afterCrash(partition).verify()).isEqualTo(100);
+    assertThat(node.counted(Event.REBUILD)).isZero();
+  }
+
+  /** What a crash at this moment leaves, without its log. Nothing is being written to the disk. */
+  private IndexedEngine afterCrash(IndexedEngine partition) throws IOException {
+    return closing(new IndexedEngine(1, copy(partition), resources, node, partition.schema()));
+  }
+
+  private Path copy(IndexedEngine partition) throws IOException {
+    Path copy = directory.resolve("crashed");
+    try (Stream<Path> files = Files.walk(partition.directory)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, copy.resolve(partition.directory.relativize(file)));
+      }
+    }
+    return copy;
+  }
+
+  @Test
+  void aFlushWaitsForTheCommit() throws Exception {
+    IndexedEngine partition = partition(1);
+    AutoCloseable stall = stallIndexers();
+    partition.append(1, 3, 1, "a");
+    CompletableFuture<EngineState> flush = partition.engine.flush();
+
+    assertThatThrownBy(() -> flush.get(200, TimeUnit.MILLISECONDS))
+        .isInstanceOf(TimeoutException.class);
+    stall.close();
+    flush.get();
+    assertThat(StoredIndex.read(messageIndex(partition), 1).documents()).isEqualTo(3);
+  }
+
+  @Test
+  void aCommitThatIsLateCostsARebuildAfterACrashAndNothingElse() throws Exception {
+    node = node(32L << 20, 10);
+    IndexedEngine partition = partition(1);
+    AutoCloseable stall = stallIndexers();
+    partition.append(1, 3, 1, "a");
+    partition.engine.flush().get();
+    IndexedEngine crashed = afterCrash(partition);
+    stall.close();
+
+    assertThat(node.counted(Event.LATE_COMMIT)).isEqualTo(1);
+    assertThat(partition.verify()).isEqualTo(3);
+    assertThat(crashed.verify()).isEqualTo(3);
+    await().until(() -> node.counted(Event.REBUILD) == 1);
+  }
+
+  @Test
+  void aCommitThatFailsLetsTheFlushGoOnAndTheIndexIsBuiltAgain() throws Exception {
+    IndexedEngine partition = partition(1);
+    partition.append(1, 3, 1, "a");
+    partition.verify();
+    IndexFiles.delete(messageIndex(partition));
+    partition.engine.flush().get();
+
+    await().until(() -> node.counted(Event.FAILURE) == 1 && node.counted(Event.REBUILD) == 1);
+    assertThat(partition.verify()).isEqualTo(3);
+  }
+
+  @Test
+  void entriesThatTheCommitHasAreNotIndexedAgainWhenTheLogComesAgain() throws Exception {
+    IndexedEngine partition = partition(1);
+    partition.append(1, 3, 1, "a");
+    partition.indexes.awaitDurable(new LogPosition(1, 1));
+    partition.append(1, 2, 1, "b");
+    partition.close();
+    long indexed = node.counted(Event.INDEXED);
+    partition.open();
+
+    assertThat(partition.verify()).isEqualTo(5);
+    assertThat(node.counted(Event.INDEXED) - indexed).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"segments_", ".si", ".cfe", ".cfs"})
+  void damagedFilesAreFoundAndTheIndexIsBuiltAgain(String kind) throws Exception {
+    IndexedEngine partition = partition(1);
+    partition.append(1, 500, 1, "a");
+    partition.engine.flush().get();
+    partition.close();
+    Path index = messageIndex(partition);
+    Path file =
+        index.resolve(
+            IndexFiles.names(index).stream()
+                .filter(name -> name.contains(kind))
+                .findAny()
+                .orElseThrow());
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[bytes.length / 2] ^= 4;
+    Files.write(file, bytes);
+    partition.open();
+    partition.append(1, 1, 1, "b");
+
+    await().until(() -> node.counted(Event.REBUILD) == 1);
+    assertThat(partition.verify()).isEqualTo(501);
+  }
+
+  @Test
+  void theOldSchemaAnswersUntilTheNewOneHasAllRows() throws Exception {
+    IndexedEngine partition = partition(1);
+    for (int i = 0; i < 5; i++) {
+      partition.append(i, 3_000, 1, "a");
+    }
+    AutoCloseable stall = stallIndexers();
+    partition.alter(schema(0, WORD, OTHER));
+    CompletableFuture<IndexView> early =
+        partition.indexes.view(MESSAGES, Set.of(WORD), partition.engine.view(), List.of());
+    stall.close();
+    try (IndexView old = early.get()) {
+      assertThat(old.reader().numDocs()).isEqualTo(15_000);
+      assertThat(old.reader().getDocCount(OTHER.getName())).isZero();
+    }
+    int rounds = 0;
+    do {
+      partition.append(rounds++ % 7, 1, 1, "b");
+      assertThat(partition.verify(MESSAGES, List.of())).isEqualTo(15_000 + rounds);
+    } while (partition.status().state() != IndexState.INDEX_STATE_READY);
+
+    try (IndexView view = partition.view(MESSAGES, OTHER, List.of())) {
+      assertThat(view.reader().getDocCount(OTHER.getName())).isEqualTo(15_000 + rounds);
+    }
+    partition.awaitReady();
+    assertThat(IndexFiles.names(partition.directory.resolve(IndexFiles.DIRECTORY)))
+        .containsExactly("messages-2", "meta-2");
+  }
+
+  @Test
+  void anIndexIsNotBuiltOnAFullDiskAndSaysSo() throws Exception {
+    node =
+        closing(
+            new NodeIndexes(
+                new NodeIndexes.Budget(1 << 20, 1 << 20, Long.MAX_VALUE, 1, PATIENT_MILLIS),
+                now::get));
+    IndexedEngine partition =
+        closing(new IndexedEngine(1, directory, resources, node, schema(0, WORD)));
+    partition.append(1, 3, 1, "a");
+    partition.engine.flush().get();
+
+    assertThatThrownBy(() -> partition.view(MESSAGES, WORD, List.of()))
+        .cause()
+        .isInstanceOfSatisfying(
+            IndexUnavailableException.class, why -> assertThat(why.isRebuilding()).isTrue())
+        .hasMessageContaining("kept in reserve");
+    assertThat(partition.status().state()).isEqualTo(IndexState.INDEX_STATE_FAILED);
+  }
+
+  @Test
+  void aDroppedIndexLeavesNoFilesAlsoIfItsReplicaWasAway() throws Exception {
+    IndexedEngine here = partition(1);
+    IndexedEngine away = partition(2);
+    away.close();
+    for (IndexedEngine partition : List.of(here, away)) {
+      partition.alter(schema(0));
+    }
+    away.open();
+
+    for (IndexedEngine partition : List.of(here, away)) {
+      await().until(() -> partition.indexes.status(MESSAGES).isEmpty());
+      await()
+          .until(
+              () -> IndexFiles.names(partition.directory.resolve(IndexFiles.DIRECTORY)).isEmpty());
+    }
+  }
+
+  @Test
+  void aSearchOfOneTimelineRefreshesOnlyIfThatHasChanged() throws Exception {
+    IndexedEngine partition = partition(1);
+    partition.append(1, 1, 1, "a");
+    partition.verify();
+    long refreshes = node.counted(Event.REFRESH);
+    partition.append(2, 1, 1, "a");
+
+    assertThat(partition.verify(MESSAGES, List.of(timeline(1)))).isEqualTo(1);
+    assertThat(node.counted(Event.REFRESH)).isEqualTo(refreshes);
+    assertThat(partition.verify(MESSAGES, List.of(timeline(2)))).isEqualTo(1);
+    assertThat(node.counted(Event.REFRESH)).isEqualTo(refreshes + 1);
+  }
+
+  @Test
+  void writersAreSlowedDownThenRefusedThenApplyingWaits() throws Exception {
+    IndexedEngine partition = partition(1);
+    AutoCloseable stall = stallIndexers();
+    partition.append(1, 10_000, 1, "a");
+    assertThat(partition.engine.pressure())
+        .isEqualTo(new Pressure(Pressure.Level.DELAY, Pressure.Reason.FOLLOWER, 0.5));
+    partition.append(1, 10_000, 1, "a");
+    assertThat(partition.engine.pressure().level()).isEqualTo(Pressure.Level.REFUSE);
+    FutureTask<Void> applying =
+        new FutureTask<>(
+            () -> {
+              partition.append(1, 1, 1, "a");
+              return null;
+            });
+    Thread thread = Thread.ofPlatform().name("apply").start(applying);
+    await().until(() -> thread.getState() == Thread.State.WAITING);
+    assertThat(partition.position()).isEqualTo(2);
+
+    stall.close();
+    applying.get();
+    assertThat(partition.verify()).isEqualTo(20_001);
+  }
+
+  @Test
+  void buffersOfManyIndexesStayWithinTheBudget() throws Exception {
+    node = node(1 << 20, PATIENT_MILLIS);
+    List<IndexedEngine> partitions = new ArrayList<>();
+    for (int id = 1; id <= 12; id++) {
+      partitions.add(partition(id));
+      partitions.getLast().append(1, 1_000, 1, "a");
+    }
+
+    await().until(() -> node.feedBytes() == 0 && node.bufferBytes() <= 1 << 20);
+    assertThat(partitions.getFirst().verify()).isEqualTo(1_000);
+  }
+
+  @Test
+  void anIdleIndexHoldsNothingAndOpensAgain() throws Exception {
+    IndexedEngine partition = partition(1);
+    partition.append(1, 3, 1, "a");
+    partition.verify();
+    assertThat(partition.status().segments()).isEqualTo(1);
+    now.addAndGet(IDLE_MILLIS);
+    node.tick();
+
+    await().until(() -> partition.status().segments() == 0 && node.bufferBytes() == 0);
+    partition.write(batch -> batch.delete(timeline(1), 2));
+    assertThat(partition.verify()).isEqualTo(2);
+  }
+
+  @Test
+  void expiredDocumentsAreHiddenAtOnceAndTheirFilesGoWithoutWrites() throws Exception {
+    IndexedEngine partition = partition(1);
+    partition.append(1, 100, 10_000, "a");
+    partition.append(1, 5, 20_000, "a");
+    partition.write(batch -> batch.time(70_001).expireBefore(10_001));
+    assertThat(partition.verify()).isEqualTo(5);
+    assertThat(partition.status().documents()).isEqualTo(105);
+
+    now.addAndGet(IDLE_MILLIS);
+    partition.write(batch -> batch.time(90_000).expireBefore(30_000));
+    node.tick();
+    await().until(() -> IndexFiles.names(messageIndex(partition)).size() == 1);
+    assertThat(partition.verify()).isZero();
+  }
+
+  @Test
+  void trimmedDocumentsGoWhenSegmentsAreMerged() throws Exception {
+    IndexedEngine partition = partition(1);
+    for (int i = 1; i <= 60; i++) {
+      partition.append(1, 20, 1, "a");
+      long through = (20L * i) - 10;
+      partition.write(batch -> batch.trim(timeline(1), through));
+      assertThat(partition.verify(MESSAGES, List.of())).isEqualTo(10);
+    }
+
+    await().until(() -> partition.status().documents() < 600);
+  }
+
+  @Test
+  void partsTakeTheIndexAlongAndAMergeTakesItBack() throws Exception {
+    IndexedEngine whole = partition(1);
+    for (int i = 0; i < 4; i++) {
+      whole.append(i, 10, 1, "a");
+      byte[] timeline = timeline(i);
+      whole.write(
+          batch ->
+              batch
+                  .trim(timeline, 1)
+                  .putRecord(
+                      RecordTables.META, timeline, IndexedEngine.meta("m"), WriteBatch.NEVER));
+    }
+    List<IndexedEngine> parts = new ArrayList<>();
+    for (KeyRange range :
+        List.of(new KeyRange(null, timeline(1)), new KeyRange(timeline(1), null))) {
+      long id = 2 + parts.size();
+      EnginePart part =
+          new EnginePart(directory.resolve("p" + id), range, new LogPosition(20, 1), new byte[0]);
+      whole.engine.split(List.of(part), Set.of());
+      whole.indexes.passOn(id, part);
+      parts.add(partition(id));
+    }
+    assertThat(whole.verify()).isEqualTo(36);
+    assertThat(parts.getFirst().verify()).isEqualTo(9);
+    parts.getLast().append(3, 1, 1, "b");
+    assertThat(parts.getLast().verify()).isEqualTo(28);
+
+    EnginePart merged =
+        new EnginePart(directory.resolve("p4"), KeyRange.ALL, new LogPosition(30, 1), new byte[0]);
+    parts.getFirst().engine.merge(parts.getLast().engine, timeline(1), merged, Set.of());
+    parts
+        .getFirst()
+        .indexes
+        .passOn(4, merged.directory(), merged.position(), parts.getLast().indexes);
+    assertThat(partition(4).verify()).isEqualTo(37);
+    assertThat(node.counted(Event.REBUILD)).isZero();
+  }
+
+  /** Searches go on in another thread, and check each of their moments. */
+  @Test
+  void randomChangesCrashesAndRebuildsLeaveTheDocumentsEqualToTheRows() throws Exception {
+    long seed = Long.getLong("seed", new Random().nextLong());
+    System.out.println("seed " + seed);
+    Random random = new Random(seed);
+    IndexedEngine partition = partition(1);
+    partition.append(5, 5_000, 1, "a"); // More than one slice of a build.
+    for (int round = 0; round < 6; round++) {
+      AtomicBoolean over = new AtomicBoolean();
+      FutureTask<Void> searching =
+          new FutureTask<>(() -> search(partition, over, new Random(seed)), null);
+      Thread.ofPlatform().name("search").start(searching);
+      for (int step = 0; step < 300; step++) {
+        switch (random.nextInt(100)) {
+          case 0 -> partition.alter(schema(random.nextInt(3), WORD));
+          case 1 -> partition.engine.flush().get();
+          case 2 -> now.addAndGet(IDLE_MILLIS);
+          default -> change(partition, random);
+        }
+      }
+      over.set(true);
+      searching.get();
+      partition.close();
+      partition.open();
+      partition.verify();
+    }
+    assertThat(node.counted(Event.FAILURE)).isZero();
+  }
+
+  private static void search(IndexedEngine partition, AtomicBoolean over, Random random) {
+    try {
+      while (!over.get()) {
+        partition.verify(
+            PartitionIndexes.KINDS.get(random.nextInt(2)),
+            random.nextBoolean() ? List.of() : List.of(timeline(random.nextInt(12))));
+      }
+    } catch (Exception e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  private static void change(IndexedEngine partition, Random random) throws IOException {
+    int number = random.nextInt(12);
+    byte[] timeline = timeline(number);
+    long last = partition.lastId(number);
+    long id = random.nextLong(1, last + 2);
+    long time = partition.position() + 1;
+    String word = "w" + random.nextInt(3);
+    int kind = last == 0 ? 0 : random.nextInt(40);
+    if (kind < 16) {
+      partition.append(number, 1 + random.nextInt(20), time, word);
+      return;
+    }
+    long some = Math.min(id, last);
+    partition.write(
+        batch -> {
+          switch (kind) {
+            case 16 -> batch.trim(timeline, some / 8);
+            case 17 -> batch.time(time).expireBefore(time - 1_000);
+            case 18 -> batch.deleteTimeline(timeline(number == 5 ? 4 : number));
+            case 19, 20 -> batch.append(timeline, last + 1, time, 2, row(word));
+            case 21, 22, 23 -> batch.delete(timeline, some);
+            case 24, 25 ->
+                batch.put(
+                    timeline,
+                    some,
+                    time,
+                    1,
+                    Entry.newBuilder().setRecalled(true).build().toByteArray());
+            case 26, 27 -> batch.deleteRecord(RecordTables.META, timeline);
+            case 28, 29, 30 ->
+                batch.putRecord(
+                    RecordTables.META, timeline, IndexedEngine.meta(word), WriteBatch.NEVER);
+            default -> {
+              // Commands refuse to put below the trim mark.
+              batch
+                  .append(timeline, last + 1, time, 1, row("new"))
+                  .put(timeline, last + 1, time, 1, row(word));
+              if (isKept(partition, timeline, some)) {
+                batch.put(timeline, some, time, 1, row(word));
+              }
+            }
+          }
+        });
+  }
+
+  private static boolean isKept(IndexedEngine partition, byte[] timeline, long id) {
+    try (ReadView view = partition.engine.view()) {
+      return view.head(timeline).orElseThrow().trimmedThrough() < id;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

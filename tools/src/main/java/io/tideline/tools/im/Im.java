@@ -18,6 +18,10 @@ import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineHead;
 import io.tideline.client.Unread;
 import io.tideline.client.UnreadResult;
+import io.tideline.client.search.MessageHit;
+import io.tideline.client.search.Query;
+import io.tideline.client.search.SearchScope;
+import io.tideline.client.search.SearchSpec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -46,6 +50,9 @@ public final class Im {
 
   /** Timelines of one call. */
   private static final int TIMELINES_MAX = 1_000;
+
+  /** Some screens of hits, since not all of them may be the user's. */
+  private static final int SEARCH_PAGE_HITS = 100;
 
   private final TidelineClient client;
   private final Members members;
@@ -267,6 +274,37 @@ public final class Im {
         return;
       }
     }
+  }
+
+  /**
+   * Finds the newest messages that have all these words, in all conversations that a user is or was
+   * in: at most 10,000 (TOO_MANY).
+   *
+   * @param limit at least 1
+   */
+  public List<ImHit> search(String user, String words, int limit) {
+    Map<String, Membership> memberships = members.memberships(user);
+    SearchSpec spec =
+        SearchSpec.builder(ImStores.CONVERSATIONS, Query.match(ImMessage.TEXT, words))
+            .scope(
+                SearchScope.timelines(memberships.keySet().stream().map(Identifier::of).toList()))
+            .limit(SEARCH_PAGE_HITS)
+            .highlight()
+            .build();
+    List<ImHit> found = new ArrayList<>();
+    for (MessageHit hit : client.search().allMessages(spec)) {
+      String conversation = ImStores.text(hit.timeline().identifier(), 0);
+      ImMessage message = ImMessage.of(hit.entry());
+      // The index does not know who may read what: nothing from before he joined or after he left.
+      if (message.kind() == ImMessage.Kind.TEXT
+          && Objects.requireNonNull(memberships.get(conversation)).includes(message.id())) {
+        found.add(new ImHit(conversation, message, hit.highlights().stream().findFirst()));
+      }
+      if (found.size() >= limit) {
+        break;
+      }
+    }
+    return found;
   }
 
   // --- What a user sees of his conversations. ---

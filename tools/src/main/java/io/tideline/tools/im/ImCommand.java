@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "im",
     description = {
-      "Chat in the terminal: users, groups, edits, recalls, unread counts.",
+      "Chat in the terminal: users, groups, edits, recalls, unread counts, search.",
       "",
       "Start one in each of two terminals, as two users, and talk. It keeps all it needs in the"
           + " stores im_conversations, im_inboxes, im_members and im_memberships, which it makes if"

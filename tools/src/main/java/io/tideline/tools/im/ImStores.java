@@ -3,10 +3,12 @@ package io.tideline.tools.im;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.Identifier;
 import io.tideline.client.IdentifierType;
+import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
+import io.tideline.client.search.IndexSchema;
 import java.time.Duration;
 import java.util.List;
 
@@ -28,12 +30,18 @@ final class ImStores {
   /** Longer than most holidays; a device that comes later reads the conversations. */
   static final Duration INBOX_TTL = Duration.ofDays(14);
 
+  /** What of the conversations can be searched. Inboxes have only copies, and need no index. */
+  static final IndexSchema INDEX =
+      IndexSchema.builder().keyword(ImMessage.SENDER).text(ImMessage.TEXT).build();
+
   private ImStores() {}
 
-  /** Creates those that are absent. */
+  /** Creates those that are absent, and the index of the conversations. */
   static void create(TidelineClient client, Duration inboxTtl) {
     List.of(
-            StoreSpec.builder(CONVERSATIONS).identifierField("conversation", IdentifierType.STRING),
+            StoreSpec.builder(CONVERSATIONS)
+                .identifierField("conversation", IdentifierType.STRING)
+                .messageIndex(INDEX),
             StoreSpec.builder(INBOXES).identifierField("user", IdentifierType.STRING).ttl(inboxTtl),
             StoreSpec.builder(MEMBERS)
                 .identifierField("conversation", IdentifierType.STRING)
@@ -42,6 +50,9 @@ final class ImStores {
                 .identifierField("user", IdentifierType.STRING)
                 .identifierField("conversation", IdentifierType.STRING))
         .forEach(store -> createIfAbsent(client, store.build()));
+    if (client.stores().describe(CONVERSATIONS).store().options().messageIndex().isEmpty()) {
+      client.stores().alter(CONVERSATIONS, StoreAlteration.builder().messageIndex(INDEX).build());
+    }
   }
 
   private static void createIfAbsent(TidelineClient client, StoreSpec store) {

@@ -37,6 +37,9 @@ final class ImTerminal {
 
   private static final int HISTORY_DEFAULT = 20;
 
+  /** What a screen shows. */
+  private static final int HITS_MAX = 20;
+
   private static final List<String> HELP =
       List.of(
           "text             say it in the open conversation",
@@ -48,6 +51,7 @@ final class ImTerminal {
           "/list            your conversations, the latest first, with what is unread",
           "/open ID         open one of them",
           "/history [N]     the last N messages of the open conversation",
+          "/search WORDS    the last messages with these words, in all your conversations",
           "/edit ID TEXT    replace the text of your message with this id",
           "/recall ID       take back your message with this id",
           "/again           send again what could not be sent",
@@ -158,6 +162,7 @@ final class ImTerminal {
       case "/group" -> openGroup(first);
       case "/open" -> openKnown(first);
       case "/list" -> list();
+      case "/search" -> search((first + " " + rest).strip());
       case "/again" -> again();
       case "/who" -> requireOpen().ifPresent(in -> say(String.join(", ", im.members(in))));
       case "/add" -> requireOpen().ifPresent(in -> add(in, first));
@@ -281,6 +286,28 @@ final class ImTerminal {
     }
   }
 
+  private void search(String words) {
+    if (words.isEmpty()) {
+      throw new IllegalArgumentException("the words to search for are missing");
+    }
+    List<ImHit> hits = im.search(user, words, HITS_MAX + 1);
+    if (hits.isEmpty()) {
+      say("(nothing found)");
+    } else if (hits.size() > HITS_MAX) {
+      say("(the last " + HITS_MAX + "; more words find fewer)");
+      hits = hits.subList(0, HITS_MAX);
+    }
+    hits.reversed().forEach(hit -> say(line(hit.conversation(), hit.message(), marked(hit))));
+  }
+
+  private String marked(ImHit hit) {
+    return hit.highlight()
+        .map(
+            text ->
+                context.colour() ? text.marked("\u001b[1;31m", "\u001b[0m") : text.marked("«", "»"))
+        .orElse(hit.message().text());
+  }
+
   // --- What arrives. ---
 
   private void follow() {
@@ -382,11 +409,15 @@ final class ImTerminal {
   }
 
   private static String line(String conversation, ImMessage message) {
+    return line(conversation, message, message.text());
+  }
+
+  private static String line(String conversation, ImMessage message, String shownText) {
     String start = conversation + " #" + message.id() + " ";
     if (message.isRecalled()) {
       return start + "(recalled)";
     }
-    String text = message.text() + (message.isEdited() ? " (edited)" : "");
+    String text = shownText + (message.isEdited() ? " (edited)" : "");
     return switch (message.kind()) {
       case TEXT -> start + message.sender() + ": " + text;
       case MEMBERSHIP -> start + "* " + text;

@@ -118,6 +118,8 @@ class ImTerminalTest {
     alice.type("/history 1");
     alice.type("/nonsense");
     alice.awaitShown("! there is no /nonsense");
+    bob.type("/search bob hello");
+    bob.awaitShown("single:alice:bob #1 alice: «hello», «Bob» (edited)");
     bob.type("not said anywhere");
     bob.awaitShown("! no conversation is open");
     assertThat(bob.quit()).contains("You left group:team.");

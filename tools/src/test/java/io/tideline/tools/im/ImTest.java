@@ -8,9 +8,11 @@ import io.tideline.client.Identifier;
 import io.tideline.client.InboxState;
 import io.tideline.client.Message;
 import io.tideline.client.ScanSpec;
+import io.tideline.client.StoreAlteration;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
+import io.tideline.client.search.IndexKind;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -52,6 +54,39 @@ class ImTest {
     assertThat(node.phone("bo").pull().shown(chat)).isEqualTo(all);
     assertThat(node.phone("ana").pull().shown(chat)).isEqualTo(all);
     assertThat(node.phone("nobody").pull().messages).isEmpty();
+  }
+
+  @Test
+  void aSearchFindsOnlyWhatTheUserMayRead() {
+    String group = im.group("search", List.of("s1"));
+    im.send(group, "s1", "tea before", Im.newKey());
+    im.join(group, "s2");
+    im.send(group, "s1", "tea during", Im.newKey());
+    im.recall(group, im.send(group, "s1", "tea recalled", Im.newKey()));
+    im.leave(group, "s2");
+    im.send(group, "s1", "tea after", Im.newKey());
+    im.send(im.single("s2", "s3"), "s3", "Tea for two", Im.newKey());
+    im.send(im.single("s1", "s3"), "s3", "tea of others", Im.newKey());
+
+    assertThat(im.search("s2", "tea", 10))
+        .extracting(hit -> hit.message().text())
+        .containsExactlyInAnyOrder("Tea for two", "tea during");
+    assertThat(im.search("s2", "tea", 1)).hasSize(1);
+    assertThat(im.search("s2", "joined", 10)).isEmpty();
+    assertThat(im.search("nobody", "tea", 10)).isEmpty();
+  }
+
+  @Test
+  void conversationsWithoutAnIndexGetOne() {
+    im.send(im.single("i1", "i2"), "i1", "from before", Im.newKey());
+    node.client
+        .stores()
+        .alter(
+            ImStores.CONVERSATIONS,
+            StoreAlteration.builder().dropIndex(IndexKind.MESSAGES).build());
+    im.createStores();
+
+    assertThat(im.search("i2", "before", 10)).hasSize(1);
   }
 
   @Test

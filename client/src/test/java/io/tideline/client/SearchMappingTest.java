@@ -250,14 +250,18 @@ class SearchMappingTest {
         down
             + "replicas { partition_id: 1 state: INDEX_STATE_BUILDING timelines_built: 1 timelines_total: 4 }",
         down + "replicas { partition_id: 1 state: INDEX_STATE_READY }");
-    assertThatThrownBy(() -> client.stores().awaitIndexes("chat", Duration.ZERO))
-        .hasMessageStartingWith("INDEX_REBUILDING");
-
     List<Double> seen = new ArrayList<>();
+    assertThatThrownBy(
+            () ->
+                client
+                    .stores()
+                    .awaitIndexes(
+                        "chat", Duration.ZERO, status -> seen.add(status.fractionBuilt())))
+        .hasMessageStartingWith("INDEX_REBUILDING");
     client
         .stores()
         .awaitIndexes("chat", Duration.ofMinutes(1), status -> seen.add(status.fractionBuilt()));
-    assertThat(seen).containsExactly(0.25, 1.0);
+    assertThat(seen).containsExactly(0.0, 0.25, 1.0);
   }
 
   /** The calls of a method get these answers, one after the other. */

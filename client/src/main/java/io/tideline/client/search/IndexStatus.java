@@ -2,6 +2,7 @@ package io.tideline.client.search;
 
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * How far the indexes of a store are.
@@ -24,20 +25,26 @@ public record IndexStatus(List<IndexReplica> replicas) {
    * down is not waited for: it builds its indexes when it is back.
    */
   public boolean isBuilt() {
+    return reachedByIndex()
+        .allMatch(copies -> !copies.isEmpty() && copies.stream().allMatch(IndexStatus::isReady));
+  }
+
+  /** About which part is built, 0 to 1. A partition that cannot be reached counts as not built. */
+  public double fractionBuilt() {
+    return reachedByIndex()
+        .mapToDouble(
+            copies -> copies.stream().mapToDouble(IndexStatus::fraction).average().orElse(0))
+        .average()
+        .orElse(1);
+  }
+
+  /** For each index of each partition, the replicas that can be reached. */
+  private Stream<List<IndexReplica>> reachedByIndex() {
     return replicas.stream()
         .collect(Collectors.groupingBy(replica -> List.of(replica.partitionId(), replica.kind())))
         .values()
         .stream()
-        .map(IndexStatus::reached)
-        .allMatch(copies -> !copies.isEmpty() && copies.stream().allMatch(IndexStatus::isReady));
-  }
-
-  /** About which part is built, 0 to 1. Each replica that can be reached weighs the same. */
-  public double fractionBuilt() {
-    return reached(replicas).stream()
-        .mapToDouble(IndexStatus::fraction)
-        .average()
-        .orElse(replicas.isEmpty() ? 1 : 0);
+        .map(IndexStatus::reached);
   }
 
   private static List<IndexReplica> reached(List<IndexReplica> replicas) {

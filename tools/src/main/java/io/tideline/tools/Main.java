@@ -14,9 +14,11 @@ import io.tideline.tools.data.CursorCommands;
 import io.tideline.tools.data.EditCommands;
 import io.tideline.tools.data.FanOutCommand;
 import io.tideline.tools.data.HeadsCommand;
+import io.tideline.tools.data.IndexCommands;
 import io.tideline.tools.data.LatestCommand;
 import io.tideline.tools.data.MetaCommands;
 import io.tideline.tools.data.ScanCommand;
+import io.tideline.tools.data.SearchCommand;
 import io.tideline.tools.data.StoreCommands;
 import io.tideline.tools.data.SyncCommand;
 import io.tideline.tools.data.TailCommand;
@@ -122,6 +124,7 @@ public final class Main implements Runnable {
     root.addSubcommand(timelineCommands(context));
     root.addSubcommand(metaCommands(context));
     root.addSubcommand(cursorCommands(context));
+    root.addSubcommand(new SearchCommand(context));
     root.addSubcommand(
         new CommandLine(new NodeCommands.Group())
             .addSubcommand(new NodeCommands.ListNodes(context))
@@ -173,7 +176,13 @@ public final class Main implements Runnable {
         .addSubcommand(new StoreCommands.ListStores(context))
         .addSubcommand(new StoreCommands.Describe(context))
         .addSubcommand(new StoreCommands.Alter(context))
-        .addSubcommand(new StoreCommands.Drop(context));
+        .addSubcommand(new StoreCommands.Drop(context))
+        .addSubcommand(
+            new CommandLine(new IndexCommands.Group())
+                .addSubcommand(new IndexCommands.Add(context))
+                .addSubcommand(new IndexCommands.Rebuild(context))
+                .addSubcommand(new IndexCommands.Drop(context))
+                .addSubcommand(new IndexCommands.Show(context)));
   }
 
   private static CommandLine timelineCommands(ToolContext context) {

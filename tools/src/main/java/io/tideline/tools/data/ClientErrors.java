@@ -65,6 +65,18 @@ public final class ClientErrors {
       case HOT_TIMELINE ->
           "'tideline top --timelines' shows the busiest. partition.timeline_entries_max is the"
               + " limit.";
+      case INDEX_NOT_FOUND -> "Make the index: 'tideline store index add --help' says how.";
+      case FIELD_NOT_INDEXED, FIELD_TYPE ->
+          "See the fields and their types: 'tideline store index show " + refused.store() + "'.";
+      case INDEX_REBUILDING ->
+          "'tideline store index show "
+              + refused.store()
+              + "' tells how far it is. --allow-partial searches the partitions that are ready.";
+      case INDEX_LAG ->
+          "The node indexes more slowly than it is written to. Write less at once, or index fewer fields.";
+      case SEARCH_BUSY ->
+          "Try again in a moment. Searches in few timelines and in the default order cost least.";
+      case INVALID_TOKEN -> "Repeat the command that gave the token, with nothing else changed.";
       case DISK_FULL -> "Free space on the node's disk; it accepts writes again by itself.";
       case NOT_IMPLEMENTED -> "This version of the node cannot do it yet.";
       case CORRUPTION, INTERNAL, REPLICA_FAILED ->

@@ -265,7 +265,7 @@ public final class MetaCommands {
     }
   }
 
-  private static ObjectNode write(Meta meta) {
+  static ObjectNode write(Meta meta) {
     ObjectNode json = Json.object();
     json.put("timeline", IdentifierText.write(meta.timeline().identifier()));
     json.put("revision", meta.revision());

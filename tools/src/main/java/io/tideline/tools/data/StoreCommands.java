@@ -17,6 +17,7 @@ import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.OutputOptions;
 import io.tideline.tools.cli.ToolContext;
+import io.tideline.tools.query.SchemaText;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -38,7 +39,7 @@ public final class StoreCommands {
   /** The group itself. */
   @Command(
       name = "store",
-      description = "Create, list, describe, alter and drop stores.",
+      description = "Create, list, describe, alter and drop stores; manage their indexes.",
       footer = {
         "",
         "A store holds timelines of one kind: all inboxes, or all conversations. Timelines need no",
@@ -128,6 +129,7 @@ public final class StoreCommands {
         "  tideline store create threads --id group:int64,thread:int64 --split 1000,0 --split 2000,0",
         "  tideline store create positions --id device:bytes --mode manual",
         "  tideline store create library --id conversation:string --storage-type hdd",
+        "  tideline store create chat --id conversation:string --index sender:keyword,text:text",
       })
   public static final class Create implements Callable<Integer> {
     private final ToolContext context;
@@ -163,6 +165,23 @@ public final class StoreCommands {
         description = "First identifier of a further partition; repeat, in ascending order.")
     private List<String> splits = new ArrayList<>();
 
+    @Option(
+        names = "--index",
+        paramLabel = "FIELD:TYPE,…",
+        split = ",",
+        hideParamSyntax = true,
+        description =
+            "Fields of messages that can be searched; 'tideline store index add --help' lists the types.")
+    private List<String> messageIndex = new ArrayList<>();
+
+    @Option(
+        names = "--meta-index",
+        paramLabel = "FIELD:TYPE,…",
+        split = ",",
+        hideParamSyntax = true,
+        description = "The same of the timelines' meta.")
+    private List<String> metaIndex = new ArrayList<>();
+
     public Create(ToolContext context) {
       this.context = context;
     }
@@ -197,6 +216,12 @@ public final class StoreCommands {
         fields.forEach(field -> builder.identifierField(field.name(), field.type()));
         splits.forEach(split -> builder.splitPoint(IdentifierText.parse(split, fields)));
         options.applyTo(builder);
+        if (!messageIndex.isEmpty()) {
+          builder.messageIndex(SchemaText.parse(messageIndex));
+        }
+        if (!metaIndex.isEmpty()) {
+          builder.metaIndex(SchemaText.parse(metaIndex));
+        }
         return builder.build();
       } catch (IllegalArgumentException wrong) {
         throw new ParameterException(spec.commandLine(), wrong.getMessage(), wrong);
@@ -266,7 +291,7 @@ public final class StoreCommands {
       Output output = target.output(context);
       try (TidelineClient client = target.connect()) {
         StoreDescription description = client.stores().describe(target.store());
-        output.record(StoreJson.COLUMNS, described(description));
+        output.record(StoreJson.DETAIL_COLUMNS, described(description));
         if (!output.isJson()) {
           output.gap();
           output.list(
@@ -304,7 +329,7 @@ public final class StoreCommands {
       StoreAlteration alteration = alteration();
       try (TidelineClient client = target.connect()) {
         StoreInfo altered = client.stores().alter(target.store(), alteration);
-        target.output(context).record(StoreJson.COLUMNS, StoreJson.write(altered));
+        target.output(context).record(StoreJson.DETAIL_COLUMNS, StoreJson.write(altered));
       }
       return ExitCode.OK;
     }

@@ -7,9 +7,11 @@ import io.tideline.client.StoreOptions;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Json;
+import io.tideline.tools.query.SchemaText;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /** Stores and partitions as JSON objects, and which columns show them. */
 final class StoreJson {
@@ -26,6 +28,15 @@ final class StoreJson {
           Column.text("DISKS", "storage_type"),
           Column.time("CREATED", "create_time_ms"),
           Column.time("DROPPED", "drop_time_ms"));
+
+  /** Of one store; a list has no room for its indexes. */
+  static final List<Column> DETAIL_COLUMNS =
+      Stream.concat(
+              COLUMNS.stream(),
+              Stream.of(
+                  Column.text("MESSAGE INDEX", "message_index"),
+                  Column.text("META INDEX", "meta_index")))
+          .toList();
 
   static final List<Column> PARTITION_COLUMNS =
       List.of(
@@ -59,6 +70,8 @@ final class StoreJson {
     json.put("replicas", options.replicas());
     json.put("storage_type", lower(options.storageType()));
     json.put("dedup_window_ms", options.dedupWindow().toMillis());
+    options.messageIndex().ifPresent(index -> json.put("message_index", SchemaText.write(index)));
+    options.metaIndex().ifPresent(index -> json.put("meta_index", SchemaText.write(index)));
     json.put("create_time_ms", store.createTime().toEpochMilli());
     store.dropTime().ifPresent(time -> json.put("drop_time_ms", time.toEpochMilli()));
     return json;

@@ -1,6 +1,6 @@
 /**
- * The commands {@code store}, {@code timeline}, {@code meta} and {@code cursor}. Also parses and
- * prints identifiers, values and entries.
+ * The commands {@code store}, {@code timeline}, {@code meta}, {@code cursor} and {@code search}.
+ * Also parses and prints identifiers, values and entries.
  *
  * <p>Calls nodes only through the client. Start reading at {@link
  * io.tideline.tools.data.TimelineCommands}; the formats are in {@link

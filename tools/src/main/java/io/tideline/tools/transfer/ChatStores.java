@@ -4,10 +4,13 @@ import io.tideline.client.ErrorCode;
 import io.tideline.client.IdentifierField;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.SequenceMode;
+import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
+import io.tideline.client.search.IndexSchema;
+import io.tideline.tools.chat.ChatFormat;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolException;
 import java.time.Duration;
@@ -26,6 +29,19 @@ public final class ChatStores {
   /** DENSE, one timeline per user; {@code ttl} counts only if the store has to be made. */
   public static StoreInfo inboxes(TidelineClient client, String name, Optional<Duration> ttl) {
     return ensure(client, name, "user", ttl);
+  }
+
+  /** Makes sender, text and time of a store's chat searchable, unless it has an index already. */
+  static void index(TidelineClient client, String name) {
+    if (client.stores().describe(name).store().options().messageIndex().isEmpty()) {
+      IndexSchema schema =
+          IndexSchema.builder()
+              .keyword(ChatFormat.SENDER)
+              .text(ChatFormat.TEXT)
+              .date(ChatFormat.TIME_MILLIS)
+              .build();
+      client.stores().alter(name, StoreAlteration.builder().messageIndex(schema).build());
+    }
   }
 
   private static StoreInfo ensure(

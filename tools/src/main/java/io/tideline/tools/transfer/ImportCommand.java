@@ -59,6 +59,7 @@ import picocli.CommandLine.Spec;
       "",
       "Examples:",
       "  tideline import chat.jsonl.gz",
+      "  tideline import chat.jsonl.gz --index && tideline search conversations lunch",
       "  tideline import chat.jsonl --inbox-ttl 14d --inbox-cap 50",
       "  zcat logs/*.gz | tideline import - --no-inbox --output json",
     })
@@ -91,6 +92,12 @@ public final class ImportCommand implements Callable<Integer> {
 
   @Option(names = "--no-inbox", description = "Write conversations only.")
   private boolean noInbox;
+
+  @Option(
+      names = "--index",
+      description =
+          "Give the store of the conversations an index of sender, text and ts_ms for 'tideline search', unless it has one.")
+  private boolean index;
 
   @Option(
       names = "--inbox-cap",
@@ -145,6 +152,9 @@ public final class ImportCommand implements Callable<Integer> {
         TidelineClient client = connection.connect()) {
       NodeStatus node = client.withDeadline(retryFor).admin().nodeStatus();
       Checkpoint start = start(client.withDeadline(retryFor), node.clusterId(), options, output);
+      if (index) {
+        ChatStores.index(client.withDeadline(retryFor), conversations);
+      }
       ImportSummary summary = run(client, options, node.messageBytesMax(), reader, start, output);
       summary.badLines().forEach(bad -> context.err().println("skipped " + bad));
       output.done(summary.sentence(), summary.toJson());

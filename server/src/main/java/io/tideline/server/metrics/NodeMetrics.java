@@ -103,7 +103,8 @@ public final class NodeMetrics implements AutoCloseable {
 
   /** A number that only rises. */
   public void counter(String name, String description, LongSupplier value) {
-    FunctionCounter.builder(name, value, LongSupplier::getAsLong)
+    // Micrometer holds a counter's object weakly, and its function strongly.
+    FunctionCounter.builder(name, this, _ -> value.getAsLong())
         .description(description)
         .register(registry);
   }

@@ -316,6 +316,19 @@ final class SearchQueriesTest {
   }
 
   @Test
+  void aListCanBeSortedByItsLargestValueAndThenByItsSmallest() {
+    Searches lists = Searches.create(node, "lists", SCHEMA);
+    lists.append("a", "files", List.of("a", "z"));
+    lists.append("a", "files", List.of("c", "z"));
+    lists.append("a", "files", List.of("b", "z"));
+    SearchMessagesRequest.Builder request = lists.request(ALL);
+    request.getPageBuilder().setLimit(1).addSortBuilder().setField("files").setDescending(true);
+    request.getPageBuilder().addSortBuilder().setField("files");
+
+    assertThat(lists.names(request)).containsExactly("a1", "a3", "a2");
+  }
+
+  @Test
   void offsetSkipsHits() {
     List<String> all = store.names(ALL);
     for (int offset = 0; offset <= all.size() + 1; offset++) {

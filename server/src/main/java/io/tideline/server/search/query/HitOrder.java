@@ -58,7 +58,8 @@ public final class HitOrder implements Comparator<List<SortValue>> {
   }
 
   private void add(String name, SortField key, boolean isText) {
-    if (!names.contains(name)) {
+    // A list has another value in each direction. Any other field decides nothing a second time.
+    if (key instanceof SortedSetSortField ? !keys.contains(key) : !names.contains(name)) {
       names.add(name);
       keys.add(key);
       areTexts.add(isText);

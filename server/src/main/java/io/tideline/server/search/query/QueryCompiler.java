@@ -293,7 +293,8 @@ final class QueryCompiler {
           path + ".south_west.latitude",
           southWest.getLatitude(),
           "at most " + northEast.getLatitude(),
-          "lies north of north_east; swap the latitudes");
+          "is %s, north of the %s of north_east; swap the latitudes"
+              .formatted(southWest.getLatitude(), northEast.getLatitude()));
     }
     // Points are rounded down in the index. So are the edges, or a point on one would be outside.
     return LatLonPoint.newBoxQuery(

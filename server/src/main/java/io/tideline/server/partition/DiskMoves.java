@@ -51,7 +51,7 @@ public final class DiskMoves {
       // The largest first: then few relieve a full disk.
       for (PartitionReplica replica :
           partitions.replicas().stream()
-              .sorted(Comparator.comparingLong(PartitionReplica::tableBytes).reversed())
+              .sorted(Comparator.comparingLong(PartitionReplica::fileBytes).reversed())
               .toList()) {
         long id = replica.partitionId();
         if (!resting.containsKey(id) && isCalm(image, replica)) {
@@ -80,7 +80,7 @@ public final class DiskMoves {
   private void move(PartitionReplica replica, StorageType type) throws InterruptedException {
     long id = replica.partitionId();
     try {
-      Optional<PartitionDisks.Disk> to = partitions.disks().better(id, type, replica.tableBytes());
+      Optional<PartitionDisks.Disk> to = partitions.disks().better(id, type, replica.fileBytes());
       if (to.isPresent()) {
         partitions.changeDisk(id, to.get());
         LOG.info("partition {} is on {} now", id, to.get());

@@ -46,7 +46,7 @@ final class IndexCopy {
     try {
       return copy(Long.MAX_VALUE);
     } catch (IOException e) {
-      LOG.debug("{} has changed while it was copied", from, e);
+      LOG.debug("{} is not copied yet: it has changed meanwhile, or there is no room", from, e);
       return 0;
     }
   }
@@ -95,6 +95,9 @@ final class IndexCopy {
 
   private void copy(Path source, Path target) throws IOException, InterruptedException {
     Files.createDirectories(Objects.requireNonNull(target.getParent()));
+    if (to.toFile().getUsableSpace() - source.toFile().length() < transfers.reserveBytes()) {
+      throw new IOException("the other disk has no room for " + source);
+    }
     try (FileChannel in = FileChannel.open(source);
         FileChannel out =
             FileChannel.open(target, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {

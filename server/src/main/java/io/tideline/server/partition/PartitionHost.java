@@ -585,7 +585,7 @@ public final class PartitionHost {
 
   /** Links do not leave a disk. */
   private void bringTogether(long left, long right) throws IOException, InterruptedException {
-    PartitionDisks.Disk to = disks.common(left, tableBytes(left), right, tableBytes(right));
+    PartitionDisks.Disk to = disks.common(left, fileBytes(left), right, fileBytes(right));
     for (long id : List.of(left, right)) {
       if (!disks.of(id).equals(to)) {
         changeDisk(id, to);
@@ -593,8 +593,8 @@ public final class PartitionHost {
     }
   }
 
-  private long tableBytes(long partitionId) {
-    return find(partitionId).map(PartitionReplica::tableBytes).orElse(0L);
+  private long fileBytes(long partitionId) {
+    return find(partitionId).map(PartitionReplica::fileBytes).orElse(0L);
   }
 
   /**

@@ -378,6 +378,11 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     return engine.get().liveBytes();
   }
 
+  /** Bytes of tables and indexes: what it takes of a disk. */
+  public long fileBytes() {
+    return tableBytes() + indexes().map(PartitionIndexes::bytes).orElse(0L);
+  }
+
   @Override
   public PartitionLoad load() {
     return load;

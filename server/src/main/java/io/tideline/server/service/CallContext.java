@@ -76,6 +76,7 @@ final class CallContext {
 
   private int pauses;
   private volatile boolean isHeavy;
+  private volatile boolean isLong;
   private volatile boolean isEnded;
 
   /**
@@ -221,12 +222,28 @@ final class CallContext {
 
   /** The request is there: what is reserved from now on is for one attempt to answer it. */
   synchronized void accepted() {
+    beginMoments();
+    requestSmallBytes = smallBytes;
+    requestLargeBytes = largeBytes;
+  }
+
+  private void beginMoments() {
     momentsEnd =
         Deadline.after(
             Math.min(MOMENTS_MILLIS_MAX, millisUntil(callerDeadline) / MOMENTS_SHARE),
             TimeUnit.MILLISECONDS);
-    requestSmallBytes = smallBytes;
-    requestLargeBytes = largeBytes;
+  }
+
+  /** Of a call that may work for seconds: {@link #waitsOut} counts from its first refusal. */
+  void mayTakeLong() {
+    isLong = true;
+  }
+
+  /** Whether a partition is without a leader for a moment only. */
+  static boolean isMomentary(Failure refusal) {
+    return refusal.reason() == ERROR_REASON_PARTITION_UNAVAILABLE
+        && refusal.retryAfterMillis() > 0
+        && refusal.retryAfterMillis() <= MOMENT_MILLIS;
   }
 
   /**
@@ -237,13 +254,11 @@ final class CallContext {
    */
   boolean waitsOut(Failure refusal) throws InterruptedException {
     long hint = refusal.retryAfterMillis();
+    if (isLong && pauses == 0) {
+      beginMoments();
+    }
     Deadline end = momentsEnd;
-    if (forwarded
-        || refusal.reason() != ERROR_REASON_PARTITION_UNAVAILABLE
-        || hint == 0
-        || hint > MOMENT_MILLIS
-        || end == null
-        || end.isExpired()) {
+    if (forwarded || !isMomentary(refusal) || end == null || end.isExpired()) {
       return false;
     }
     // At random, so that many calls do not come back in step.

@@ -57,21 +57,6 @@ final class Forwarding {
 
   private static final long RETRY_AFTER_MILLIS = 100;
 
-  /**
-   * How nodes are asked.
-   *
-   * @param repeatable whether the call may be made again where it is not known what became of it
-   * @param millis how long one is waited for while there are others, if it may
-   * @param entryBytesMax see {@link PeerCalls#ENTRY_BYTES_MAX}
-   */
-  private record Attempts(boolean repeatable, long millis, int entryBytesMax) {
-    static final Attempts WRITE = new Attempts(false, 0, PeerCalls.NO_LIMIT);
-
-    static Attempts read(int entryBytesMax) {
-      return new Attempts(true, ATTEMPT_MILLIS, entryBytesMax);
-    }
-  }
-
   private final Members members;
   private final String nodeId;
   private final Peer peers;
@@ -113,7 +98,7 @@ final class Forwarding {
     if (!isElsewhere(partition, context)) {
       return Optional.empty();
     }
-    byte[] reply = call(partition, method, request, context, Attempts.read(PeerCalls.NO_LIMIT));
+    byte[] reply = call(partition, method, request, context, true, PeerCalls.NO_LIMIT);
     context.reserve(reply.length);
     return Optional.of(new Reply(reply, reply.length));
   }
@@ -142,27 +127,7 @@ final class Forwarding {
       CallContext context,
       int entryBytesMax)
       throws Exception {
-    return parse(
-        call(partition, method, request, context, Attempts.read(entryBytesMax)),
-        method,
-        parser,
-        context);
-  }
-
-  /** As a read; but it may rightly take seconds, so a node has most of the time that is left. */
-  <R> R search(
-      PartitionDescriptor partition,
-      MethodDescriptor<?, R> method,
-      Message request,
-      Parser<R> parser,
-      CallContext context)
-      throws Exception {
-    Attempts attempts = new Attempts(true, context.millisLeft() * 2 / 3, PeerCalls.NO_LIMIT);
-    return parse(call(partition, method, request, context, attempts), method, parser, context);
-  }
-
-  private <R> R parse(
-      byte[] reply, MethodDescriptor<?, R> method, Parser<R> parser, CallContext context) {
+    byte[] reply = call(partition, method, request, context, true, entryBytesMax);
     context.reserve(reply.length);
     context.reserve(
         replySizes
@@ -194,26 +159,29 @@ final class Forwarding {
     if (!isElsewhere(partition, context)) {
       return Optional.empty();
     }
-    byte[] reply = call(partition, method, request, context, Attempts.WRITE);
+    byte[] reply = call(partition, method, request, context, false, PeerCalls.NO_LIMIT);
     return Optional.of(new Reply(reply, reply.length));
   }
 
+  /**
+   * @param repeatable whether the call may be made again where it is not known what became of it
+   */
   private byte[] call(
       PartitionDescriptor partition,
       MethodDescriptor<?, ?> method,
       Message request,
       CallContext context,
-      Attempts attempts)
+      boolean repeatable,
+      int entryBytesMax)
       throws Exception {
     List<Member> holders = holders(partition);
-    try (ReadTurns.Turn turn =
-        attempts.repeatable() ? turns.next(partition.partitionId(), holders) : null) {
+    try (ReadTurns.Turn turn = repeatable ? turns.next(partition.partitionId(), holders) : null) {
       Consumer<Member> prefer = holder -> preferred.put(partition.partitionId(), holder);
       if (turn != null) {
         Collections.swap(holders, 0, holders.indexOf(turn.holder()));
         prefer = _ -> {};
       }
-      return ask(holders, prefer, partition, method, request, context, attempts);
+      return ask(holders, prefer, partition, method, request, context, repeatable, entryBytesMax);
     }
   }
 
@@ -228,18 +196,18 @@ final class Forwarding {
       MethodDescriptor<?, ?> method,
       Message request,
       CallContext context,
-      Attempts attempts)
+      boolean repeatable,
+      int entryBytesMax)
       throws Exception {
-    boolean repeatable = attempts.repeatable();
     byte[] bytes = request.toByteArray();
     Failure failure = nobodyAnswers(partition, holders, "there are none");
     for (int i = 0; i < holders.size(); i++) {
       Member holder = holders.get(i);
       boolean last = !repeatable || i == holders.size() - 1;
-      long millis = last ? context.millisLeft() : Math.min(context.millisLeft(), attempts.millis());
+      long millis = last ? context.millisLeft() : Math.min(context.millisLeft(), ATTEMPT_MILLIS);
       try {
         CompletableFuture<byte[]> call =
-            peers.call(holder, method, bytes, Math.max(1, millis), attempts.entryBytesMax());
+            peers.call(holder, method, bytes, Math.max(1, millis), entryBytesMax);
         byte[] reply = repeatable ? context.awaitRead(call) : context.awaitWrite(call);
         prefer.accept(holder);
         return reply;

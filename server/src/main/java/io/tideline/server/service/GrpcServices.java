@@ -137,7 +137,8 @@ public final class GrpcServices {
             searches.bind(runner),
             new SearchCalls(
                     stores,
-                    new ScatterSearch.Ways(searches, forwarding),
+                    new ScatterSearch.Ways(
+                        searches, new ReplicaSearches(catalog.members(), calls::call)),
                     new IndexDescriptions(catalog.members(), stores, searches, calls))
                 .bind(runner),
             new AdminCalls(

@@ -92,15 +92,18 @@ final class PartitionSearches {
     PartitionDescriptor partition =
         store.partition(request.getPartitionId()).orElseThrow(() -> gone(request.getPartitionId()));
     try (CallContext.Part part = context.part(SearchLimits.MILLIS_MAX)) {
-      return Reply.of(
+      CompiledSearch search = new CompiledSearch(request.getPlan());
+      part.context().reserve(search.heapBytes());
+      byte[] result =
           search(
               store,
               partition,
-              new CompiledSearch(request.getPlan()),
+              search,
               request.getTimelinesList().stream().map(ByteString::toByteArray).toList(),
               request.getBeforeList(),
-              part.context()),
-          context);
+              part.context());
+      context.reserve(result.length);
+      return new Reply(result, result.length);
     }
   }
 
@@ -114,19 +117,19 @@ final class PartitionSearches {
     Check.countAtMost(path, request.getTimelinesCount(), SearchLimits.TIMELINES_MAX, whatToDo);
     Check.bytes(path, plan.getPrefix().size(), Limits.IDENTIFIER_BYTES_MAX, whatToDo);
     HitsPlan hits = plan.getHits();
-    Check.range(path, hits.getPage().getLimit(), 0, SearchLimits.WINDOW_MAX + 1, whatToDo);
+    Check.range(path, hits.getPage().getLimit(), 0, Limits.PAGE_ENTRIES_MAX, whatToDo);
     Check.range(path, hits.getEntriesBefore(), 0, SearchLimits.NEIGHBOURS_MAX, whatToDo);
     Check.range(path, hits.getEntriesAfter(), 0, SearchLimits.NEIGHBOURS_MAX, whatToDo);
     FilterValidator.validate(path, hits.getPage().getProjection());
   }
 
   /**
-   * Searches the replica on this node.
+   * Searches the replica on this node; returns an encoded {@link PartitionResult}.
    *
    * @param timelines as in {@link CompiledSearch#run}, and so is {@code before}
    * @param context has a deadline
    */
-  PartitionResult search(
+  byte[] search(
       StoreDescriptor store,
       PartitionDescriptor partition,
       CompiledSearch search,
@@ -139,22 +142,22 @@ final class PartitionSearches {
     // Before the view: if the replica is opened again in between, these are closed and say so.
     PartitionIndexes indexes = indexes(store, id).orElseThrow(() -> gone(id));
     ReadView rows = new Reads(ReadOptions.getDefaultInstance(), context).view(readable);
-    CompletableFuture<PartitionResult> result =
+    CompletableFuture<byte[]> result =
         indexes
             .view(search.plan().getKind(), search.fields(), rows, timelines)
             .thenCompose(
                 index ->
                     threads.run(
-                        index, () -> search.run(index, timelines, before, context::isOver)));
+                        index,
+                        isOver -> search.run(index, timelines, before, isOver).toByteArray(),
+                        context::isOver));
     try {
-      PartitionResult found = result.get(context.millisLeft(), TimeUnit.MILLISECONDS);
-      context.reserve(found.getSerializedSize());
-      return found;
+      return result.get(context.millisLeft(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
-      throw timedOut(id);
+      throw countTimeout(id);
     } catch (ExecutionException e) {
       throw switch (e.getCause()) {
-        case TimeoutException _ -> timedOut(id);
+        case TimeoutException _ -> countTimeout(id);
         case IndexUnavailableException why -> why.isRebuilding() ? rebuilding(id, why) : gone(id);
         case FailureException failure -> failure;
         case null, default -> e;
@@ -188,13 +191,16 @@ final class PartitionSearches {
         .toException();
   }
 
-  private FailureException timedOut(long partitionId) {
+  private FailureException countTimeout(long partitionId) {
     timeouts.incrementAndGet();
+    return timedOut(partitionId).toException();
+  }
+
+  static Failure timedOut(long partitionId) {
     return Failure.of(
-            ERROR_REASON_DEADLINE_EXCEEDED,
-            "partition %d was not searched within the deadline, which is at most %d ms; narrow the scope or the query, or keep the default order"
-                .formatted(partitionId, SearchLimits.MILLIS_MAX))
-        .toException();
+        ERROR_REASON_DEADLINE_EXCEEDED,
+        "partition %d was not searched within the deadline, which is at most %d ms; narrow the scope or the query, or keep the default order"
+            .formatted(partitionId, SearchLimits.MILLIS_MAX));
   }
 
   /** The indexes of the replicas that run here. */

@@ -1,21 +1,17 @@
 package io.tideline.server.service;
 
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
-
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Context;
-import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.PartitionResult;
 import io.tideline.proto.internal.v1.PartitionSearch;
-import io.tideline.proto.internal.v1.PartitionSearchServiceGrpc;
 import io.tideline.proto.internal.v1.SortValue;
 import io.tideline.proto.v1.PartitionAnswer;
 import io.tideline.proto.v1.PartitionCoverage;
 import io.tideline.proto.v1.SearchCoverage;
 import io.tideline.server.search.query.CompiledSearch;
 import io.tideline.server.search.query.HitPage;
-import io.tideline.server.search.query.SearchLimits;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -26,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One round of a search: asks one replica of each partition, several at a time, and says what the
- * answers cover. The replica on this node is asked first, then those elsewhere.
+ * answers cover.
  *
  * <p>Threading: {@link #run} is called once, and blocks.
  */
@@ -39,7 +35,7 @@ final class ScatterSearch {
   private static final int DETAILS_MAX = 20;
 
   /** What the searches of a node use. */
-  record Ways(PartitionSearches here, Forwarding elsewhere) {}
+  record Ways(PartitionSearches here, ReplicaSearches replicas) {}
 
   /** Joins what partitions answer. Called by one thread at a time. */
   interface Gather {
@@ -92,6 +88,7 @@ final class ScatterSearch {
 
   /** Returns when all partitions have answered or failed; throws unless the search goes on then. */
   void run() {
+    context.reserve(search.heapBytes());
     if (shares.size() == 1) {
       work();
     } else {
@@ -112,40 +109,27 @@ final class ScatterSearch {
     for (int i = next.getAndIncrement();
         i < shares.size() && fatal == null;
         i = next.getAndIncrement()) {
-      try (CallContext.Part part = context.part(SearchLimits.MILLIS_MAX)) {
-        add(i, ask(shares.get(i), part.context()));
+      try {
+        add(i, ask(shares.get(i)));
       } catch (Throwable e) {
         fail(i, CallErrors.toFailure(e));
       }
     }
   }
 
-  private PartitionResult ask(Scope.Share share, CallContext part) throws Exception {
-    part.refuseIfOver();
-    PartitionDescriptor partition = share.partition();
+  private byte[] ask(Scope.Share share) throws Exception {
     List<SortValue> before = horizon();
-    if (!ways.elsewhere().hasReplica(partition)) {
-      return askElsewhere(share, before, part);
-    }
-    try {
-      return ways.here().search(store, partition, search, share.timelines(), before, part);
-    } catch (Exception e) {
-      Failure here = CallErrors.toFailure(e);
-      if (!isOfPartition(here) || part.isOver() || ways.elsewhere().holders(partition).isEmpty()) {
-        throw here.toException();
-      }
-      try {
-        return askElsewhere(share, before, part);
-      } catch (FailureException there) {
-        // That others do not answer says less than why this one cannot.
-        boolean saysMore = there.failure().reason() != ERROR_REASON_PARTITION_UNAVAILABLE;
-        throw saysMore ? there : here.toException();
-      }
-    }
+    return ways.replicas()
+        .search(
+            share.partition(),
+            within ->
+                ways.here()
+                    .search(store, share.partition(), search, share.timelines(), before, within),
+            () -> request(share, before),
+            context);
   }
 
-  private PartitionResult askElsewhere(Scope.Share share, List<SortValue> before, CallContext part)
-      throws Exception {
+  private PartitionSearch request(Scope.Share share, List<SortValue> before) {
     PartitionSearch.Builder request =
         PartitionSearch.newBuilder()
             .setStore(store.name())
@@ -154,23 +138,19 @@ final class ScatterSearch {
             .setPlan(search.plan())
             .addAllBefore(before);
     share.timelines().forEach(one -> request.addTimelines(UnsafeByteOperations.unsafeWrap(one)));
-    return ways.elsewhere()
-        .search(
-            share.partition(),
-            PartitionSearchServiceGrpc.getSearchPartitionMethod(),
-            request.build(),
-            PartitionResult.parser(),
-            part);
+    return request.build();
   }
 
   private synchronized List<SortValue> horizon() {
     return gather.horizon();
   }
 
-  private synchronized void add(int place, PartitionResult result) {
+  /** One answer at a time is parsed: groups take many times their bytes. */
+  private synchronized void add(int place, byte[] answer) throws InvalidProtocolBufferException {
+    PartitionResult result = PartitionResult.parseFrom(answer);
     positions[place] = result.getPosition();
     try {
-      long bytes = gather.add(result);
+      long bytes = answer.length + gather.add(result);
       if (bytes > reservedBytes) {
         context.reserve(bytes - reservedBytes);
         reservedBytes = bytes;
@@ -182,19 +162,9 @@ final class ScatterSearch {
 
   private synchronized void fail(int place, Failure failure) {
     failures.put(place, failure);
-    if (fatal == null && !(allowsPartial && isOfPartition(failure))) {
+    if (fatal == null && !(allowsPartial && ReplicaSearches.isOfPartition(failure))) {
       fatal = failure;
     }
-  }
-
-  /**
-   * Whether it says nothing against the search, so that other replicas or partitions may answer.
-   */
-  private static boolean isOfPartition(Failure failure) {
-    return switch (ErrorMapper.code(failure.reason())) {
-      case UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, DATA_LOSS, INTERNAL -> true;
-      default -> false;
-    };
   }
 
   /** Why partitions have not answered. */

@@ -168,6 +168,7 @@ final class SearchCalls {
   }
 
   private Reply answer(Asked asked, Search search, CallContext context) throws Exception {
+    context.mayTakeLong();
     boolean isCurrent = false;
     while (true) {
       long left = context.millisLeft();
@@ -266,6 +267,7 @@ final class SearchCalls {
     private final StoreDescriptor store;
     private final IndexSchema schema;
     private final Scope scope;
+    private SearchCoverage coverage = SearchCoverage.getDefaultInstance();
 
     /**
      * @param failures gets why partitions are not in the answer
@@ -287,29 +289,29 @@ final class SearchCalls {
           .setQuery(asked.query());
     }
 
+    /** Returns what it covers; or what an earlier one did, if that was partial. */
     SearchCoverage scatter(CompiledSearch search, ScatterSearch.Gather gather) {
-      return scatter(search, gather, asked.allowsPartial());
-    }
-
-    private SearchCoverage scatter(
-        CompiledSearch search, ScatterSearch.Gather gather, boolean allowsPartial) {
       ScatterSearch scatter =
-          new ScatterSearch(ways, store, scope, search, gather, allowsPartial, context);
+          new ScatterSearch(ways, store, scope, search, gather, asked.allowsPartial(), context);
       scatter.run();
       failures.addAll(scatter.failures());
-      return scatter.coverage();
+      SearchCoverage now = scatter.coverage();
+      coverage = coverage.getPartial() && !now.getPartial() ? coverage : now;
+      return coverage;
     }
 
-    /** The first hits, without their rows. Never partial: the answer could not tell of it. */
+    /** The first hits, without their rows; a page at a time, which bounds what partitions sort. */
     List<PartitionHit> keys(List<SortKey> sort, int count) {
       List<PartitionHit> keys = new ArrayList<>();
       List<SortValue> after = List.of();
       do {
         HitsPlan.Builder hits = HitsPlan.newBuilder().setKeysOnly(true).addAllAfter(after);
-        hits.getPageBuilder().addAllSort(sort).setLimit(count - keys.size());
+        hits.getPageBuilder()
+            .addAllSort(sort)
+            .setLimit(Math.min(Limits.PAGE_ENTRIES_MAX, count - keys.size()));
         CompiledSearch search = new CompiledSearch(plan().setHits(hits).build());
         HitPage page = search.newPage();
-        var _ = scatter(search, gather(page), false);
+        var _ = scatter(search, gather(page));
         keys.addAll(page.hits());
         after = page.horizon();
       } while (keys.size() < count && !after.isEmpty());

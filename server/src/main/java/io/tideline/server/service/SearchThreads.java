@@ -3,80 +3,127 @@ package io.tideline.server.service;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SEARCH_BUSY;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.grpc.Deadline;
+import io.tideline.server.search.IdleThreads;
 import io.tideline.server.search.index.IndexView;
-import io.tideline.server.search.query.SearchLimits;
-import java.util.concurrent.ArrayBlockingQueue;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 
 /**
  * The threads that search indexes. They are few, so that searches leave processors to reads and
  * writes; and they are platform threads, which are preempted and keep their analyzers.
  *
+ * <p>Every search begins in the quick lane. One that turns out to be long is given up there and
+ * begins again in the slow lane, so that short searches never wait for seconds.
+ *
  * <p>Threading: safe for many threads.
  */
 final class SearchThreads implements AutoCloseable {
 
-  /** Each holds a view of an engine. With ordinary searches it is a fraction of a second's work. */
+  /** In each lane. Each holds a view of an engine; short ones are a fraction of a second's work. */
   private static final int WAITING_MAX = 1_000;
 
+  /** Processor time that makes a search long: a hundred times that of an ordinary one. */
+  private static final long QUICK_CPU_MILLIS = 50;
+
+  /** The same for one that waits for a disk. */
+  private static final long QUICK_MILLIS = 1_000;
+
   private static final long RETRY_AFTER_MILLIS = 100;
-  private static final long IDLE_SECONDS = 60;
 
-  private final ThreadPoolExecutor pool;
+  private static final ThreadMXBean CPU = ManagementFactory.getThreadMXBean();
 
-  SearchThreads() {
-    // Two at least, or one slow search would stop all others.
-    int threads = Math.max(2, Runtime.getRuntime().availableProcessors() / 2);
-    pool =
-        new ThreadPoolExecutor(
-            threads,
-            threads,
-            IDLE_SECONDS,
-            TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(WAITING_MAX),
-            Thread.ofPlatform().daemon().name("search-", 0).factory());
-    pool.allowCoreThreadTimeOut(true);
+  /** A search that can be begun again. */
+  interface Search<T> {
+    /**
+     * @throws TimeoutException once {@code isOver} says so
+     */
+    T run(BooleanSupplier isOver) throws Exception;
   }
 
-  /** Runs a search of an index, and closes that in any case. Refuses with SEARCH_BUSY. */
-  <T> CompletableFuture<T> run(IndexView index, Callable<T> search) {
+  private final int processors = Runtime.getRuntime().availableProcessors();
+  private final ThreadPoolExecutor quick =
+      IdleThreads.pool("search-", Math.max(2, processors / 2), WAITING_MAX);
+  private final ThreadPoolExecutor slow =
+      IdleThreads.pool("search-slow-", Math.max(1, processors / 2), WAITING_MAX);
+
+  /**
+   * Runs a search of an index, and closes that in any case.
+   *
+   * @param isOver whether nobody waits for it any more
+   * @return fails with SEARCH_BUSY, or with what the search throws
+   */
+  <T> CompletableFuture<T> run(IndexView index, Search<T> search, BooleanSupplier isOver) {
     CompletableFuture<T> result = new CompletableFuture<>();
+    execute(
+        quick,
+        result,
+        () -> {
+          BooleanSupplier isLong = isLong();
+          try {
+            result.complete(search.run(() -> isOver.getAsBoolean() || isLong.getAsBoolean()));
+          } catch (TimeoutException e) {
+            if (isOver.getAsBoolean()) {
+              throw e;
+            }
+            execute(slow, result, () -> result.complete(search.run(isOver)));
+          }
+          return null;
+        });
+    return result.whenComplete((found, failure) -> index.close());
+  }
+
+  /** Whether the search that this thread begins now has become long. */
+  private static BooleanSupplier isLong() {
+    // The processor time is asked of the system, so not before it can be up.
+    Deadline earliest = Deadline.after(QUICK_CPU_MILLIS, TimeUnit.MILLISECONDS);
+    Deadline latest = Deadline.after(QUICK_MILLIS, TimeUnit.MILLISECONDS);
+    long cpuEnd = CPU.getCurrentThreadCpuTime() + TimeUnit.MILLISECONDS.toNanos(QUICK_CPU_MILLIS);
+    return () ->
+        earliest.isExpired() && (latest.isExpired() || CPU.getCurrentThreadCpuTime() > cpuEnd);
+  }
+
+  private static void execute(Executor lane, CompletableFuture<?> result, Callable<?> task) {
     try {
-      pool.execute(
+      lane.execute(
           () -> {
-            try (index) {
-              result.complete(search.call());
+            try {
+              task.call();
             } catch (Throwable e) {
               result.completeExceptionally(e);
             }
           });
     } catch (RejectedExecutionException e) {
-      index.close();
-      throw Failure.of(
-              ERROR_REASON_SEARCH_BUSY,
-              WAITING_MAX
-                  + " searches of partitions wait on this node; retry later, with fewer at once")
-          .withLimit(Integer.toString(WAITING_MAX))
-          .withRetryAfterMillis(RETRY_AFTER_MILLIS)
-          .toException();
+      result.completeExceptionally(
+          Failure.of(
+                  ERROR_REASON_SEARCH_BUSY,
+                  WAITING_MAX
+                      + " searches of partitions wait on this node; retry later, with fewer at once")
+              .withLimit(Integer.toString(WAITING_MAX))
+              .withRetryAfterMillis(RETRY_AFTER_MILLIS)
+              .toException());
     }
-    return result;
   }
 
   int waiting() {
-    return pool.getQueue().size();
+    return quick.getQueue().size() + slow.getQueue().size();
   }
 
   /** After the calls have ended, which ends their searches; before the engines' memory is freed. */
   @Override
   public void close() {
-    pool.shutdown();
-    var _ =
-        Uninterruptibles.awaitTerminationUninterruptibly(
-            pool, SearchLimits.MILLIS_MAX, TimeUnit.MILLISECONDS);
+    for (ThreadPoolExecutor lane : List.of(quick, slow)) {
+      lane.shutdown();
+      Uninterruptibles.awaitTerminationUninterruptibly(lane);
+    }
   }
 }

@@ -103,6 +103,9 @@ public final class ArrivedSnapshot {
     try {
       if (hasIndexes) {
         IndexFiles.replace(engine, IndexFetch.beside(staging));
+      } else {
+        // They are of the content that was given up.
+        IndexFiles.delete(engine.resolve(IndexFiles.DIRECTORY));
       }
     } catch (IOException e) {
       LOG.warn("{}: the indexes of the snapshot are not installed, but built", engine, e);

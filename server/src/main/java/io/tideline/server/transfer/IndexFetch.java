@@ -1,5 +1,6 @@
 package io.tideline.server.transfer;
 
+import io.grpc.Status;
 import io.grpc.StatusException;
 import io.tideline.proto.internal.v1.SnapshotIndexFile;
 import io.tideline.server.search.index.IndexFiles;
@@ -75,7 +76,11 @@ final class IndexFetch {
         copy(missing(files));
         return true;
       }
-    } catch (IOException e) {
+    } catch (IOException | StatusException e) {
+      if (e instanceof StatusException told
+          && told.getStatus().getCode() != Status.Code.DATA_LOSS) {
+        throw told;
+      }
       LOG.warn(
           "the indexes of a snapshot are not copied to {}, but built: {}", directory, e.toString());
     }

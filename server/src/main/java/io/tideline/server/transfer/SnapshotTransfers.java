@@ -338,6 +338,11 @@ public final class SnapshotTransfers implements AutoCloseable {
     shared.rate().pass(bytes);
   }
 
+  /** What copies leave free of a disk. */
+  public long reserveBytes() {
+    return shared.limits().reserveBytes();
+  }
+
   /** Bytes of files sent since the start. */
   public long sentBytes() {
     return service.sentBytes();

@@ -49,7 +49,9 @@ import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -243,8 +245,8 @@ final class SearchQueriesTest {
     finds(query().setWildcard(pattern("files", "?.t*xt")), "a2");
     finds(query().setWildcard(pattern("files", "c.?\\*")));
     finds(query().setRange(range("sender", "ana", "cy").setExcludeFrom(true)), "a2", "z1");
-    finds(query().setPrefix(pattern("sender", "x".repeat(4_096))));
-    finds(query().setRange(range("sender", "x".repeat(4_096), "y".repeat(4_096))));
+    finds(query().setPrefix(pattern("sender", "x".repeat(1_024))));
+    finds(query().setRange(range("sender", "x".repeat(1_024), "y".repeat(1_024))));
   }
 
   private static RangeQuery.Builder range(String field, Object from, Object to) {
@@ -447,6 +449,46 @@ final class SearchQueriesTest {
         ERROR_REASON_OUT_OF_RANGE,
         "page.offset",
         store.request(ALL).setPage(SearchPage.newBuilder().setOffset(1_000_000_000)));
+  }
+
+  private static SearchMessagesRequest.Builder anyOf(int count, IntFunction<Query.Builder> query) {
+    BoolQuery.Builder any = BoolQuery.newBuilder();
+    IntStream.range(0, count).mapToObj(query).forEach(any::addShould);
+    return request(query().setBool(any));
+  }
+
+  @Test
+  void queriesThatWouldFillTheHeapAreRefusedByName() {
+    String varied =
+        IntStream.range(0, 500)
+            .mapToObj(i -> Character.toString(0x80 + (i * 37 % 0x780)))
+            .collect(Collectors.joining());
+    refuses(
+        ERROR_REASON_TOO_MANY,
+        "query",
+        anyOf(100, i -> query().setPrefix(pattern("sender", varied + i))));
+    refuses(
+        ERROR_REASON_TOO_MANY,
+        "query",
+        anyOf(1_000, i -> query().setWildcard(pattern("sender", i + "ab*a?????????"))));
+    refuses(ERROR_REASON_TOO_MANY, "query", anyOf(5, i -> typed("w" + i + "-x")));
+    refuses(ERROR_REASON_TOO_MANY, "query.phrase.text", request(phrase("a ".repeat(33), 1)));
+  }
+
+  @Test
+  void aMessageWithTooManyValuesIsIndexedWithoutThem() {
+    Searches lists = Searches.create(node, "lists", SCHEMA);
+    lists.append(
+        "a",
+        "files",
+        Collections.nCopies(15_000, ""),
+        "sender",
+        Collections.nCopies(15_000, ""),
+        "text",
+        "found");
+
+    assertThat(lists.names(term("_dirty", "sender"))).containsExactly("a1");
+    assertThat(lists.names(match("found"))).containsExactly("a1");
   }
 
   private static Query nested(int depth) {

@@ -19,6 +19,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.tideline.proto.v1.AggregateRequest;
+import io.tideline.proto.v1.BoolQuery;
 import io.tideline.proto.v1.DeleteRequest;
 import io.tideline.proto.v1.DeleteTimelineRequest;
 import io.tideline.proto.v1.DescribeStoreRequest;
@@ -33,6 +34,7 @@ import io.tideline.proto.v1.MetricValue;
 import io.tideline.proto.v1.PartitionAnswer;
 import io.tideline.proto.v1.PartitionCoverage;
 import io.tideline.proto.v1.PutRequest;
+import io.tideline.proto.v1.Query;
 import io.tideline.proto.v1.RecallRequest;
 import io.tideline.proto.v1.SearchMessagesRequest;
 import io.tideline.proto.v1.SearchMessagesResponse;
@@ -58,6 +60,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -363,6 +366,17 @@ final class SearchScenariosTest {
               PartitionAnswer.PARTITION_ANSWER_COMPLETE,
               PartitionAnswer.PARTITION_ANSWER_REBUILDING);
 
+      assertThat(
+              store
+                  .search(
+                      store
+                          .request(ALL)
+                          .setAllowPartial(true)
+                          .setPage(SearchPage.newBuilder().setOffset(1)))
+                  .getCoverage()
+                  .getPartial())
+          .isTrue();
+
       Files.delete(inTheWay);
       store.awaitReady();
       assertThat(store.total(ALL)).isEqualTo(2);
@@ -384,6 +398,38 @@ final class SearchScenariosTest {
     }
 
     assertThat(store.total(match("hit"))).isEqualTo(3_000);
+  }
+
+  @Test
+  void longSearchesHoldNoShortOneUpAndEndWithTheirCallers() throws Exception {
+    Searches store = Searches.create(node, "slow", CHAT);
+    for (int i = 0; i < 20; i++) {
+      store.append("a", "text", "a ".repeat(50_000));
+    }
+    store.append("b", "text", "quick");
+    BoolQuery.Builder phrases = BoolQuery.newBuilder();
+    IntStream.range(1, 30)
+        .forEach(
+            slop ->
+                phrases
+                    .addShouldBuilder()
+                    .getPhraseBuilder()
+                    .setField("text")
+                    .setText("a ".repeat(32))
+                    .setSlop(slop));
+    SearchMessagesRequest.Builder slow = store.request(Query.newBuilder().setBool(phrases).build());
+    slow.getPageBuilder().addSortBuilder().setField("_score");
+    List<Future<SearchMessagesResponse>> running =
+        Stream.<Future<SearchMessagesResponse>>generate(
+                () -> SearchServiceGrpc.newFutureStub(node.channel()).searchMessages(slow.build()))
+            .limit(4)
+            .toList();
+    await().until(() -> metric(node, "tideline_search_waiting") > 0);
+
+    assertThat(store.names(match("quick"))).containsExactly("b1");
+    assertThat(running).noneMatch(Future::isDone);
+    running.forEach(search -> search.cancel(true));
+    await().until(() -> metric(node, "tideline_search_waiting") == 0);
   }
 
   /** A start has a new leader, whose first entry has no command. */

@@ -88,6 +88,7 @@ final class SearchTextTest {
           ข้าว               | กินข้าวหรือยัง           | กินขาว
           ΟΔΟΣ              | η οδος                | η οδο
           हिंदी              | मैं हिंदी बोलता           | मैं हिंद बोलता
+          🇺🇸                | 🇩🇪🇺🇸                  | 🇦🇺🇸🇪
           """)
   void pairs(String query, String found, String missed) {
     store.append(query, "text", found);

@@ -197,7 +197,8 @@ public final class Documents {
             ? List.of(value.getStringValue())
             : value.getStringListValue().getValuesList();
     boolean isText = field.getType() == IndexFieldType.INDEX_FIELD_TYPE_TEXT;
-    if (strings.size() > Fields.LIST_VALUES_MAX || (!isText && !areKeywords(strings))) {
+    int values = document.size() + (strings.size() * (field.getSuffixes() ? 2 : 1));
+    if ((strings.size() > 1 && values > Fields.VALUES_MAX) || (!isText && !areKeywords(strings))) {
       return false;
     }
     String name = field.getName();

@@ -45,8 +45,10 @@ public final class Fields {
   /** Names, mail addresses and most URLs fit; what is longer is text. */
   public static final int KEYWORD_BYTES_MAX = 1_024;
 
-  /** More than the members of the largest fan-out; each takes some hundred bytes of heap. */
-  static final int LIST_VALUES_MAX = 16_384;
+  /**
+   * Of a document: thrice the members of the largest fan-out. Each takes a hundred bytes of heap.
+   */
+  static final int VALUES_MAX = 32_000;
 
   /** Lucene stops early only where a search is sorted as the index is, ties included. */
   private static final Sort NEWEST_FIRST =

@@ -28,6 +28,12 @@ final class IndexBuild {
   /** Rows of a slice: some tens of milliseconds, for which searches and other indexes wait. */
   private static final int SLICE_ROWS = 2_000;
 
+  /** The first slice waits for no other build: enough for an index that is nearly empty. */
+  private static final int FIRST_SLICE_ROWS = 200;
+
+  /** A slice is longer by what was written since the last one, but at most by so much. */
+  private static final int EXTRA_ROWS_MAX = 20_000;
+
   /** A row of so many bytes counts twice. */
   private static final int ROW_BYTES = 256;
 
@@ -50,6 +56,8 @@ final class IndexBuild {
   /** What is left of the present slice, in rows. */
   private long left;
 
+  private boolean hasBegun;
+
   IndexBuild(IndexKind kind, OpenIndex index) {
     this.kind = kind;
     this.index = index;
@@ -57,6 +65,10 @@ final class IndexBuild {
 
   OpenIndex index() {
     return index;
+  }
+
+  boolean hasBegun() {
+    return hasBegun;
   }
 
   long timelinesBuilt() {
@@ -87,7 +99,8 @@ final class IndexBuild {
    * @return whether the index is complete
    */
   boolean advance(ReadView view) throws IOException {
-    left += SLICE_ROWS;
+    left = Math.min(left, EXTRA_ROWS_MAX) + (hasBegun ? SLICE_ROWS : FIRST_SLICE_ROWS);
+    hasBegun = true;
     boolean isComplete =
         count(view) && (kind == IndexKind.INDEX_KIND_META ? scanMeta(view) : scanMessages(view));
     left = 0;

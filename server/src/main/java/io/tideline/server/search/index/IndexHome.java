@@ -31,7 +31,6 @@ final class IndexHome {
   private final ReentrantLock lock = new ReentrantLock();
 
   private volatile @Nullable StoredIndex stored;
-  private boolean isUnverified;
 
   /**
    * @param partition its directory
@@ -58,7 +57,7 @@ final class IndexHome {
       if (stored == null) {
         stored = usable(directory, fedFrom);
         if (stored != null) {
-          isUnverified = true;
+
           continue;
         }
       }
@@ -66,17 +65,13 @@ final class IndexHome {
     }
   }
 
-  /** True once for an index that was found: its checksums have not been verified since. */
-  boolean takeUnverified() {
-    boolean was = isUnverified;
-    isUnverified = false;
-    return was;
-  }
-
   private @Nullable StoredIndex usable(Path directory, long fedFrom) {
     try {
       StoredIndex found = StoredIndex.read(directory, partitionId);
       if (found.commit().position() >= fedFrom) {
+        if (found.inheritance() == null) {
+          Inheritance.clear(directory); // What a crash has left of it.
+        }
         return found;
       }
       LOG.info(

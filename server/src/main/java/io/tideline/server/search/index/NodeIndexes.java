@@ -1,11 +1,12 @@
 package io.tideline.server.search.index;
 
+import io.tideline.server.search.IdleThreads;
+import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -33,7 +34,7 @@ public final class NodeIndexes implements AutoCloseable {
    *
    * @param feedBytes heap for changes that wait to be indexed
    * @param bufferBytes heap for what is indexed but not in files yet
-   * @param diskReserveBytes no index is built where less is free
+   * @param diskReserveBytes no index is built or merged where less is free
    * @param idleMillis an index that nobody has used for so long is closed
    * @param gateMillis longest wait of a flush for an index's commit
    */
@@ -52,12 +53,16 @@ public final class NodeIndexes implements AutoCloseable {
     /** Many times what backlog and commit take. The threads that flush serve all partitions. */
     private static final long GATE_MILLIS = 2_000;
 
-    /** A twentieth of a large heap; of a small one at most three sixteenths. */
+    /**
+     * A twentieth of a large heap; of a small one at most three sixteenths.
+     *
+     * @param diskReserveBytes below which writes are refused: indexes stop at twice that
+     */
     public static Budget of(long heapBytes, long diskReserveBytes) {
       return new Budget(
           Math.min(FEED_BYTES_MAX, heapBytes / 16),
           Math.min(Math.max(BUFFER_BYTES_MIN, heapBytes / 20), heapBytes / 8),
-          diskReserveBytes,
+          2 * diskReserveBytes,
           IDLE_MILLIS,
           GATE_MILLIS);
     }
@@ -79,9 +84,6 @@ public final class NodeIndexes implements AutoCloseable {
 
   private static final long TICK_MILLIS = 1_000;
 
-  /** Threads that have had no work for so long end. */
-  private static final long THREAD_IDLE_SECONDS = 60;
-
   /** Below this, merges take a fraction of a second, and must not wait for larger ones. */
   private static final long SMALL_MERGE_BYTES = 16L << 20;
 
@@ -90,6 +92,8 @@ public final class NodeIndexes implements AutoCloseable {
   private final ThreadPoolExecutor indexers;
   private final ThreadPoolExecutor smallMerges;
   private final ThreadPoolExecutor largeMerges;
+  private final ThreadPoolExecutor verifier = pool("index-verify-", 1);
+  private final BuildQueue builds;
   private final ScheduledThreadPoolExecutor timer =
       new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name("index-tick").factory());
   private final AtomicBoolean ticking = new AtomicBoolean();
@@ -106,21 +110,13 @@ public final class NodeIndexes implements AutoCloseable {
     int processors = Runtime.getRuntime().availableProcessors();
     // Two at least: a commit waits for the disk.
     this.indexers = pool("indexer-", Math.max(2, processors / 2));
+    this.builds = new BuildQueue(indexers.getCorePoolSize() / 2);
     this.smallMerges = pool("index-merge-", Math.max(1, processors / 4));
     this.largeMerges = pool("index-merge-large-", Math.max(1, processors / 4));
   }
 
   private static ThreadPoolExecutor pool(String name, int threads) {
-    ThreadPoolExecutor pool =
-        new ThreadPoolExecutor(
-            threads,
-            threads,
-            THREAD_IDLE_SECONDS,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            Thread.ofPlatform().daemon().name(name, 0).factory());
-    pool.allowCoreThreadTimeOut(true);
-    return pool;
+    return IdleThreads.pool(name, threads, Integer.MAX_VALUE);
   }
 
   Budget budget() {
@@ -135,7 +131,20 @@ public final class NodeIndexes implements AutoCloseable {
     return indexers;
   }
 
-  /** For background work that reads so many bytes. */
+  BuildQueue builds() {
+    return builds;
+  }
+
+  Executor verifier() {
+    return verifier;
+  }
+
+  /** What indexes may still write to the disk of a directory; may be negative. */
+  long roomBytes(Path directory) {
+    return directory.toFile().getUsableSpace() - budget.diskReserveBytes();
+  }
+
+  /** For merges that read so many bytes. */
   Executor merges(long bytes) {
     return bytes < SMALL_MERGE_BYTES ? smallMerges : largeMerges;
   }
@@ -244,5 +253,6 @@ public final class NodeIndexes implements AutoCloseable {
     indexers.shutdown();
     smallMerges.shutdown();
     largeMerges.shutdown();
+    verifier.shutdown();
   }
 }

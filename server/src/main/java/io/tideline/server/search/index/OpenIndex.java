@@ -1,11 +1,15 @@
 package io.tideline.server.search.index;
 
+import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.Engine;
+import io.tideline.lsm.ReadView;
+import io.tideline.lsm.UnreadableException;
 import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexSchema;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -21,10 +25,11 @@ import org.apache.lucene.index.IndexWriterConfig;
 import org.apache.lucene.index.IndexableField;
 import org.apache.lucene.index.LeafReader;
 import org.apache.lucene.index.LeafReaderContext;
+import org.apache.lucene.index.SegmentReader;
 import org.apache.lucene.index.Term;
-import org.apache.lucene.index.TieredMergePolicy;
 import org.apache.lucene.search.TermRangeQuery;
 import org.apache.lucene.store.Directory;
+import org.apache.lucene.store.IOContext;
 import org.apache.lucene.store.NRTCachingDirectory;
 import org.apache.lucene.util.BytesRef;
 import org.apache.lucene.util.IOUtils;
@@ -47,12 +52,6 @@ final class OpenIndex implements AutoCloseable {
 
   /** Segments of refreshes stay in memory up to this: it halves what a small refresh costs. */
   private static final double CACHED_MEBIBYTES = 1;
-
-  /** A merge of this size takes about a minute, and needs as much room on the disk. */
-  private static final double SEGMENT_MEBIBYTES_MAX = 1_024;
-
-  /** Segments below this are merged as if they had this size. */
-  private static final double SEGMENT_MEBIBYTES_FLOOR = 1;
 
   private static final Logger LOG = LoggerFactory.getLogger(OpenIndex.class);
 
@@ -77,6 +76,7 @@ final class OpenIndex implements AutoCloseable {
   private final Commit base;
   private final Documents documents;
   private final Analyzer analyzer;
+  private final IndexMergePolicy policy;
   private final PooledMerges merges;
   private final NRTCachingDirectory files;
   private final IndexWriter writer;
@@ -105,9 +105,19 @@ final class OpenIndex implements AutoCloseable {
         new Documents(
             setting.kind(), base.schema(), () -> node.count(NodeIndexes.Event.DIRTY_VALUE));
     this.analyzer = documents.newAnalyzer();
+    this.policy =
+        new IndexMergePolicy(setting.engine(), () -> node.roomBytes(directory), this::trims);
     this.merges = new PooledMerges(node, this::failed);
     this.files =
-        new NRTCachingDirectory(IndexFiles.open(directory), CACHED_MEBIBYTES, CACHED_MEBIBYTES);
+        new NRTCachingDirectory(IndexFiles.open(directory), CACHED_MEBIBYTES, CACHED_MEBIBYTES) {
+          /** Only the index of a merged partition is copied from: gigabytes, while writes wait. */
+          @Override
+          public void copyFrom(Directory from, String source, String target, IOContext context)
+              throws IOException {
+            Files.createLink(
+                directory.resolve(target), directory.resolve(Inheritance.RIGHT).resolve(source));
+          }
+        };
     try {
       this.writer = new IndexWriter(files, config(isNew));
     } catch (IOException | RuntimeException e) {
@@ -117,11 +127,6 @@ final class OpenIndex implements AutoCloseable {
   }
 
   private IndexWriterConfig config(boolean isNew) {
-    TieredMergePolicy tiers =
-        new TieredMergePolicy()
-            .setMaxMergedSegmentMB(SEGMENT_MEBIBYTES_MAX)
-            .setFloorSegmentMB(SEGMENT_MEBIBYTES_FLOOR);
-    tiers.setNoCFSRatio(1); // One map for each segment, not nine: Linux allows 65,530.
     IndexWriterConfig config =
         new IndexWriterConfig(analyzer)
             .setOpenMode(
@@ -129,7 +134,7 @@ final class OpenIndex implements AutoCloseable {
             .setCommitOnClose(false)
             .setIndexSort(Fields.order(setting.kind()))
             .setRAMBufferSizeMB(BUFFER_MEBIBYTES)
-            .setMergePolicy(TrimmedRows.leavingOut(tiers, setting.engine(), this::trims))
+            .setMergePolicy(policy)
             .setMergeScheduler(merges)
             .setMaxFullFlushMergeWaitMillis(0);
     return setting.kind() == IndexKind.INDEX_KIND_META
@@ -233,6 +238,20 @@ final class OpenIndex implements AutoCloseable {
     oldestMillis = newestMillis < beforeMillis ? Long.MAX_VALUE : beforeMillis;
   }
 
+  /** Has the segments written anew of which much is trimmed. */
+  void thinOut() throws IOException {
+    try (ReadView rows = setting.engine().view()) {
+      for (LeafReaderContext leaf : refresh().reader().leaves()) {
+        if (TrimmedRows.isThin(leaf.reader(), rows)) {
+          policy.thinOut(((SegmentReader) leaf.reader()).getSegmentName());
+        }
+      }
+    } catch (CorruptionException | UnreadableException e) {
+      LOG.debug("{} keeps its trimmed documents: their heads cannot be read", directory, e);
+    }
+    writer.maybeMerge();
+  }
+
   /** Between two log entries, or the commit would have more than its position says. */
   void commit() throws IOException {
     Commit commit =
@@ -286,7 +305,7 @@ final class OpenIndex implements AutoCloseable {
   void verify(DirectoryReader reader) {
     if (!closed && verifying.compareAndSet(false, true)) {
       reader.incRef();
-      setting.node().merges(Long.MAX_VALUE).execute(() -> verifyNow(reader));
+      setting.node().verifier().execute(() -> verifyNow(reader));
     }
   }
 

@@ -8,6 +8,7 @@ import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexSchema;
 import io.tideline.proto.v1.IndexState;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -52,14 +53,11 @@ final class PartitionIndex {
   /** Searches wait for a build until it is so old: enough for a small one. */
   private static final long BUILD_WAIT_MILLIS = 250;
 
-  /** Pause after the second failure in a row; doubled with each further one. */
-  private static final long RETRY_MILLIS_MIN = 1_000;
+  /** How often an index is looked at for trimmed documents, while there are new trims. */
+  private static final long THINNING_MILLIS = 60_000;
 
-  /** Comes to about a minute. */
-  private static final int RETRY_DOUBLINGS_MAX = 6;
-
-  /** After so long without a failure, the next one is the first. */
-  private static final long FORGET_MILLIS = 600_000;
+  /** Checksums are verified when an index that was found is first opened, and so often. */
+  private static final long VERIFY_MILLIS = Duration.ofDays(7).toMillis();
 
   /** Expired documents are deleted so many times in their time to live, within the bounds below. */
   private static final int EXPIRY_STEPS = 12;
@@ -92,6 +90,13 @@ final class PartitionIndex {
   private volatile long oldestMillis = Long.MAX_VALUE;
   private volatile long searchedAtMillis;
   private volatile boolean isWriteOutAsked;
+  private volatile boolean hasLooked;
+  private volatile boolean isUnverified;
+  private volatile long verifiedAtMillis;
+  private volatile long thinnedAtMillis;
+
+  /** The position of the last trim when it was thinned out. */
+  private volatile long thinnedThrough;
 
   /** From when on searches do not wait for the build under way; never if there is none. */
   private volatile long buildIsLongAtMillis = Long.MAX_VALUE;
@@ -108,15 +113,16 @@ final class PartitionIndex {
 
   private final List<Waiter> waiters = new ArrayList<>();
   private @Nullable IndexBuild build;
-  private boolean hasLooked;
+  private long roomAtBuildBytes;
 
   /** The feed is taken up to here. */
   private long taken;
 
   private long changedAtMillis;
-  private String failure = "";
-  private int failures;
-  private long retryAtMillis;
+  private Failures failures = new Failures();
+
+  /** The schema that {@link #failures} are of: another one is tried at once. */
+  private @Nullable IndexSchema tried;
 
   /**
    * @param from the feed will be offered every batch after this position
@@ -143,7 +149,8 @@ final class PartitionIndex {
     this.taken = from;
     this.searchedAtMillis = node.nowMillis() - node.budget().idleMillis();
     this.changedAtMillis = searchedAtMillis;
-    this.retryAtMillis = searchedAtMillis;
+    this.verifiedAtMillis = node.nowMillis();
+    this.thinnedAtMillis = node.nowMillis();
   }
 
   // --- For other threads ---
@@ -226,7 +233,9 @@ final class PartitionIndex {
     StoredIndex stored = home.stored();
     CompletableFuture<Void> gate = new CompletableFuture<>();
     boolean isDone =
-        stored != null && stored.inheritance() == null && stored.commit().position() >= position;
+        stored == null
+            ? hasLooked && home.stored() == null
+            : stored.inheritance() == null && stored.commit().position() >= position;
     if (isDone || !request(newGates, gate)) {
       gate.complete(null);
     }
@@ -254,9 +263,22 @@ final class PartitionIndex {
 
   /** Called every second. A closed index that is well costs no turn. */
   void tick() {
-    if (serving != null || status.state() != IndexState.INDEX_STATE_READY || isExpiryDue()) {
+    if (serving != null
+        || status.state() != IndexState.INDEX_STATE_READY
+        || isExpiryDue()
+        || isThinningDue()
+        || isVerificationDue()) {
       schedule();
     }
+  }
+
+  private boolean isThinningDue() {
+    return feed.trimmedAt() > thinnedThrough
+        && node.nowMillis() - thinnedAtMillis >= THINNING_MILLIS;
+  }
+
+  private boolean isVerificationDue() {
+    return node.nowMillis() - verifiedAtMillis >= VERIFY_MILLIS;
   }
 
   private boolean isExpiryDue() {
@@ -288,6 +310,7 @@ final class PartitionIndex {
       takeRequests().forEach(gate -> gate.complete(null));
       refuse(IndexUnavailableException.closed());
       publish();
+      node.builds().turnEnded(this, true, false);
     } finally {
       turnLock.unlock();
     }
@@ -305,14 +328,19 @@ final class PartitionIndex {
         }
       }
       List<CompletableFuture<Void>> gates = takeRequests();
+      boolean hadBuild = build != null;
+      boolean mayBuild = hadBuild && node.builds().isGranted(this);
       try {
-        work(!gates.isEmpty());
+        work(!gates.isEmpty(), mayBuild);
         publish();
       } catch (Throwable e) {
         // Also errors: a damaged mapped file throws one, and the partition must go on.
         fail(e);
       } finally {
         gates.forEach(gate -> gate.complete(null));
+        if (hadBuild || build != null) {
+          node.builds().turnEnded(this, mayBuild, build != null);
+        }
         endTurn();
       }
     } finally {
@@ -331,24 +359,30 @@ final class PartitionIndex {
 
   private synchronized void endTurn() {
     isScheduled = false;
-    if (isDue || build != null) {
+    if (isDue) {
       schedule(); // Behind the other indexes.
     }
   }
 
-  private void work(boolean commits) throws IOException {
+  /**
+   * @param mayBuild whether a build that has begun may read its next slice
+   */
+  private void work(boolean commits, boolean mayBuild) throws IOException {
     IndexSchema schema = wanted;
     if (schema == null) {
       drop();
       return;
     }
     prepare(schema);
-    if (waiters.isEmpty() && build == null) {
+    boolean builds = build != null && (mayBuild || !build.hasBegun());
+    if (waiters.isEmpty() && !builds) {
       index(Long.MAX_VALUE);
     } else {
       try (SharedRows rows = new SharedRows(rowsNotBehind())) {
         index(rows.view().state().position().index());
-        advanceBuild(rows.view());
+        if (builds) {
+          advanceBuild(rows.view());
+        }
         answer(rows);
       }
     }
@@ -371,8 +405,16 @@ final class PartitionIndex {
   /** Finds the index on disk, and begins to build one if that is not the wanted one. */
   private void prepare(IndexSchema schema) throws IOException {
     if (!hasLooked) {
-      hasLooked = true;
-      home.find(feed.from());
+      try {
+        home.find(feed.from());
+      } finally {
+        hasLooked = true;
+      }
+      isUnverified = home.stored() != null;
+    }
+    if (!schema.equals(tried)) {
+      tried = schema;
+      failures = new Failures();
     }
     requireWell(serving);
     StoredIndex stored = home.stored();
@@ -383,8 +425,8 @@ final class PartitionIndex {
       closeBuild();
     }
     if (stored != null && stored.commit().schema().equals(schema)) {
-      failure = "";
-    } else if (build == null && node.nowMillis() >= retryAtMillis) {
+      failures.served(node.nowMillis());
+    } else if (build == null && failures.allowBuild(roomBytes(), node.nowMillis())) {
       beginBuild(schema);
     }
   }
@@ -413,10 +455,16 @@ final class PartitionIndex {
       home.commit(index);
       Inheritance.clear(stored.directory());
     }
-    if (home.takeUnverified()) {
-      index.verify(index.refresh().reader());
+    if (isUnverified) {
+      verify(index);
     }
     return index;
+  }
+
+  private void verify(OpenIndex index) throws IOException {
+    isUnverified = false;
+    verifiedAtMillis = node.nowMillis();
+    index.verify(index.refresh().reader());
   }
 
   /** The feed gets a batch a moment before views show it. */
@@ -480,23 +528,17 @@ final class PartitionIndex {
 
   private void beginBuild(IndexSchema schema) {
     try {
-      requireRoom();
+      roomAtBuildBytes = roomBytes();
       Commit empty = Commit.empty(partitionId, taken, schema);
       build = new IndexBuild(kind(), new OpenIndex(setting, home.create(), empty, true));
       buildIsLongAtMillis = node.nowMillis() + BUILD_WAIT_MILLIS;
-      failure = "";
     } catch (IOException | RuntimeException e) {
       failBuild(e);
     }
   }
 
-  private void requireRoom() throws IOException {
-    long usable = engine.directory().toFile().getUsableSpace();
-    long reserve = node.budget().diskReserveBytes();
-    if (usable < reserve) {
-      throw new IOException(
-          "the disk has " + usable + " bytes left and " + reserve + " are kept in reserve");
-    }
+  private long roomBytes() {
+    return node.roomBytes(engine.directory());
   }
 
   private void advanceBuild(ReadView rows) throws IOException {
@@ -507,7 +549,10 @@ final class PartitionIndex {
     StoredIndex old = home.stored();
     try {
       requireWell(building.index());
-      requireRoom();
+      if (roomBytes() < 0) {
+        failures.outgrew(roomAtBuildBytes);
+        throw new IOException("its disk has no room for it");
+      }
       if (!building.advance(rows)) {
         return;
       }
@@ -583,6 +628,14 @@ final class PartitionIndex {
       opened().expire(engine.appliedState().expireBeforeMillis());
       home.commit(opened());
     }
+    if (home.stored() != null && isThinningDue()) {
+      thinnedThrough = feed.trimmedAt();
+      thinnedAtMillis = node.nowMillis();
+      opened().thinOut();
+    }
+    if (home.stored() != null && isVerificationDue()) {
+      verify(opened());
+    }
     if (isWriteOutAsked) {
       writeOut();
     }
@@ -649,12 +702,7 @@ final class PartitionIndex {
   }
 
   private void noteFailure(Throwable cause) {
-    long now = node.nowMillis();
-    failures = now - retryAtMillis > FORGET_MILLIS ? 1 : failures + 1;
-    long pause =
-        failures == 1 ? 0 : RETRY_MILLIS_MIN << Math.min(failures - 2, RETRY_DOUBLINGS_MAX);
-    retryAtMillis = now + pause;
-    failure = cause.toString();
+    long pause = failures.note(cause, node.nowMillis());
     node.count(NodeIndexes.Event.FAILURE);
     LOG.error("the {} has failed and is built again in {} ms", name, pause, cause);
   }
@@ -665,7 +713,7 @@ final class PartitionIndex {
     StoredIndex stored = home.stored();
     OpenIndex.Refreshed last = index == null ? null : index.refreshed();
     IndexState state =
-        !failure.isEmpty()
+        !failures.last().isEmpty()
             ? IndexState.INDEX_STATE_FAILED
             : build != null || stored == null
                 ? IndexState.INDEX_STATE_BUILDING
@@ -679,7 +727,7 @@ final class PartitionIndex {
             0,
             build == null ? 0 : build.timelinesBuilt(),
             build == null ? 0 : build.timelinesTotal(),
-            failure);
+            failures.last());
     oldestMillis =
         index != null
             ? index.oldestMillis()

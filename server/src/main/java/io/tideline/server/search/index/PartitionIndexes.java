@@ -199,6 +199,11 @@ public final class PartitionIndexes implements Follower {
     return index.get().view(fields, rows, timelines);
   }
 
+  /** Size of their files. */
+  public long bytes() {
+    return indexes.stream().mapToLong(index -> index.status().bytes()).sum();
+  }
+
   /** Empty if there is no such index, or no engine at the moment. */
   public Optional<IndexStatus> status(IndexKind kind) {
     return find(kind).map(PartitionIndex::status);
@@ -286,21 +291,31 @@ public final class PartitionIndexes implements Follower {
     return index.get().home().linkTo(stored -> target, end).map(Commit::schema);
   }
 
-  /** Closes the indexes; returns when nothing touches their files or the engine any more. */
+  /**
+   * Commits the indexes and closes them; returns when nothing touches their files or the engine any
+   * more. The engine applies nothing from now on, but may still end a flush.
+   */
   public void detach() {
     Engine old;
     synchronized (this) {
       old = engine;
-      engine = null;
     }
-    if (old == null || indexes.isEmpty()) {
-      return;
+    if (old != null) {
+      awaitDurable(old.appliedState().position());
     }
-    awaitDurable(old.durableState().position()); // If a flush did not wait for it.
+    abandon();
+  }
+
+  /** The same without a commit, as in a crash. */
+  void abandon() {
     List<PartitionIndex> closing;
     synchronized (this) {
+      engine = null;
       closing = indexes;
       indexes = List.of();
+    }
+    if (closing.isEmpty()) {
+      return;
     }
     closing.forEach(node::remove);
     // On a thread that nobody interrupts.

@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
 import org.apache.lucene.index.CodecReader;
 import org.apache.lucene.index.CorruptIndexException;
 import org.apache.lucene.index.DocValues;
@@ -19,7 +18,6 @@ import org.apache.lucene.index.LeafReader;
 import org.apache.lucene.index.LeafReaderContext;
 import org.apache.lucene.index.MergePolicy;
 import org.apache.lucene.index.NumericDocValues;
-import org.apache.lucene.index.OneMergeWrappingMergePolicy;
 import org.apache.lucene.index.SortedDocValues;
 import org.apache.lucene.search.ConstantScoreScorer;
 import org.apache.lucene.search.ConstantScoreWeight;
@@ -50,6 +48,12 @@ final class TrimmedRows {
 
   /** Heads that a merge reads from one view: a view holds memory that writers need. */
   private static final int HEADS_PER_VIEW = 1 << 10;
+
+  /** Documents of a segment that tell its share of trimmed ones, within a tenth. */
+  private static final int SAMPLES = 100;
+
+  /** With more trimmed, a segment is written anew: two documents for each one that goes. */
+  private static final double THIN_SHARE = 1.0 / 3;
 
   private static final Logger LOG = LoggerFactory.getLogger(TrimmedRows.class);
 
@@ -152,25 +156,23 @@ final class TrimmedRows {
     }
   }
 
-  /**
-   * Merges as {@code policy} says, and leaves out what is trimmed by then.
-   *
-   * @param trims whether anything may be
-   */
-  static MergePolicy leavingOut(MergePolicy policy, Engine engine, BooleanSupplier trims) {
-    return new OneMergeWrappingMergePolicy(
-        policy,
-        merge ->
-            new MergePolicy.OneMerge(merge.segments) {
-              @Override
-              public CodecReader wrapForMerge(CodecReader segment) throws IOException {
-                return trims.getAsBoolean() ? withoutTrimmed(segment, engine, this) : segment;
-              }
-            });
+  /** Whether so much of a segment is trimmed that it is worth writing anew; by a sample. */
+  static boolean isThin(LeafReader segment, ReadView view) throws IOException {
+    KeptDocuments kept = new KeptDocuments(view, segment);
+    Bits live = segment.getLiveDocs();
+    int step = Math.max(1, segment.maxDoc() / SAMPLES);
+    int samples = 0;
+    int trimmed = 0;
+    for (int document = step - 1; document < segment.maxDoc(); document += step, samples++) {
+      kept.approximation().advance(document);
+      trimmed += (live == null || live.get(document)) && !kept.matches() ? 1 : 0;
+    }
+    return trimmed > THIN_SHARE * samples;
   }
 
-  private static CodecReader withoutTrimmed(
-      CodecReader segment, Engine engine, MergePolicy.OneMerge merge) throws IOException {
+  /** A segment as a merge is to read it: without what is trimmed by now. */
+  static CodecReader without(CodecReader segment, Engine engine, MergePolicy.OneMerge merge)
+      throws IOException {
     SortedDocValues timelines = DocValues.getSorted(segment, Fields.TIMELINE);
     NumericDocValues ids = DocValues.getNumeric(segment, Fields.ID);
     long[] marks = marks(timelines, engine, merge);

@@ -3,10 +3,16 @@ package io.tideline.server.search.query;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
 
 import com.google.common.base.Utf8;
+import io.tideline.server.search.index.Fields;
+import org.apache.lucene.search.AutomatonQuery;
 import org.apache.lucene.search.IndexSearcher;
+import org.apache.lucene.search.Query;
 
-/** Counts the conditions, words and values of one query, before Lucene sees any of them. */
+/** Counts what one query costs, while it is compiled. */
 final class Clauses {
+
+  /** Of Lucene's objects for a condition or a word. */
+  private static final int CLAUSE_BYTES = 256;
 
   static {
     // Lucene counts on its own, also the filters that are added, and what it rewrites.
@@ -14,6 +20,9 @@ final class Clauses {
   }
 
   private int count;
+  private int expandingPhrases;
+  private int bitsets;
+  private long automataBytes;
 
   void add(int more) {
     count += more;
@@ -26,16 +35,71 @@ final class Clauses {
     }
   }
 
+  /** Counts a query that may collect its documents before it returns any. */
+  Query collecting(Query query) {
+    bitsets++;
+    return query;
+  }
+
+  /** The same, of one that walks through terms. */
+  Query automaton(AutomatonQuery query) {
+    automataBytes += query.ramBytesUsed();
+    if (automataBytes > SearchLimits.AUTOMATA_BYTES_MAX) {
+      throw InvalidSearchException.tooMany(
+          "query",
+          SearchLimits.AUTOMATA_BYTES_MAX,
+          "bytes of compiled patterns and ranges",
+          "use fewer or shorter ones");
+    }
+    return collecting(query);
+  }
+
+  void addExpandingPhrase() {
+    if (++expandingPhrases > SearchLimits.EXPANDING_PHRASES_MAX) {
+      throw InvalidSearchException.tooMany(
+          "query",
+          SearchLimits.EXPANDING_PHRASES_MAX,
+          "phrases with a word that may go on",
+          "split the search");
+    }
+  }
+
+  /** What the compiled query takes. */
+  long heapBytes() {
+    return automataBytes + ((long) count * CLAUSE_BYTES);
+  }
+
+  /** Refuses a query that may take too much heap in a segment of so many documents. */
+  void requireRoom(int documents) {
+    long fitting = (long) SearchLimits.BITSET_BYTES_MAX * Byte.SIZE / Math.max(1, documents);
+    if (bitsets > fitting) {
+      throw InvalidSearchException.tooMany(
+          "query",
+          (int) fitting,
+          "patterns, ranges, places and single characters, too many for an index of this size",
+          "split the search");
+    }
+  }
+
+  /** A pattern or a bound of a keyword, if it is not longer than keywords are. */
+  static String keyword(String path, String text) {
+    return text(path, text, Fields.KEYWORD_BYTES_MAX);
+  }
+
   /** A text of the query, if it is not too long. */
   static String text(String path, String text) {
+    return text(path, text, SearchLimits.TEXT_BYTES_MAX);
+  }
+
+  private static String text(String path, String text, int bytesMax) {
     int bytes = Utf8.encodedLength(text);
-    if (bytes > SearchLimits.TEXT_BYTES_MAX) {
+    if (bytes > bytesMax) {
       throw new InvalidSearchException(
           ERROR_REASON_TOO_LARGE,
           path,
           bytes + " bytes",
-          SearchLimits.TEXT_BYTES_MAX + " bytes",
-          "has " + bytes + " bytes, more than " + SearchLimits.TEXT_BYTES_MAX + "; shorten it");
+          bytesMax + " bytes",
+          "has " + bytes + " bytes, more than " + bytesMax + "; shorten it");
     }
     return text;
   }

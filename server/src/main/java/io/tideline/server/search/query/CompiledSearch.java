@@ -38,6 +38,7 @@ public final class CompiledSearch {
 
   private final SearchPlan plan;
   private final SearchFields fields;
+  private final Clauses clauses = new Clauses();
   private final Query query;
   private final boolean walksTerms;
   private final HitOrder order;
@@ -51,7 +52,7 @@ public final class CompiledSearch {
   public CompiledSearch(SearchPlan plan) {
     this.plan = plan;
     this.fields = new SearchFields(plan.getKind(), plan.getSchema());
-    QueryCompiler compiler = new QueryCompiler(fields);
+    QueryCompiler compiler = new QueryCompiler(fields, clauses);
     this.query = compiler.compile(plan.getQuery());
     this.walksTerms = TimedSearcher.walksTerms(query) || !plan.getPrefix().isEmpty();
     this.order = new HitOrder(plan.getKind(), plan.getHits().getPage().getSortList(), fields);
@@ -64,6 +65,11 @@ public final class CompiledSearch {
 
   public SearchPlan plan() {
     return plan;
+  }
+
+  /** About what it takes. */
+  public long heapBytes() {
+    return clauses.heapBytes();
   }
 
   /** The declared fields that an index must have to answer it. */
@@ -98,6 +104,7 @@ public final class CompiledSearch {
     if (!before.isEmpty() && !order.fits(before)) {
       throw PageTokens.altered();
     }
+    index.reader().leaves().forEach(leaf -> clauses.requireRoom(leaf.reader().maxDoc()));
     PartitionResult.Builder result =
         PartitionResult.newBuilder().setPosition(index.rows().state().position().index());
     try {
@@ -118,8 +125,9 @@ public final class CompiledSearch {
       throw index.damaged(e);
     } catch (InvalidSearchException | CorruptionException | UnreadableException e) {
       throw e;
-    } catch (IOException | RuntimeException e) {
-      // It may as well be a defect: a query alone must not cause a rebuild.
+    } catch (IOException | RuntimeException | InternalError e) {
+      // A mapped file that cannot be read throws the last. It may as well be a defect:
+      // a query alone must not cause a rebuild.
       index.suspect();
       throw e;
     }

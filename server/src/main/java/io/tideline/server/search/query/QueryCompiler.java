@@ -52,11 +52,13 @@ final class QueryCompiler {
   private static final long METERS_MAX = 40_000_000;
 
   private final SearchFields fields;
-  private final Clauses clauses = new Clauses();
-  private final TextQueries texts = new TextQueries(clauses);
+  private final Clauses clauses;
+  private final TextQueries texts;
 
-  QueryCompiler(SearchFields fields) {
+  QueryCompiler(SearchFields fields, Clauses clauses) {
     this.fields = fields;
+    this.clauses = clauses;
+    this.texts = new TextQueries(clauses);
   }
 
   /**
@@ -100,7 +102,7 @@ final class QueryCompiler {
               query.getPrefix().getPattern(),
               isWanted);
       case SUFFIX ->
-          TextQueries.suffix(
+          texts.suffix(
               path,
               field(path, query.getSuffix().getField(), KEYWORD),
               query.getSuffix().getPattern());
@@ -114,8 +116,8 @@ final class QueryCompiler {
       case RANGE -> range(path, query.getRange());
       case EXISTS -> new FieldExistsQuery(fields.find(path, query.getExists()).getName());
       case BOOL -> bool(path, query.getBool(), depth, isWanted);
-      case GEO_DISTANCE -> distance(path, query.getGeoDistance());
-      case GEO_BOX -> box(path, query.getGeoBox());
+      case GEO_DISTANCE -> clauses.collecting(distance(path, query.getGeoDistance()));
+      case GEO_BOX -> clauses.collecting(box(path, query.getGeoBox()));
       case KIND_NOT_SET -> MatchAllDocsQuery.INSTANCE;
     };
   }
@@ -172,7 +174,7 @@ final class QueryCompiler {
               .toList();
       return count == 1
           ? KeywordField.newExactQuery(name, keywords.getFirst())
-          : KeywordField.newSetQuery(name, keywords);
+          : clauses.collecting(KeywordField.newSetQuery(name, keywords));
     }
     long[] numbers =
         IntStream.range(0, count)
@@ -183,7 +185,7 @@ final class QueryCompiler {
     }
     return SearchFields.isBuiltIn(field)
         ? NumericDocValuesField.newSlowSetQuery(name, numbers)
-        : LongField.newSetQuery(name, numbers);
+        : clauses.collecting(LongField.newSetQuery(name, numbers));
   }
 
   private Query range(String path, RangeQuery range) {
@@ -201,12 +203,13 @@ final class QueryCompiler {
         : between(field, from + above, to - below);
   }
 
-  private static Query keywordRange(String path, IndexField field, RangeQuery range) {
+  private Query keywordRange(String path, IndexField field, RangeQuery range) {
     BytesRef from = range.hasFrom() ? keyword(path + ".from", field, range.getFrom()) : null;
     BytesRef to = range.hasTo() ? keyword(path + ".to", field, range.getTo()) : null;
     requireOrder(path, from == null || to == null || from.compareTo(to) <= 0);
-    return new TermRangeQuery(
-        field.getName(), from, to, !range.getExcludeFrom(), !range.getExcludeTo());
+    return clauses.automaton(
+        new TermRangeQuery(
+            field.getName(), from, to, !range.getExcludeFrom(), !range.getExcludeTo()));
   }
 
   private static void requireOrder(String path, boolean isInOrder) {
@@ -220,20 +223,20 @@ final class QueryCompiler {
     }
   }
 
-  private static Query between(IndexField field, long from, long to) {
+  private Query between(IndexField field, long from, long to) {
     if (from > to) {
       return MatchNoDocsQuery.INSTANCE;
     }
     return SearchFields.isBuiltIn(field)
         ? NumericDocValuesField.newSlowRangeQuery(field.getName(), from, to)
-        : LongField.newRangeQuery(field.getName(), from, to);
+        : clauses.collecting(LongField.newRangeQuery(field.getName(), from, to));
   }
 
   private static BytesRef keyword(String path, IndexField field, Value value) {
     if (!value.hasStringValue()) {
       throw wrongType(path, field, value, "a string");
     }
-    return new BytesRef(Clauses.text(path, value.getStringValue()));
+    return new BytesRef(Clauses.keyword(path, value.getStringValue()));
   }
 
   private static long number(String path, IndexField field, Value value) {

@@ -29,6 +29,18 @@ public final class SearchLimits {
   /** With fewer fixed characters in front, a wildcard reads most of the dictionary. */
   public static final int WILDCARD_FIXED_MIN = 2;
 
+  /** Of the automata of a query's patterns and ranges; an ordinary one takes two kilobytes. */
+  public static final int AUTOMATA_BYTES_MAX = 4 << 20;
+
+  /** Each pattern, range or place of a query may take a bit for every document of a segment. */
+  public static final int BITSET_BYTES_MAX = 32 << 20;
+
+  /** Words of a phrase with a slop: matching takes their square at every position. */
+  public static final int SLOPPY_WORDS_MAX = 32;
+
+  /** Phrases with words that stand for others: each takes some mebibytes. */
+  public static final int EXPANDING_PHRASES_MAX = 4;
+
   /** Half of what lies between the strings of a list. */
   public static final int SLOP_MAX = Analyzers.LIST_GAP / 2;
 

@@ -32,7 +32,7 @@ import org.apache.lucene.util.automaton.TooComplexToDeterminizeException;
  */
 final class TextQueries {
 
-  private static final Pattern BLANKS = Pattern.compile("\\s+", Pattern.UNICODE_CHARACTER_CLASS);
+  private static final Pattern BLANKS = Pattern.compile("\\p{javaWhitespace}+");
 
   /** A character of a wildcard, with its escape. */
   private static final Pattern WILDCARD_PART = Pattern.compile("\\\\.|.", Pattern.DOTALL);
@@ -78,6 +78,10 @@ final class TextQueries {
     InvalidSearchException.requireRange(
         path + ".slop", phrase.getSlop(), 0, SearchLimits.SLOP_MAX, "for more, use a match query");
     List<Analyzers.Word> words = words(field, Clauses.text(path + ".text", phrase.getText()));
+    if (phrase.getSlop() > 0 && words.size() > SearchLimits.SLOPPY_WORDS_MAX) {
+      throw InvalidSearchException.tooMany(
+          path + ".text", SearchLimits.SLOPPY_WORDS_MAX, "words and a slop", "shorten it");
+    }
     return sequence(field, words, phrase.getSlop(), false, isWanted);
   }
 
@@ -111,7 +115,13 @@ final class TextQueries {
           .filter(word -> word.term().codePointCount(0, word.term().length()) == 1)
           .forEach(prefixes::add);
     }
-    return sequence(field.getName(), words, prefixes, slop);
+    Query query = sequence(field.getName(), words, prefixes, slop);
+    if (words.size() > 1 && !prefixes.isEmpty()) {
+      clauses.addExpandingPhrase();
+    }
+    return query instanceof PrefixQuery prefix
+        ? clauses.automaton(prefix)
+        : words.size() > 1 ? new TimedPhrase(query) : query;
   }
 
   private static boolean isGram(IndexField field, String term) {
@@ -146,10 +156,10 @@ final class TextQueries {
     requirePattern(path, pattern);
     return field.getType() == SearchFields.TEXT
         ? sequence(field, words(field, pattern), 0, true, isWanted)
-        : new PrefixQuery(new Term(field.getName(), pattern));
+        : clauses.automaton(new PrefixQuery(new Term(field.getName(), pattern)));
   }
 
-  static Query suffix(String path, IndexField field, String pattern) {
+  Query suffix(String path, IndexField field, String pattern) {
     requirePattern(path + ".pattern", pattern);
     if (!field.getSuffixes()) {
       throw new InvalidSearchException(
@@ -161,12 +171,13 @@ final class TextQueries {
               + field.getName()
               + "\", which is indexed without suffixes; add them to its field");
     }
-    return new PrefixQuery(new Term(Fields.reversed(field.getName()), Fields.reverse(pattern)));
+    return clauses.automaton(
+        new PrefixQuery(new Term(Fields.reversed(field.getName()), Fields.reverse(pattern))));
   }
 
   private static void requirePattern(String path, String pattern) {
     InvalidSearchException.require(
-        !Clauses.text(path, pattern).isEmpty(), path, "to find any value, use an exists query");
+        !Clauses.keyword(path, pattern).isEmpty(), path, "to find any value, use an exists query");
   }
 
   Query wildcard(String path, IndexField field, String pattern, boolean isWanted) {
@@ -215,10 +226,11 @@ final class TextQueries {
         .noneMatch(part -> part.equals("*") || part.equals("?"));
   }
 
-  private static Query wildcard(String path, String field, List<String> parts) {
+  private Query wildcard(String path, String field, List<String> parts) {
     String pattern = String.join("", parts);
     try {
-      return new WildcardQuery(new Term(field, pattern), SearchLimits.WILDCARD_WORK_MAX);
+      return clauses.automaton(
+          new WildcardQuery(new Term(field, pattern), SearchLimits.WILDCARD_WORK_MAX));
     } catch (TooComplexToDeterminizeException e) {
       throw new InvalidSearchException(
           ERROR_REASON_TOO_LARGE,

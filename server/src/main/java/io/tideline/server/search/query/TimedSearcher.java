@@ -80,7 +80,11 @@ final class TimedSearcher {
 
   void requireTime() {
     if (searcher.timedOut() || isOver.getAsBoolean()) {
-      throw new ExitableDirectoryReader.ExitingReaderException("time is up");
+      throw timeIsUp();
     }
+  }
+
+  static RuntimeException timeIsUp() {
+    return new ExitableDirectoryReader.ExitingReaderException("time is up");
   }
 }

@@ -116,6 +116,11 @@ final class ChatTokenizer extends Tokenizer {
   private void word(Kind kind) {
     int start = at;
     at = after(at);
+    if (isHalfOfFlag(Character.codePointAt(text, start, length))
+        && at < length
+        && isHalfOfFlag(Character.codePointAt(text, at, length))) {
+      at = after(at);
+    }
     while (kind != Kind.EMOJI && at < length && continues(kind, kindAt(at))) {
       at = after(at);
     }
@@ -197,8 +202,8 @@ final class ChatTokenizer extends Tokenizer {
     if (c >= 0x4e00 && c <= 0x9fff) {
       return Kind.GRAM; // The common Chinese characters, without a search for their script.
     }
-    if (Character.isExtendedPictographic(c) || (c >= 0x1f1e6 && c <= 0x1f1ff)) {
-      return Kind.EMOJI; // The second range has the halves of flags.
+    if (Character.isExtendedPictographic(c) || isHalfOfFlag(c)) {
+      return Kind.EMOJI;
     }
     return switch (Character.getType(c)) {
       case Character.DECIMAL_DIGIT_NUMBER -> Kind.DIGIT;
@@ -207,6 +212,10 @@ final class ChatTokenizer extends Tokenizer {
       default ->
           !Character.isAlphabetic(c) ? Kind.SEPARATOR : hasNoSpaces(c) ? Kind.GRAM : Kind.LETTER;
     };
+  }
+
+  private static boolean isHalfOfFlag(int c) {
+    return c >= 0x1f1e6 && c <= 0x1f1ff;
   }
 
   private static boolean isVariationSelector(int c) {

@@ -137,7 +137,7 @@ final class IndexedEngine implements AutoCloseable {
   /** Loses what is not flushed and not committed. */
   @Override
   public void close() throws IOException {
-    indexes.detach();
+    indexes.abandon();
     engine.close();
   }
 

@@ -30,6 +30,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -129,14 +131,21 @@ final class PartitionIndexTest {
     partition.append(1, 100, 1, "a");
     partition.write(
         batch ->
-            batch.putRecord(RecordTables.CURSOR, timeline(1), new byte[5 << 20], WriteBatch.NEVER));
+            IntStream.range(0, 3)
+                .forEach(
+                    i ->
+                        batch.putRecord(
+                            RecordTables.CURSOR,
+                            timeline(i),
+                            new byte[4 << 20],
+                            WriteBatch.NEVER)));
     try (Engine other =
         Engine.open(directory.resolve("other"), EngineOptions.DEFAULTS, resources)) {
       WriteBatch large = new WriteBatch().clear(new LogPosition(1, 1));
-      IntStream.range(0, 3).forEach(i -> large.append(timeline(i), 1, 1, 1, new byte[4 << 20]));
+      large.append(timeline(1), 1, 1, 1, new byte[5 << 20]);
       other.apply(large);
     }
-    assertThat(partition.engine.durableState().position().index()).isEqualTo(2);
+    await().until(() -> partition.engine.durableState().position().index() == 2);
 
     assertThat(afterCrash(partition).verify()).isEqualTo(100);
     assertThat(node.counted(Event.REBUILD)).isZero();
@@ -213,13 +222,8 @@ final class PartitionIndexTest {
     assertThat(node.counted(Event.INDEXED) - indexed).isEqualTo(2);
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"segments_", ".si", ".cfe", ".cfs"})
-  void damagedFilesAreFoundAndTheIndexIsBuiltAgain(String kind) throws Exception {
-    IndexedEngine partition = partition(1);
-    partition.append(1, 500, 1, "a");
-    partition.engine.flush().get();
-    partition.close();
+  /** Flips a bit of a file of the message index. */
+  private static void damage(IndexedEngine partition, String kind) throws IOException {
     Path index = messageIndex(partition);
     Path file =
         index.resolve(
@@ -229,7 +233,17 @@ final class PartitionIndexTest {
                 .orElseThrow());
     byte[] bytes = Files.readAllBytes(file);
     bytes[bytes.length / 2] ^= 4;
-    Files.write(file, bytes);
+    Files.write(file, bytes, StandardOpenOption.WRITE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"segments_", ".si", ".cfe", ".cfs"})
+  void damagedFilesAreFoundAndTheIndexIsBuiltAgain(String kind) throws Exception {
+    IndexedEngine partition = partition(1);
+    partition.append(1, 500, 1, "a");
+    partition.engine.flush().get();
+    partition.close();
+    damage(partition, kind);
     partition.open();
     partition.append(1, 1, 1, "b");
 
@@ -282,7 +296,7 @@ final class PartitionIndexTest {
         .cause()
         .isInstanceOfSatisfying(
             IndexUnavailableException.class, why -> assertThat(why.isRebuilding()).isTrue())
-        .hasMessageContaining("kept in reserve");
+        .hasMessageContaining("too full");
     assertThat(partition.status().state()).isEqualTo(IndexState.INDEX_STATE_FAILED);
   }
 
@@ -360,7 +374,7 @@ final class PartitionIndexTest {
     IndexedEngine partition = partition(1);
     partition.append(1, 3, 1, "a");
     partition.verify();
-    assertThat(partition.status().segments()).isEqualTo(1);
+    await().until(() -> partition.status().segments() == 1);
     now.addAndGet(IDLE_MILLIS);
     node.tick();
 
@@ -396,6 +410,72 @@ final class PartitionIndexTest {
     }
 
     await().until(() -> partition.status().documents() < 600);
+  }
+
+  @Test
+  void aSegmentThatIsMostlyTrimmedIsWrittenAnewThoughNothingElseIsWritten() throws Exception {
+    IndexedEngine partition = partition(1);
+    partition.append(1, 1_000, 1, "a");
+    partition.verify();
+    partition.write(batch -> batch.trim(timeline(1), 900));
+    now.addAndGet(Duration.ofMinutes(1).toMillis());
+
+    await().until(() -> partition.status().documents() == 100);
+    assertThat(partition.verify()).isEqualTo(100);
+  }
+
+  @Test
+  void damageThatComesLaterIsFoundWithinAWeek() throws Exception {
+    IndexedEngine partition = partition(1);
+    partition.append(1, 500, 1, "a");
+    partition.engine.flush().get();
+    damage(partition, ".cfs");
+    now.addAndGet(Duration.ofDays(7).toMillis());
+    node.tick();
+
+    await().until(() -> node.counted(Event.REBUILD) == 1);
+    assertThat(partition.verify()).isEqualTo(500);
+  }
+
+  @Test
+  void closingCommitsAllThatAFlushUnderWayMayMakeDurable() throws Exception {
+    IndexedEngine partition = partition(1);
+    partition.append(1, 3, 1, "a");
+    partition.indexes.detach();
+    partition.engine.flush().get();
+    partition.close();
+    partition.open();
+
+    assertThat(partition.verify()).isEqualTo(3);
+    assertThat(node.counted(Event.REBUILD)).isZero();
+  }
+
+  @Test
+  void aNewIndexDoesNotWaitForTheBuildsOfOthers() throws Exception {
+    List<IndexedEngine> large = List.of(partition(1), partition(2), partition(3));
+    for (IndexedEngine partition : large) {
+      partition.append(1, 9_000, 1, "a");
+      partition.verify();
+    }
+    AutoCloseable stall = stallIndexers();
+    large.forEach(partition -> partition.alter(schema(1, WORD)));
+    IndexedEngine small =
+        closing(new IndexedEngine(4, directory.resolve("p4"), resources, node, schema(0, WORD)));
+    CompletableFuture<Long> builtBefore =
+        small
+            .indexes
+            .view(MESSAGES, Set.of(WORD), small.engine.view(), List.of())
+            .thenApply(
+                view -> {
+                  view.close();
+                  return node.counted(Event.REBUILD);
+                });
+    stall.close();
+
+    assertThat(builtBefore.get()).isLessThan(large.size());
+    for (IndexedEngine partition : large) {
+      assertThat(partition.verify()).isEqualTo(9_000);
+    }
   }
 
   @Test

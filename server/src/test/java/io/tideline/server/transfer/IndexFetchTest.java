@@ -7,6 +7,7 @@ import com.google.common.base.Ticker;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.tideline.lsm.fs.RealFileSystem;
+import io.tideline.proto.internal.v1.SnapshotIndexFile;
 import io.tideline.server.search.index.IndexFiles;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -119,6 +119,10 @@ final class ReplicaSearches {
       Answer answer =
           answers.poll(Math.min(PATIENCE_MILLIS, context.millisLeft()), TimeUnit.MILLISECONDS);
       if (answer == null) {
+        if (asked == nodes.size() && isBetterToRetry(silent, failures)) {
+          silent.clear();
+          break;
+        }
         continue;
       }
       Failure failure = answer.failure();
@@ -139,6 +143,12 @@ final class ReplicaSearches {
       failures.add(PartitionSearches.timedOut(partition.partitionId()));
     }
     throw Collections.max(failures, Comparator.comparingInt(ReplicaSearches::weight)).toException();
+  }
+
+  /** Whether those that have refused will answer sooner than those that are silent. */
+  private boolean isBetterToRetry(List<Member> silent, List<Failure> failures) {
+    return failures.stream().anyMatch(CallContext::isMomentary)
+        || (!failures.isEmpty() && silent.stream().allMatch(this::isAvoided));
   }
 
   /** What helps the caller most, where replicas fail for different reasons. */

@@ -17,7 +17,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,11 @@ final class ScatterSearch {
 
   /** Each answer may take some mebibytes until it is joined with the others. */
   private static final int PARALLEL = 8;
+
+  /**
+   * Where partitions may be left out, those that hang keep the next one waiting only for so long.
+   */
+  private static final long PLACE_MILLIS = 20;
 
   /** Partitions whose failure is told in words: all of them must fit into a reply. */
   private static final int DETAILS_MAX = 20;
@@ -55,7 +61,6 @@ final class ScatterSearch {
   private final Gather gather;
   private final boolean allowsPartial;
   private final CallContext context;
-  private final AtomicInteger next = new AtomicInteger();
 
   // Guarded by this; by the place of the share.
   private final long[] positions;
@@ -87,17 +92,12 @@ final class ScatterSearch {
   }
 
   /** Returns when all partitions have answered or failed; throws unless the search goes on then. */
-  void run() {
+  void run() throws InterruptedException {
     context.reserve(search.heapBytes());
     if (shares.size() == 1) {
-      work();
+      search(0);
     } else {
-      try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-        for (int i = 0; i < Math.min(PARALLEL, shares.size()); i++) {
-          // With the call's context, its calls to other nodes end when it does.
-          threads.execute(Context.current().wrap(this::work));
-        }
-      }
+      searchAll();
     }
     Failure failure = fatal;
     if (failure != null) {
@@ -105,15 +105,30 @@ final class ScatterSearch {
     }
   }
 
-  private void work() {
-    for (int i = next.getAndIncrement();
-        i < shares.size() && fatal == null;
-        i = next.getAndIncrement()) {
-      try {
-        add(i, ask(shares.get(i)));
-      } catch (Throwable e) {
-        fail(i, CallErrors.toFailure(e));
+  private void searchAll() throws InterruptedException {
+    Semaphore places = new Semaphore(PARALLEL);
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (int i = 0; i < shares.size() && fatal == null; i++) {
+        int place = i;
+        boolean hasPlace =
+            places.tryAcquire(allowsPartial ? PLACE_MILLIS : Long.MAX_VALUE, TimeUnit.MILLISECONDS);
+        // With the call's context, its calls to other nodes end when it does.
+        threads.execute(
+            Context.current()
+                .wrap(
+                    () -> {
+                      search(place);
+                      places.release(hasPlace ? 1 : 0);
+                    }));
       }
+    }
+  }
+
+  private void search(int place) {
+    try {
+      add(place, ask(shares.get(place)));
+    } catch (Throwable e) {
+      fail(place, CallErrors.toFailure(e));
     }
   }
 

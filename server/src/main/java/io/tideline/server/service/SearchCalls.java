@@ -272,7 +272,7 @@ final class SearchCalls {
     /**
      * @param failures gets why partitions are not in the answer
      */
-    Round(Asked asked, List<Failure> failures, CallContext context) {
+    Round(Asked asked, List<Failure> failures, CallContext context) throws InterruptedException {
       this.asked = asked;
       this.failures = failures;
       this.context = context;
@@ -290,9 +290,16 @@ final class SearchCalls {
     }
 
     /** Returns what it covers; or what an earlier one did, if that was partial. */
-    SearchCoverage scatter(CompiledSearch search, ScatterSearch.Gather gather) {
+    SearchCoverage scatter(CompiledSearch search, ScatterSearch.Gather gather)
+        throws InterruptedException {
+      return scatter(search, gather, context);
+    }
+
+    private SearchCoverage scatter(
+        CompiledSearch search, ScatterSearch.Gather gather, CallContext within)
+        throws InterruptedException {
       ScatterSearch scatter =
-          new ScatterSearch(ways, store, scope, search, gather, asked.allowsPartial(), context);
+          new ScatterSearch(ways, store, scope, search, gather, asked.allowsPartial(), within);
       scatter.run();
       failures.addAll(scatter.failures());
       SearchCoverage now = scatter.coverage();
@@ -301,7 +308,7 @@ final class SearchCalls {
     }
 
     /** The first hits, without their rows; a page at a time, which bounds what partitions sort. */
-    List<PartitionHit> keys(List<SortKey> sort, int count) {
+    List<PartitionHit> keys(List<SortKey> sort, int count) throws InterruptedException {
       List<PartitionHit> keys = new ArrayList<>();
       List<SortValue> after = List.of();
       do {
@@ -311,14 +318,18 @@ final class SearchCalls {
             .setLimit(Math.min(Limits.PAGE_ENTRIES_MAX, count - keys.size()));
         CompiledSearch search = new CompiledSearch(plan().setHits(hits).build());
         HitPage page = search.newPage();
-        var _ = scatter(search, gather(page));
+        // A partition that hangs must leave time for the page itself.
+        long millis = context.millisLeft() / (asked.allowsPartial() ? 2 : 1);
+        try (CallContext.Part part = context.part(millis)) {
+          var _ = scatter(search, gather(page), part.context());
+        }
         keys.addAll(page.hits());
         after = page.horizon();
       } while (keys.size() < count && !after.isEmpty());
       return keys;
     }
 
-    private Scope scope(SearchScope given) {
+    private Scope scope(SearchScope given) throws InterruptedException {
       return switch (given.getKindCase()) {
         case KIND_NOT_SET -> Scope.ALL;
         case PREFIX ->
@@ -345,7 +356,7 @@ final class SearchCalls {
               .toList());
     }
 
-    private Scope found(MetaScope meta) {
+    private Scope found(MetaScope meta) throws InterruptedException {
       FieldPath path = SCOPE.field("meta");
       String name = meta.getStore().isEmpty() ? store.name() : meta.getStore();
       StoreValidator.validateName(path.field("store"), name);

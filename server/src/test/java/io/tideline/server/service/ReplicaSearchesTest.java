@@ -120,6 +120,16 @@ final class ReplicaSearchesTest {
   }
 
   @Test
+  void aSilentReplicaIsNotWaitedForWhileTheOthersAreBeingSplit() {
+    Failure split =
+        Failure.of(ERROR_REASON_PARTITION_UNAVAILABLE, "was split").withRetryAfterMillis(10);
+    answers.get("self").completeExceptionally(split.toException());
+    refuse("follower", ERROR_REASON_PARTITION_UNAVAILABLE);
+
+    assertThatThrownBy(this::search).hasMessageContaining("was split");
+  }
+
+  @Test
   void aSearchThatIsWrongIsNotPassedOn() {
     refuse("self", ERROR_REASON_TOO_MANY);
 

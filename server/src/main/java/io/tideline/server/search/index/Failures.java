@@ -16,14 +16,10 @@ final class Failures {
   /** After an index has served for so long, its next failure is the first. */
   private static final long FORGET_MILLIS = 600_000;
 
-  /** After a build that did not fit, the next one needs this much more room. */
-  private static final double MORE_ROOM = 1.2;
-
   private String last = "";
   private int inARow;
   private long retryAtMillis = Long.MIN_VALUE;
   private long forgottenAtMillis = Long.MAX_VALUE;
-  private long neededBytes;
 
   /** Returns the pause until the next build, in milliseconds. */
   long note(Throwable cause, long nowMillis) {
@@ -35,15 +31,10 @@ final class Failures {
     return pause;
   }
 
-  /** Takes note that a build has used up so much room: no other is tried with as little. */
-  void outgrew(long roomBytes) {
-    neededBytes = (long) (MORE_ROOM * roomBytes);
-  }
-
   /** Whether a build may begin. If the room is too little, {@link #last} says so. */
   boolean allowBuild(long roomBytes, long nowMillis) {
-    if (roomBytes <= neededBytes) {
-      last = "its disk is too full; free at least " + (neededBytes - roomBytes + 1) + " more bytes";
+    if (roomBytes <= 0) {
+      last = "its disk is too full; free more than " + -roomBytes + " bytes";
       return false;
     }
     if (nowMillis >= retryAtMillis) {
@@ -55,7 +46,7 @@ final class Failures {
   /** Takes note that the wanted index serves. */
   void served(long nowMillis) {
     last = "";
-    neededBytes = 0;
+
     forgottenAtMillis = Math.min(forgottenAtMillis, nowMillis + FORGET_MILLIS);
   }
 

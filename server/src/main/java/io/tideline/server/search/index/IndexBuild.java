@@ -31,9 +31,6 @@ final class IndexBuild {
   /** The first slice waits for no other build: enough for an index that is nearly empty. */
   private static final int FIRST_SLICE_ROWS = 200;
 
-  /** A slice is longer by what was written since the last one, but at most by so much. */
-  private static final int EXTRA_ROWS_MAX = 20_000;
-
   /** A row of so many bytes counts twice. */
   private static final int ROW_BYTES = 256;
 
@@ -67,8 +64,11 @@ final class IndexBuild {
     return index;
   }
 
-  boolean hasBegun() {
-    return hasBegun;
+  /**
+   * Whether its next slice must not wait for other builds: it is the first, or writers gain on it.
+   */
+  boolean isUrgent() {
+    return !hasBegun || left >= SLICE_ROWS;
   }
 
   long timelinesBuilt() {
@@ -99,7 +99,7 @@ final class IndexBuild {
    * @return whether the index is complete
    */
   boolean advance(ReadView view) throws IOException {
-    left = Math.min(left, EXTRA_ROWS_MAX) + (hasBegun ? SLICE_ROWS : FIRST_SLICE_ROWS);
+    left += hasBegun ? SLICE_ROWS : FIRST_SLICE_ROWS;
     hasBegun = true;
     boolean isComplete =
         count(view) && (kind == IndexKind.INDEX_KIND_META ? scanMeta(view) : scanMessages(view));

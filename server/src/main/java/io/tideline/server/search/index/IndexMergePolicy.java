@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.apache.lucene.index.CodecReader;
 import org.apache.lucene.index.FilterMergePolicy;
 import org.apache.lucene.index.MergePolicy;
@@ -75,9 +76,11 @@ final class IndexMergePolicy extends FilterMergePolicy {
     if (ofTiers != null) {
       ofTiers.merges.forEach(merge -> due.add(merge.segments));
     }
+    thin.retainAll(
+        segments.asList().stream().map(segment -> segment.info.name).collect(Collectors.toSet()));
     for (SegmentCommitInfo segment : segments) {
-      // The writer passes it over if it is being merged anyway.
-      if (thin.remove(segment.info.name)) {
+      // The writer passes it over if it is being merged already.
+      if (thin.contains(segment.info.name)) {
         due.add(List.of(segment));
       }
     }
@@ -91,7 +94,8 @@ final class IndexMergePolicy extends FilterMergePolicy {
       for (SegmentCommitInfo segment : merged) {
         bytes += DISK_BYTES_PER_BYTE * segment.sizeInBytes();
       }
-      if (bytes <= room) {
+      // Small ones always: without them each refresh would leave a segment for good.
+      if (bytes <= Math.max(room, NodeIndexes.SMALL_MERGE_BYTES)) {
         fitting.add(leavingOutTrimmed(merged));
       }
     }

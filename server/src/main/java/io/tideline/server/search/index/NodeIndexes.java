@@ -34,7 +34,7 @@ public final class NodeIndexes implements AutoCloseable {
    *
    * @param feedBytes heap for changes that wait to be indexed
    * @param bufferBytes heap for what is indexed but not in files yet
-   * @param diskReserveBytes no index is built or merged where less is free
+   * @param diskReserveBytes no index is built, and no large merge begun, where less is free
    * @param idleMillis an index that nobody has used for so long is closed
    * @param gateMillis longest wait of a flush for an index's commit
    */
@@ -85,7 +85,7 @@ public final class NodeIndexes implements AutoCloseable {
   private static final long TICK_MILLIS = 1_000;
 
   /** Below this, merges take a fraction of a second, and must not wait for larger ones. */
-  private static final long SMALL_MERGE_BYTES = 16L << 20;
+  static final long SMALL_MERGE_BYTES = 16L << 20;
 
   private final Budget budget;
   private final LongSupplier monotonicMillis;
@@ -164,6 +164,13 @@ public final class NodeIndexes implements AutoCloseable {
   /** Has each index do what time has made due. Happens by itself every second. */
   void tick() {
     indexes.forEach(PartitionIndex::tick);
+    for (ThreadPoolExecutor lane : List.of(smallMerges, largeMerges)) {
+      for (Runnable task : lane.getQueue()) {
+        if (task instanceof PooledMerges.Waiting merge) {
+          merge.endIfAborted();
+        }
+      }
+    }
   }
 
   void count(Event event) {

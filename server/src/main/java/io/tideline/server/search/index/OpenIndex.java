@@ -28,6 +28,7 @@ import org.apache.lucene.index.LeafReaderContext;
 import org.apache.lucene.index.SegmentReader;
 import org.apache.lucene.index.Term;
 import org.apache.lucene.search.TermRangeQuery;
+import org.apache.lucene.store.AlreadyClosedException;
 import org.apache.lucene.store.Directory;
 import org.apache.lucene.store.IOContext;
 import org.apache.lucene.store.NRTCachingDirectory;
@@ -341,7 +342,11 @@ final class OpenIndex implements AutoCloseable {
 
   /** Heap of what is not in files. */
   long bufferBytes() {
-    return writer.ramBytesUsed() + files.ramBytesUsed();
+    try {
+      return writer.ramBytesUsed() + files.ramBytesUsed();
+    } catch (AlreadyClosedException e) {
+      return 0; // By a merge that has failed, which tells of that.
+    }
   }
 
   /** Writes all that is in memory to files, without a commit. */

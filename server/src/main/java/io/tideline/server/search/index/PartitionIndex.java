@@ -113,7 +113,6 @@ final class PartitionIndex {
 
   private final List<Waiter> waiters = new ArrayList<>();
   private @Nullable IndexBuild build;
-  private long roomAtBuildBytes;
 
   /** The feed is taken up to here. */
   private long taken;
@@ -365,7 +364,7 @@ final class PartitionIndex {
   }
 
   /**
-   * @param mayBuild whether a build that has begun may read its next slice
+   * @param mayBuild whether it is the turn of its build, among those of the node
    */
   private void work(boolean commits, boolean mayBuild) throws IOException {
     IndexSchema schema = wanted;
@@ -374,7 +373,7 @@ final class PartitionIndex {
       return;
     }
     prepare(schema);
-    boolean builds = build != null && (mayBuild || !build.hasBegun());
+    boolean builds = build != null && (mayBuild || build.isUrgent());
     if (waiters.isEmpty() && !builds) {
       index(Long.MAX_VALUE);
     } else {
@@ -410,16 +409,23 @@ final class PartitionIndex {
       } finally {
         hasLooked = true;
       }
-      isUnverified = home.stored() != null;
+      StoredIndex found = home.stored();
+      isUnverified = found != null;
+      // Nobody knows whether its last trims were seen to.
+      thinnedThrough = found != null && found.commit().trims() ? -1 : 0;
     }
     if (!schema.equals(tried)) {
       tried = schema;
       failures = new Failures();
     }
-    requireWell(serving);
+    requireWell();
     StoredIndex stored = home.stored();
     if (stored != null && stored.inheritance() != null) {
       var _ = opened();
+    }
+    Throwable ofBuild = build == null ? null : build.index().failure();
+    if (ofBuild != null) {
+      failBuild(ofBuild);
     }
     if (build != null && !build.index().schema().equals(schema)) {
       closeBuild();
@@ -431,7 +437,8 @@ final class PartitionIndex {
     }
   }
 
-  private static void requireWell(@Nullable OpenIndex index) throws IOException {
+  private void requireWell() throws IOException {
+    OpenIndex index = serving;
     Throwable cause = index == null ? null : index.failure();
     if (cause != null) {
       throw new IOException(cause.toString(), cause);
@@ -528,7 +535,7 @@ final class PartitionIndex {
 
   private void beginBuild(IndexSchema schema) {
     try {
-      roomAtBuildBytes = roomBytes();
+
       Commit empty = Commit.empty(partitionId, taken, schema);
       build = new IndexBuild(kind(), new OpenIndex(setting, home.create(), empty, true));
       buildIsLongAtMillis = node.nowMillis() + BUILD_WAIT_MILLIS;
@@ -548,9 +555,9 @@ final class PartitionIndex {
     }
     StoredIndex old = home.stored();
     try {
-      requireWell(building.index());
+
       if (roomBytes() < 0) {
-        failures.outgrew(roomAtBuildBytes);
+
         throw new IOException("its disk has no room for it");
       }
       if (!building.advance(rows)) {

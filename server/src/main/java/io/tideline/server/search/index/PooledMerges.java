@@ -50,7 +50,31 @@ final class PooledMerges extends MergeScheduler {
       if (aborted) {
         run(merge);
       } else {
-        node.merges(merge.estimatedMergeBytes).execute(() -> run(merge));
+        node.merges(merge.estimatedMergeBytes).execute(new Waiting(merge));
+      }
+    }
+  }
+
+  /** A merge in the queue of a lane. */
+  final class Waiting implements Runnable {
+    private final MergePolicy.OneMerge merge;
+
+    private Waiting(MergePolicy.OneMerge merge) {
+      this.merge = merge;
+    }
+
+    @Override
+    public void run() {
+      PooledMerges.this.run(merge);
+    }
+
+    /**
+     * A writer that has failed closes itself, on an indexer or in a lane, and waits there for its
+     * merges. Those that it has aborted end at once, but somebody else has to run them.
+     */
+    void endIfAborted() {
+      if (merge.isAborted()) {
+        run();
       }
     }
   }

@@ -71,7 +71,10 @@ final class Clauses {
 
   /** Refuses a query that may take too much heap in a segment of so many documents. */
   void requireRoom(int documents) {
-    long fitting = (long) SearchLimits.BITSET_BYTES_MAX * Byte.SIZE / Math.max(1, documents);
+    long fitting =
+        Math.max(
+            SearchLimits.BITSETS_MIN,
+            (long) SearchLimits.BITSET_BYTES_MAX * Byte.SIZE / Math.max(1, documents));
     if (bitsets > fitting) {
       throw InvalidSearchException.tooMany(
           "query",

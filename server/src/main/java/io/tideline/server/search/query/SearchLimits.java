@@ -35,6 +35,9 @@ public final class SearchLimits {
   /** Each pattern, range or place of a query may take a bit for every document of a segment. */
   public static final int BITSET_BYTES_MAX = 32 << 20;
 
+  /** So many are allowed whatever they take: a node with larger segments has a large heap. */
+  public static final int BITSETS_MIN = 16;
+
   /** Words of a phrase with a slop: matching takes their square at every position. */
   public static final int SLOPPY_WORDS_MAX = 32;
 

@@ -105,19 +105,22 @@ final class PartitionIndexTest {
 
   /** Keeps all indexers busy until the result is closed. */
   private AutoCloseable stallIndexers() throws InterruptedException {
-    int threads = ((ThreadPoolExecutor) node.indexers()).getCorePoolSize();
+    return closing(stall((ThreadPoolExecutor) node.indexers()));
+  }
+
+  private static AutoCloseable stall(ThreadPoolExecutor pool) throws InterruptedException {
+    int threads = pool.getCorePoolSize();
     CountDownLatch stalled = new CountDownLatch(threads);
     CountDownLatch free = new CountDownLatch(1);
     for (int i = 0; i < threads; i++) {
-      node.indexers()
-          .execute(
-              () -> {
-                stalled.countDown();
-                Uninterruptibles.awaitUninterruptibly(free);
-              });
+      pool.execute(
+          () -> {
+            stalled.countDown();
+            Uninterruptibles.awaitUninterruptibly(free);
+          });
     }
     stalled.await();
-    return closing(free::countDown);
+    return free::countDown;
   }
 
   private static Path messageIndex(IndexedEngine partition) throws IOException {
@@ -435,6 +438,23 @@ final class PartitionIndexTest {
 
     await().until(() -> node.counted(Event.REBUILD) == 1);
     assertThat(partition.verify()).isEqualTo(500);
+  }
+
+  @Test
+  void aWriterThatFailsDoesNotWaitForItsMergeBehindThoseOfOthers() throws Exception {
+    IndexedEngine partition = partition(1);
+    closing(stall((ThreadPoolExecutor) node.merges(0)));
+    while (node.mergesWaiting() == 0) {
+      partition.append(1, 1, 1, "a");
+      partition.verify(MESSAGES, List.of());
+    }
+    IndexFiles.delete(messageIndex(partition));
+
+    partition.append(1, 5_000, 1, "a");
+    partition.indexes.awaitDurable(new LogPosition(partition.position(), 1));
+
+    await().until(() -> node.counted(Event.REBUILD) == 1);
+    assertThat(partition.verify()).isEqualTo(partition.lastId(1));
   }
 
   @Test

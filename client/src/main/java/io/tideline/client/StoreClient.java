@@ -17,6 +17,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Creates, describes, changes and drops stores and their indexes. Get it from {@link
@@ -163,13 +164,25 @@ public final class StoreClient {
   /**
    * As {@link #awaitIndexes(String, Duration)}.
    *
-   * @param progress told on this thread of each state that is seen, about twice a second
+   * @param progress told on this thread of each state that is seen, about twice a second; what it
+   *     throws ends the wait
    */
   public IndexStatus awaitIndexes(String store, Duration timeout, Consumer<IndexStatus> progress) {
+    return await(store, () -> describeIndexes(store), timeout, progress);
+  }
+
+  /** As {@link #awaitIndexes(String, Duration, Consumer)}, of one of the indexes only. */
+  public IndexStatus awaitIndex(
+      String store, IndexKind kind, Duration timeout, Consumer<IndexStatus> progress) {
+    return await(store, () -> describeIndexes(store).of(kind), timeout, progress);
+  }
+
+  private IndexStatus await(
+      String store, Supplier<IndexStatus> look, Duration timeout, Consumer<IndexStatus> progress) {
     long start = caller.clock().nanoTime();
     long pauseMillis = INDEX_PAUSE_MILLIS_MIN;
     while (true) {
-      IndexStatus status = describeIndexes(store);
+      IndexStatus status = look.get();
       progress.accept(status);
       if (status.isBuilt()) {
         return status;

@@ -3,6 +3,8 @@ package io.tideline.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tideline.client.search.Query;
+import io.tideline.client.search.SearchSpec;
 import io.tideline.client.testing.FakeServer;
 import io.tideline.client.testing.Fault;
 import io.tideline.proto.v1.AppendRequest;
@@ -232,6 +234,31 @@ class RoutesTest {
             .deadline(Duration.ofSeconds(3))
             .build()) {
       assertThat(both.head(ROOM).exists()).isFalse();
+    }
+  }
+
+  /** It needs more than the two thirds of the deadline that a second node would have. */
+  @Tag("slow")
+  @Test
+  void aLongSearchStaysWithItsNodeIfAnAttemptHasTheWholeDeadline() {
+    for (FakeServer node : List.of(any, leader)) {
+      node.faults()
+          .always(
+              "SearchMessages",
+              () -> {
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2_100));
+                return null;
+              });
+    }
+    Duration deadline = Duration.ofSeconds(3);
+    try (TidelineClient both =
+        TidelineClient.builder()
+            .addresses(any.address(), leader.address())
+            .deadline(deadline)
+            .retryPolicy(RetryPolicy.defaults().withAttemptTimeout(deadline))
+            .build()) {
+      assertThat(both.search().messages(SearchSpec.builder("chat", Query.all()).build()).hits())
+          .isEmpty();
     }
   }
 

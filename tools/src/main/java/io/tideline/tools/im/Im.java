@@ -54,6 +54,9 @@ public final class Im {
   /** Some screens of hits, since not all of them may be the user's. */
   private static final int SEARCH_PAGE_HITS = 100;
 
+  /** Ten pages: a busy group that somebody has left may have millions of hits that are not his. */
+  private static final int SEARCH_HIDDEN_HITS_MAX = 1_000;
+
   private final TidelineClient client;
   private final Members members;
   private final InboxWriter inboxes;
@@ -278,11 +281,11 @@ public final class Im {
 
   /**
    * Finds the newest messages that have all these words, in all conversations that a user is or was
-   * in: at most 10,000 (TOO_MANY).
+   * in: at most 10,000 (TOO_MANY). Gives up after 1,000 hits that he may not read.
    *
    * @param limit at least 1
    */
-  public List<ImHit> search(String user, String words, int limit) {
+  public ImHits search(String user, String words, int limit) {
     Map<String, Membership> memberships = members.memberships(user);
     SearchSpec spec =
         SearchSpec.builder(ImStores.CONVERSATIONS, Query.match(ImMessage.TEXT, words))
@@ -292,6 +295,7 @@ public final class Im {
             .highlight()
             .build();
     List<ImHit> found = new ArrayList<>();
+    int hidden = 0;
     for (MessageHit hit : client.search().allMessages(spec)) {
       String conversation = ImStores.text(hit.timeline().identifier(), 0);
       ImMessage message = ImMessage.of(hit.entry());
@@ -299,12 +303,14 @@ public final class Im {
       if (message.kind() == ImMessage.Kind.TEXT
           && Objects.requireNonNull(memberships.get(conversation)).includes(message.id())) {
         found.add(new ImHit(conversation, message, hit.highlights().stream().findFirst()));
+      } else if (++hidden == SEARCH_HIDDEN_HITS_MAX) {
+        return new ImHits(found, true);
       }
       if (found.size() >= limit) {
         break;
       }
     }
-    return found;
+    return new ImHits(found, false);
   }
 
   // --- What a user sees of his conversations. ---

@@ -2,6 +2,7 @@ package io.tideline.tools.im;
 
 import io.tideline.client.InboxState;
 import io.tideline.client.TidelineException;
+import io.tideline.client.search.Highlight;
 import io.tideline.tools.cli.ToolContext;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -290,22 +292,31 @@ final class ImTerminal {
     if (words.isEmpty()) {
       throw new IllegalArgumentException("the words to search for are missing");
     }
-    List<ImHit> hits = im.search(user, words, HITS_MAX + 1);
-    if (hits.isEmpty()) {
+    ImHits found = im.search(user, words, HITS_MAX + 1);
+    List<ImHit> hits = found.hits();
+    if (found.gaveUp()) {
+      say("(too many hits that you may not read; older ones were not looked at; try more words)");
+    } else if (hits.isEmpty()) {
       say("(nothing found)");
     } else if (hits.size() > HITS_MAX) {
       say("(the last " + HITS_MAX + "; more words find fewer)");
       hits = hits.subList(0, HITS_MAX);
     }
-    hits.reversed().forEach(hit -> say(line(hit.conversation(), hit.message(), marked(hit))));
+    hits.reversed().forEach(hit -> print(line(hit.conversation(), hit.message(), marked(hit))));
   }
 
   private String marked(ImHit hit) {
     return hit.highlight()
-        .map(
-            text ->
-                context.colour() ? text.marked("\u001b[1;31m", "\u001b[0m") : text.marked("«", "»"))
-        .orElse(hit.message().text());
+        .map(text -> text.fragments().stream().map(this::marked).collect(Collectors.joining(" … ")))
+        .orElse(printable(hit.message().text()));
+  }
+
+  private String marked(Highlight.Fragment fragment) {
+    String start = context.colour() ? "\u001b[1;31m" : "«";
+    String end = context.colour() ? "\u001b[0m" : "»";
+    return fragment.spans().stream()
+        .map(span -> span.matched() ? start + printable(span.text()) + end : printable(span.text()))
+        .collect(Collectors.joining());
   }
 
   // --- What arrives. ---
@@ -413,19 +424,28 @@ final class ImTerminal {
   }
 
   private static String line(String conversation, ImMessage message, String shownText) {
-    String start = conversation + " #" + message.id() + " ";
+    String start = printable(conversation) + " #" + message.id() + " ";
     if (message.isRecalled()) {
       return start + "(recalled)";
     }
     String text = shownText + (message.isEdited() ? " (edited)" : "");
     return switch (message.kind()) {
-      case TEXT -> start + message.sender() + ": " + text;
+      case TEXT -> start + printable(message.sender()) + ": " + text;
       case MEMBERSHIP -> start + "* " + text;
     };
   }
 
-  /** Both threads: a line is never broken by another. */
+  /** Control characters become spaces: nobody moves the cursor of another, or forges a line. */
+  private static String printable(String text) {
+    return text.replaceAll("\\p{Cc}", " ");
+  }
+
   private void say(String line) {
+    print(printable(line));
+  }
+
+  /** As it is, with its colours. Both threads: a line is never broken by another. */
+  private void print(String line) {
     synchronized (context.out()) {
       context.out().println(line);
       context.out().flush();

@@ -2,6 +2,8 @@ package io.tideline.tools.im;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.client.BatchingAppender;
+import io.tideline.client.TimelineKey;
 import io.tideline.tools.cli.ToolContext;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -13,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -138,6 +141,37 @@ class ImTerminalTest {
     Screen second = new Screen("--user", "carl", "--state", state.toString());
     second.awaitShown("#2 dora: while you were away");
     assertThat(second.quit()).contains("single:carl:dora  1 unread").doesNotContain("carl: one");
+  }
+
+  @Test
+  void controlCharactersOfOthersCannotReachTheTerminal() throws Exception {
+    Screen screen = new Screen("--user", "eve", "--to", "fay");
+    screen.awaitShown("In single:eve:fay.");
+    node.im.send("single:eve:fay", "fay", "\u001b[2Jboo\r\u009b", Im.newKey());
+    screen.awaitShown("boo");
+    node.client.append(
+        TimelineKey.of(ImStores.CONVERSATIONS, "single:eve:fay"),
+        ImMessage.text("fay\u001b[H", "\u001b boo"));
+    screen.type("/history");
+    screen.type("/search boo");
+    assertThat(screen.quit()).contains("«boo»").doesNotContain("\u001b", "\r", "\u009b");
+  }
+
+  @Test
+  void aSearchGivesUpAmongHitsThatTheUserMayNotRead() throws Exception {
+    String group = node.im.group("busy", List.of("gus"));
+    node.im.send(group, "gus", "tea for me", Im.newKey());
+    node.im.leave(group, "gus");
+    try (BatchingAppender appender = node.client.batchingAppender()) {
+      for (int i = 0; i < 1_000; i++) {
+        var _ =
+            appender.add(
+                TimelineKey.of(ImStores.CONVERSATIONS, group), ImMessage.text("hal", "tea"));
+      }
+    }
+    Screen screen = new Screen("--user", "gus");
+    screen.type("/search tea");
+    assertThat(screen.quit()).contains("older ones were not").doesNotContain("«tea»");
   }
 
   @Test

@@ -68,12 +68,12 @@ class ImTest {
     im.send(im.single("s2", "s3"), "s3", "Tea for two", Im.newKey());
     im.send(im.single("s1", "s3"), "s3", "tea of others", Im.newKey());
 
-    assertThat(im.search("s2", "tea", 10))
+    assertThat(im.search("s2", "tea", 10).hits())
         .extracting(hit -> hit.message().text())
         .containsExactlyInAnyOrder("Tea for two", "tea during");
-    assertThat(im.search("s2", "tea", 1)).hasSize(1);
-    assertThat(im.search("s2", "joined", 10)).isEmpty();
-    assertThat(im.search("nobody", "tea", 10)).isEmpty();
+    assertThat(im.search("s2", "tea", 1).hits()).hasSize(1);
+    assertThat(im.search("s2", "joined", 10).hits()).isEmpty();
+    assertThat(im.search("nobody", "tea", 10).hits()).isEmpty();
   }
 
   @Test
@@ -86,7 +86,7 @@ class ImTest {
             StoreAlteration.builder().dropIndex(IndexKind.MESSAGES).build());
     im.createStores();
 
-    assertThat(im.search("i2", "before", 10)).hasSize(1);
+    assertThat(im.search("i2", "before", 10).hits()).hasSize(1);
   }
 
   @Test

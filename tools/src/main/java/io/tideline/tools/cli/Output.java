@@ -77,12 +77,18 @@ public final class Output {
 
   /** The colour also ends with the line, whose cell may have been cut inside a mark. */
   private String coloured(String line) {
-    if (!context.colour() || line.indexOf(TableText.MARK_START) < 0) {
+    if (!context.colour() || line.codePoints().noneMatch(c -> c == TableText.MARK_START)) {
       return line;
     }
-    return line.replace(String.valueOf(TableText.MARK_START), RED)
-            .replace(String.valueOf(TableText.MARK_END), PLAIN)
-        + PLAIN;
+    StringBuilder coloured = new StringBuilder();
+    for (int codePoint : line.codePoints().toArray()) {
+      switch (codePoint) {
+        case TableText.MARK_START -> coloured.append(RED);
+        case TableText.MARK_END -> coloured.append(PLAIN);
+        default -> coloured.appendCodePoint(codePoint);
+      }
+    }
+    return coloured.append(PLAIN).toString();
   }
 
   /** One result: lines of {@code title value}, or one JSON object. */

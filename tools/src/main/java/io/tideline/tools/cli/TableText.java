@@ -14,10 +14,14 @@ final class TableText {
   /** Cells longer than this are cut with an ellipsis: one long message must not ruin the table. */
   private static final int CELL_WIDTH_MAX = 100;
 
-  /** Around text that is to stand out, until the line is printed. Noncharacters, of no width. */
-  static final char MARK_START = '\uFDD0';
+  /**
+   * Around text that is to stand out, until the line is printed; of no width. Low surrogates
+   * without their high ones, which no text that came as UTF-8 has: no content can mark itself. Look
+   * for them among code points, not among chars.
+   */
+  static final char MARK_START = '\uDC00';
 
-  static final char MARK_END = '\uFDD1';
+  static final char MARK_END = '\uDC01';
 
   private TableText() {}
 

@@ -41,6 +41,15 @@ class OutputTest {
   }
 
   @Test
+  void noTextMarksItself() {
+    TestSurroundings terminal = new TestSurroundings(true, Map.of());
+    new Output(terminal.context(), OutputFormat.TABLE)
+        .list(COLUMNS, Stream.of(row("\uFDD0a\uFDD1 🐀🐁", 1)), "");
+
+    assertThat(terminal.out()).doesNotContain("\u001b[1;31m").contains("🐀🐁");
+  }
+
+  @Test
   void controlCharactersCannotReachTheTerminal() {
     output(OutputFormat.TABLE).list(COLUMNS, Stream.of(row("a\u001b[2J\nb", 1)), "");
 

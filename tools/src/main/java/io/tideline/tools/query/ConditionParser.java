@@ -4,6 +4,7 @@ import io.tideline.client.GeoPoint;
 import io.tideline.client.search.FieldType;
 import io.tideline.client.search.IndexField;
 import io.tideline.client.search.Query;
+import io.tideline.client.search.TextAnalyzer;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +35,7 @@ final class ConditionParser {
   }
 
   Query of(IndexField field) {
-    if (in.takeKeyword("*")) {
+    if (!in.sees("*\"") && in.takeKeyword("*")) {
       return Query.exists(field.name());
     }
     if (field.type() == FieldType.GEO_POINT) {
@@ -81,6 +82,10 @@ final class ConditionParser {
     if (word.isQuoted()) {
       return Query.phrase(field.name(), word.text()).slop(slop);
     }
+    if (seemsNegated(word)) {
+      throw in.error(
+          word.start(), "to leave out what has a word, write NOT WORD or NOT FIELD:WORD");
+    }
     // Who ends a word with "?" asks a question.
     if (word.shape().matches("x?\\?*")) {
       return Query.match(field.name(), word.text());
@@ -88,7 +93,30 @@ final class ConditionParser {
     if (word.shape().equals("x*")) {
       return Query.match(field.name(), withoutLast(word.text())).prefix();
     }
-    return wildcard(field, word);
+    if (TextWords.fitInOne(word.fixed(), field.analyzer())) {
+      if (field.analyzer() == TextAnalyzer.NGRAM) {
+        throw in.error(
+            word.start(),
+            "field '" + field.name() + "' finds any part of a word, and needs no wildcards");
+      }
+      return wildcard(field, word);
+    }
+    // No word could match it as a pattern, so "?" is punctuation.
+    if (word.shape().matches("[x?]*")) {
+      return Query.match(field.name(), word.text());
+    }
+    if (word.shape().matches("[x?]*\\*")) {
+      return Query.match(field.name(), withoutLast(word.text())).prefix();
+    }
+    throw in.error(
+        word.start(),
+        "in a text, '*' works only within one word or at the end; write the parts apart");
+  }
+
+  /** As in "!spam" and "text:-spam", where the sign would be dropped as punctuation. */
+  private boolean seemsNegated(Word word) {
+    return (word.raw().startsWith("!") || word.raw().startsWith("-"))
+        && (!TextWords.hasNone(word.text()) || in.sees("(") || in.sees("\""));
   }
 
   private Query keyword(IndexField field, Word word) {

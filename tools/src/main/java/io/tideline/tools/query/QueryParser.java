@@ -3,6 +3,7 @@ package io.tideline.tools.query;
 import io.tideline.client.search.FieldType;
 import io.tideline.client.search.IndexField;
 import io.tideline.client.search.Query;
+import io.tideline.client.search.TextAnalyzer;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>This class reads how conditions are combined, {@link ConditionParser} each of them. Inside
- * {@code field:( … )} no other field is named, so values may have colons there.
+ * {@code field:( … )} no other field is named, so values may have colons there, except after the
+ * name of one.
  */
 public final class QueryParser {
   /** Far more than a node takes; it only keeps the stack from overflowing. */
@@ -66,14 +68,29 @@ public final class QueryParser {
 
   private Query and(@Nullable IndexField field) {
     List<Query> parts = new ArrayList<>();
+    List<Query> punctuation = new ArrayList<>();
     do {
-      add(parts, unary(field));
+      int start = in.skipBlanks();
+      Query next = unary(field);
+      add(isPunctuation(in.since(start), field) ? punctuation : parts, next);
       in.skipBlanks();
     } while (in.takeKeyword("AND") || !(in.atEnd() || in.sees(")") || in.seesKeyword("OR")));
-    return parts.size() == 1 ? parts.getFirst() : Query.and(parts);
+    List<Query> asked = parts.isEmpty() ? punctuation : parts;
+    return asked.size() == 1 ? asked.getFirst() : Query.and(asked);
   }
 
-  /** Words in a row become one match, which ignores punctuation; that alone would find nothing. */
+  /** As in "Tom &amp; Jerry": it finds nothing, so it must not be required beside the rest. */
+  private boolean isPunctuation(String typed, @Nullable IndexField field) {
+    List<IndexField> searched = field == null ? fields.texts() : List.of(field);
+    return TextWords.hasNone(typed)
+        && !typed.contains("*")
+        && searched.stream()
+            .anyMatch(
+                text ->
+                    text.type() == FieldType.TEXT && text.analyzer() != TextAnalyzer.WHITESPACE);
+  }
+
+  /** Words in a row become one match. */
   private static void add(List<Query> parts, Query next) {
     if (!parts.isEmpty()
         && parts.getLast() instanceof Query.Match last
@@ -91,6 +108,13 @@ public final class QueryParser {
     int start = in.skipBlanks();
     if (in.atEnd() || in.sees(")") || in.seesKeyword("AND") || in.seesKeyword("OR")) {
       throw in.error(start, "a word or a condition is missing here");
+    }
+    if (in.seesKeyword("|") || in.seesKeyword("||")) {
+      throw in.error(start, "'|' is no operator; write OR");
+    }
+    if (field != null && in.peekField().filter(name -> fields.has(name.text())).isPresent()) {
+      throw in.error(
+          start, "these parentheses are those of field '" + field.name() + "'; close them first");
     }
     if (++depth > DEPTH_MAX) {
       throw in.error(start, "the query is more than " + DEPTH_MAX + " levels deep");

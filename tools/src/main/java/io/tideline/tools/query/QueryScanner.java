@@ -7,6 +7,9 @@ final class QueryScanner {
   /** Beside blanks, these end every word. */
   private static final String DELIMITERS = "()\"";
 
+  private static final String STAR_AT_QUOTE =
+      "'*' works only without quotes; write a backslash before each blank, like Ana\\ L*";
+
   private final String query;
   private int index;
 
@@ -24,6 +27,11 @@ final class QueryScanner {
       index++;
     }
     return index;
+  }
+
+  /** What was taken from this index on. */
+  String since(int start) {
+    return query.substring(start, index);
   }
 
   boolean atEnd() {
@@ -50,12 +58,21 @@ final class QueryScanner {
   }
 
   boolean seesNegativeNumber() {
-    return sees("-") && index + 1 < query.length() && Character.isDigit(query.charAt(index + 1));
+    int digit = index + (sees("-.") ? 2 : 1);
+    return sees("-") && digit < query.length() && Character.isDigit(query.charAt(digit));
   }
 
   /** As in "lunch - today", where it negates nothing. */
   boolean seesLoneDash() {
     return seesKeyword("-") && !sees("-(") && !sees("-\"");
+  }
+
+  /** The name that comes next, if a colon follows it. */
+  Optional<Word> peekField() {
+    int start = index;
+    Optional<Word> name = takeField();
+    index = start;
+    return name;
   }
 
   /** Takes a name and its colon, if they come next. */
@@ -83,12 +100,19 @@ final class QueryScanner {
         }
         step();
       }
+      if (sees("*")) {
+        throw error(index, STAR_AT_QUOTE);
+      }
       return new Word(start, query.substring(start + 1, index - 1), true);
     }
     while (!endsWord(index, ends)) {
       step();
     }
-    return new Word(start, query.substring(start, index), false);
+    Word word = new Word(start, since(start), false);
+    if (sees("\"") && word.isStar()) {
+      throw error(start, STAR_AT_QUOTE);
+    }
+    return word;
   }
 
   private void step() {

@@ -30,6 +30,10 @@ public record SearchFields(IndexSchema schema, IndexKind kind) {
                     "field '" + name + "' is not indexed; the index has " + names()));
   }
 
+  boolean has(String name) {
+    return schema.field(name).isPresent() || builtIn(name).isPresent();
+  }
+
   private Optional<IndexField> builtIn(String name) {
     return builtIn().stream().filter(field -> means(name, field.name())).findFirst();
   }

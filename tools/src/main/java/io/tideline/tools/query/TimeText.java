@@ -54,6 +54,10 @@ final class TimeText {
     if (text.matches("\\d{4}-\\d\\d")) {
       return days(text + "-01", ChronoUnit.MONTHS, zone);
     }
+    if (text.matches("\\d{5,11}")) {
+      // As milliseconds it would be before April 1973.
+      throw new IllegalArgumentException("more likely a date without dashes, or seconds");
+    }
     if (text.matches("-?\\d+")) {
       long millis = Long.parseLong(text);
       return new Period(millis, Math.incrementExact(millis));

@@ -14,6 +14,11 @@ record Word(int start, String raw, boolean isQuoted) {
     return raw.replaceAll("(?s)\\\\(.)", "$1");
   }
 
+  /** Without the backslashes and the wildcards. */
+  String fixed() {
+    return raw.replaceAll("(?s)\\\\(.)|[*?]", "$1");
+  }
+
   boolean isStar() {
     return !isQuoted && raw.equals("*");
   }

@@ -66,10 +66,21 @@ class QueryParserTest {
         arguments("sender:ana (a OR b)", and(ANA, or(A, B))),
         arguments("a -b NOT sender:ana", and(A, not(B), not(ANA))),
         arguments("-(a OR b) -\"c d\"", and(not(or(A, B)), not(phrase("text", "c d")))),
-        arguments("a or - ORDER\u3000why?", match("text", "a or - ORDER why?")),
+        arguments("a or - ORDER\u3000why?", match("text", "a or ORDER why?")),
         arguments("\"a \\\"b\\\" c*\"~2", phrase("text", "a \"b\" c*").slop(2)),
         arguments("a lun*", and(A, match("text", "lun").prefix())),
         arguments("lu?ch", wildcard("text", "lu?ch")),
+        arguments("20*6", wildcard("text", "20*6")),
+        arguments("really?!", match("text", "really?!")),
+        arguments("example.com/watch?v=1", match("text", "example.com/watch?v=1")),
+        arguments("watch?v=1*", match("text", "watch?v=1").prefix()),
+        arguments("吃饭吗?好", match("text", "吃饭吗?好")),
+        arguments("\"a b\" - \"c d\"", and(phrase("text", "a b"), phrase("text", "c d"))),
+        arguments("sender:ana && 👍 !!!", and(ANA, match("text", "👍"))),
+        arguments("&", match("text", "&")),
+        arguments("text:(a AND 12:30)", match("text", "a 12:30")),
+        arguments("x:(-.5)", term("x", -0.5)),
+        arguments("time:>=0", range("_time").from(0)),
         arguments("sender:(ana OR user:7)", or(ANA, term("sender", "user:7"))),
         arguments("sender:\"a b*\"", term("sender", "a b*")),
         arguments("\"sender\":a\\ b\\*", term("sender", "a b*")),
@@ -124,6 +135,20 @@ class QueryParserTest {
           sender:"a"~1          | 11 | for phrases
           sender:*na            |  8 | sender:keyword:suffixes
           *unch                 |  1 | cannot begin with a wildcard
+          example.c*m           |  1 | within one word
+          a iphone1*pro         |  3 | within one word
+          吃饭*好               |  1 | within one word
+          sender:"Ana L"*       | 15 | without quotes
+          file:*".png"          |  6 | without quotes
+          `a || b`              |  3 | write OR
+          `sender:(a | b)`      | 11 | write OR
+          a !spam               |  3 | write NOT
+          !(a b)                |  1 | write NOT
+          text:-spam            |  6 | write NOT
+          text:-"a b"           |  6 | write NOT
+          time:>20260131        |  7 | not a time
+          time:>1767603600      |  7 | not a time
+          text:(a AND sender:b) | 13 | close them first
           text:>a               |  6 | no ranges
           n:1.5                 |  3 | no 64-bit integer
           x:NaN                 |  3 | not a number
@@ -153,6 +178,20 @@ class QueryParserTest {
     assertThat(QueryParser.parse("a id:7", fields("title:text,text:text,id:keyword"), NOW))
         .isEqualTo(and(or(match("title", "a"), A), term("id", "7")));
     assertThat(refusal("a", fields("id:keyword"))).hasMessageContaining("no text field");
+  }
+
+  @Test
+  void punctuationIsNoConditionInAnyTextField() {
+    assertThat(QueryParser.parse("a & b", fields("title:text,text:text"), NOW))
+        .isEqualTo(and(or(match("title", "a"), A), or(match("title", "b"), B)));
+  }
+
+  @Test
+  void theAnalyzerDecidesWhatAWordIs() {
+    SearchFields fields = fields("w:text:whitespace,s:text:standard,g:text:ngram");
+    assertThat(QueryParser.parse("w:(a/b*1 &) s:ip1.c*m", fields, NOW))
+        .isEqualTo(and(and(wildcard("w", "a/b*1"), match("w", "&")), wildcard("s", "ip1.c*m")));
+    assertThat(refusal("g:lu?ch", fields)).hasMessageContaining("needs no wildcards");
   }
 
   @Test

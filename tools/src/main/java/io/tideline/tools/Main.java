@@ -124,7 +124,9 @@ public final class Main implements Runnable {
     root.addSubcommand(timelineCommands(context));
     root.addSubcommand(metaCommands(context));
     root.addSubcommand(cursorCommands(context));
-    root.addSubcommand(new SearchCommand(context));
+    // In a query "-today" is a negated word, which must not pass for "-t oday".
+    root.addSubcommand(
+        new CommandLine(new SearchCommand(context)).setPosixClusteredShortOptionsAllowed(false));
     root.addSubcommand(
         new CommandLine(new NodeCommands.Group())
             .addSubcommand(new NodeCommands.ListNodes(context))
@@ -164,6 +166,7 @@ public final class Main implements Runnable {
     completion.getCommandSpec().usageMessage().hidden(true);
     root.addSubcommand(completion);
     configure(root, context);
+    root.setExpandAtFiles(false); // "@alice" is somebody, not a file of arguments.
     ErrorReports errors = new ErrorReports(context, ClientErrors::translate, () -> main.verbose);
     root.setExecutionExceptionHandler(errors);
     root.setParameterExceptionHandler(errors);

@@ -13,8 +13,10 @@ import io.tideline.tools.cli.TestSurroundings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -75,6 +77,12 @@ class SearchCommandsTest {
   }
 
   @Test
+  void onATerminalMatchesAreInColour() {
+    assertThat(run(new TestSurroundings(true, Map.of()), ExitCode.OK, "search chat noon").out())
+        .contains("Lunch at \u001b[1;31mnoon\u001b[0m?");
+  }
+
+  @Test
   void scopesChooseTimelines() {
     assertThat(numbers("lunch")).containsExactly(2L, 3L, 14L);
     assertThat(numbers("lunch -t a,2 -t b,1")).containsExactly(3L, 14L);
@@ -90,6 +98,49 @@ class SearchCommandsTest {
     String token = Json.parseObject(last).path("next_page_token").asText();
     assertThat(numbers("--page-token=" + token)).containsExactly(14L);
     assertThat(numbers("--all -n 1")).containsExactly(1L, 2L, 3L, 14L);
+  }
+
+  @Test
+  void aTokenKeepsWhatNowMeant() {
+    String search = "search chat time:>now-7d --sort n -n 3 -o json";
+    String last = run(search).out().lines().toList().getLast();
+    String token = Json.parseObject(last).path("next_page_token").asText();
+    TestSurroundings later = new TestSurroundings();
+    later.advance(Duration.ofMinutes(1));
+    assertThat(run(later, ExitCode.OK, search, "--page-token=" + token).out()).contains("\"n\":14");
+  }
+
+  @Test
+  void aNegatedWordIsNoOption() {
+    for (String word : List.of("-today", "-error")) {
+      assertThat(run(ExitCode.USAGE, "search chat lunch", word).err()).contains(word, "write --");
+    }
+    assertThat(run(ExitCode.USAGE, "search chat --sor n").err()).contains("Did you mean: --sort");
+    assertThat(run("search chat -- lunch -today").err()).contains("2 hits.");
+  }
+
+  @Test
+  void anAtSignNamesNoFile() throws IOException {
+    Path file = Files.writeString(directory.resolve("alice"), "lunch");
+    assertThat(run("search chat", "@" + file).err()).contains("No hits.");
+  }
+
+  @Test
+  void aDayOrAWeekIsThatOfTheTimeZone() {
+    String search = "search chat --time-zone Asia/Kolkata --histogram time:";
+    assertThat(run(search + "1h").out()).isEqualTo(run(search + "hour").out());
+    assertThat(run(search + "1d").out()).isEqualTo(run(search + "day").out());
+    assertThat(run(search + "1w").out()).isEqualTo(run(search + "week").out());
+  }
+
+  @Test
+  void aFieldIsReplacedOnlyWhenAsked() {
+    run("store create parts --id name --index text:text:ngram");
+    assertThat(run(ExitCode.FAILED, "store index add parts text:text").err())
+        .contains("text:text:ngram", "--replace");
+    run("store index add parts text:text:ngram --no-wait");
+    assertThat(run("store index add parts text:text --replace --no-wait").out())
+        .contains("(text:text)");
   }
 
   @Test
@@ -162,10 +213,16 @@ class SearchCommandsTest {
 
   /** Runs a command, of these words and then these whole arguments, and expects its exit code. */
   private static TestSurroundings run(int exitCode, String words, String... more) {
+    return run(new TestSurroundings(), exitCode, words, more);
+  }
+
+  private static TestSurroundings run(
+      TestSurroundings surroundings, int exitCode, String words, String... more) {
     List<String> all = new ArrayList<>(List.of(words.split(" ")));
     all.addAll(List.of(more));
-    all.addAll(List.of("--endpoint", server.info().address().grpcAddress()));
-    TestSurroundings surroundings = new TestSurroundings();
+    all.addAll(
+        all.contains("--") ? all.indexOf("--") : all.size(),
+        List.of("--endpoint", server.info().address().grpcAddress()));
     int ended = Main.commandLine(surroundings.context()).execute(all.toArray(String[]::new));
     assertThat(ended).as(words + ": " + surroundings.err()).isEqualTo(exitCode);
     return surroundings;

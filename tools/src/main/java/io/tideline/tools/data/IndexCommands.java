@@ -13,6 +13,7 @@ import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.Progress;
 import io.tideline.tools.cli.ToolContext;
+import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.query.SchemaText;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -51,6 +52,7 @@ public final class IndexCommands {
     private boolean noWait;
 
     void finish(StoreClient stores, IndexTarget target, IndexSchema schema, ToolContext context) {
+      requireUnchanged(stores, target, schema);
       Output output = target.output(context);
       ObjectNode json = IndexJson.write(target, schema);
       String index = target.name() + " (" + SchemaText.write(schema) + ")";
@@ -59,7 +61,8 @@ public final class IndexCommands {
             "Building " + index + "; 'tideline store index show' tells how far it is.", json);
         return;
       }
-      IndexStatus status = await(stores, target, output, context).of(target.kind());
+      IndexStatus status = await(stores, target, output, context);
+      requireUnchanged(stores, target, schema);
       IndexJson.addSums(json, status);
       long documents = json.path("documents").asLong();
       output.done(
@@ -75,17 +78,19 @@ public final class IndexCommands {
     private static IndexStatus await(
         StoreClient stores, IndexTarget target, Output output, ToolContext context) {
       Set<String> told = new HashSet<>();
+      IndexFailures failures = new IndexFailures(target);
       try (Progress progress = new Progress(context, "index", "timelines")) {
         long[] built = {0};
-        return stores.awaitIndexes(
+        return stores.awaitIndex(
             target.store(),
+            target.kind(),
             ChronoUnit.FOREVER.getDuration(),
-            all -> {
-              IndexStatus status = all.of(target.kind());
+            status -> {
+              failures.check(status, context.nanoClock().getAsLong());
               // Replicas that are done no longer tell their number.
               built[0] = Math.max(built[0], IndexJson.sum(status, IndexReplica::timelinesBuilt));
               progress.update(built[0], status.fractionBuilt());
-              for (String trouble : IndexJson.troubles(all)) {
+              for (String trouble : IndexJson.troubles(status)) {
                 if (told.add(trouble)) {
                   progress.interject(() -> output.warn(trouble));
                 }
@@ -107,8 +112,7 @@ public final class IndexCommands {
         "            text:whitespace (as written), text:ngram (also parts of words)",
         "  long, double, bool, geo",
         "  date      milliseconds since 1970, or a string in ISO 8601",
-        "A field that the index has already gets the new type. The fields time and id are always",
-        "there. Ctrl-C ends the waiting, not the building.",
+        "The fields time and id are always there. Ctrl-C ends the waiting, not the building.",
         "",
         "Examples:",
         "  tideline store index add chat sender:keyword text:text",
@@ -129,6 +133,11 @@ public final class IndexCommands {
         description = "Fields to index, by their names in the messages or the meta.")
     private List<String> fields = new ArrayList<>();
 
+    @Option(
+        names = "--replace",
+        description = "Give fields that the index has already another type or option.")
+    private boolean replace;
+
     public Add(ToolContext context) {
       this.context = context;
     }
@@ -142,12 +151,22 @@ public final class IndexCommands {
             stores.describe(target.store()).store().options().index(target.kind());
         IndexSchema schema = present.orElse(added);
         for (IndexField field : added.fields()) {
+          schema.field(field.name()).ifPresent(old -> checkReplacing(old, field));
           schema = schema.with(field);
         }
         set(stores, target, schema);
         building.finish(stores, target, schema, context);
       }
       return ExitCode.OK;
+    }
+
+    private void checkReplacing(IndexField old, IndexField field) {
+      if (!replace && !old.equals(field)) {
+        throw new ToolException(
+            ExitCode.FAILED,
+            target.name() + " has " + SchemaText.write(old) + ", not " + SchemaText.write(field),
+            "Leave the field out to keep it, or add --replace to change it.");
+      }
     }
 
     private IndexSchema added() {
@@ -228,6 +247,7 @@ public final class IndexCommands {
           sentence = "Dropped " + target.name() + " (" + SchemaText.write(present) + ").";
         } else {
           set(stores, target, left);
+          requireUnchanged(stores, target, left);
           sentence = "Dropped " + String.join(", ", fields) + " from " + target.name() + ".";
         }
         target.output(context).done(sentence, IndexJson.write(target, left));
@@ -294,5 +314,20 @@ public final class IndexCommands {
 
   private static void set(StoreClient stores, IndexTarget target, IndexSchema schema) {
     stores.alter(target.store(), StoreAlteration.builder().index(target.kind(), schema).build());
+  }
+
+  /** A schema is set whole and without a condition: of two commands at once, the later wins. */
+  private static void requireUnchanged(StoreClient stores, IndexTarget target, IndexSchema set) {
+    Optional<IndexSchema> present =
+        stores.describe(target.store()).store().options().index(target.kind());
+    if (present.isEmpty() || !present.get().fields().equals(set.fields())) {
+      throw new ToolException(
+          ExitCode.FAILED,
+          target.name()
+              + present
+                  .map(other -> " was changed meanwhile, to " + SchemaText.write(other))
+                  .orElse(" was dropped meanwhile"),
+          "Somebody else has altered the store. Repeat the command if it is still needed.");
+    }
   }
 }

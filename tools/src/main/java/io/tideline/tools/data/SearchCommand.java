@@ -33,6 +33,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
+import picocli.CommandLine.Unmatched;
+import picocli.CommandLine.UnmatchedArgumentException;
 
 /** {@code tideline search}: finds messages or timelines, or counts them in groups. */
 @Command(
@@ -50,7 +52,7 @@ import picocli.CommandLine.Spec;
       "  lun*  file:*.png  name:an?a   prefix, suffix, wildcards",
       "  file:*                        the field is there",
       "  place:near(31.2,121.5,5km)    or place:box(SOUTH,WEST,NORTH,EAST)",
-      "A backslash takes the next character as it is. Write -- before a query that begins with -.",
+      "A backslash takes the next character as it is. Write -- before arguments that begin with -.",
       "",
       "With --output json: one hit or group per line, then {\"coverage\":{…}} with \"total\" and",
       "\"next_page_token\" if there are such.",
@@ -73,6 +75,7 @@ public final class SearchCommand implements Callable<Integer> {
   private final ToolContext context;
   @Mixin private SearchTarget target;
   @Spec private CommandSpec spec;
+  @Unmatched private List<String> unknownOptions = new ArrayList<>();
 
   @Option(
       names = "--sort",
@@ -120,7 +123,8 @@ public final class SearchCommand implements Callable<Integer> {
       names = "--histogram",
       paramLabel = "FIELD:BUCKET",
       description =
-          "Count in buckets instead of showing hits: time:day (minute to year), time:15m, size:100.")
+          "Count in buckets instead of showing hits: time:day (minute to year), size:100,"
+              + " time:15m (counted from 1970 in UTC, except 1h, 1d and 1w).")
   private List<String> histograms = new ArrayList<>();
 
   @Option(
@@ -149,11 +153,12 @@ public final class SearchCommand implements Callable<Integer> {
     Output output = target.output(context);
     try (TidelineClient client = target.connect()) {
       StoreInfo store = client.stores().describe(target.store()).store();
-      SearchTarget.Asked asked = typed(() -> target.read(store, context.wallClock().instant()));
+      PageToken from = PageToken.parse(pageToken, context.wallClock().instant());
+      SearchTarget.Asked asked = typed(() -> target.read(store, from.now()));
       if (aggregates()) {
         aggregate(client.search(), asked, output);
       } else {
-        search(client.search(), asked, output);
+        search(client.search(), asked, from, output);
       }
     }
     return ExitCode.OK;
@@ -164,6 +169,16 @@ public final class SearchCommand implements Callable<Integer> {
   }
 
   private void checkOptions() {
+    if (!unknownOptions.isEmpty()) {
+      String unknown = unknownOptions.getFirst();
+      throw unknown.startsWith("--")
+          ? new UnmatchedArgumentException(spec.commandLine(), unknownOptions)
+          : target.wrong(
+              "there is no option '"
+                  + unknown
+                  + "'; write -- before a query with -WORD, and a blank between an option and its"
+                  + " value");
+    }
     for (String option : HIT_OPTIONS) {
       if (aggregates() && spec.commandLine().getParseResult().hasMatchedOption(option)) {
         throw target.wrong(option + " is for hits, not for --group-by, --histogram and --metric");
@@ -187,8 +202,9 @@ public final class SearchCommand implements Callable<Integer> {
     }
   }
 
-  private void search(SearchClient client, SearchTarget.Asked asked, Output output) {
-    SearchSpec first = typed(() -> page(asked, pageToken, total));
+  private void search(
+      SearchClient client, SearchTarget.Asked asked, PageToken from, Output output) {
+    SearchSpec first = typed(() -> page(asked, from.ofNode(), total));
     HitTable table = new HitTable(first, target.kind(), output);
     SearchResult<ObjectNode> page = fetch(client, first);
     OptionalLong counted = page.total();
@@ -203,7 +219,8 @@ public final class SearchCommand implements Callable<Integer> {
       }
       page = fetch(client, page(asked, page.nextPageToken().get(), false));
     }
-    Optional<String> next = page.nextPageToken();
+    Optional<String> next =
+        page.nextPageToken().map(token -> new PageToken(token, from.now()).write());
     end(output, sentence(shown, counted, next), List.copyOf(missing.values()), counted, next);
   }
 

@@ -76,7 +76,8 @@ public final class SchemaText {
     return schema.fields().stream().map(SchemaText::write).collect(Collectors.joining(","));
   }
 
-  private static String write(IndexField field) {
+  /** The field as it would be typed. */
+  public static String write(IndexField field) {
     String option = option(field);
     return field.name() + ":" + write(field.type()) + (option.isEmpty() ? "" : ":" + option);
   }

@@ -6,12 +6,16 @@ import io.tideline.client.search.Metric;
 import io.tideline.client.search.SortKey;
 import io.tideline.tools.cli.Humans;
 import java.time.ZoneId;
+import java.util.Map;
 
 /**
  * Reads what shapes an answer: orders, groups and metrics. Every method throws {@link
  * IllegalArgumentException}, saying what to write instead.
  */
 public final class ShapeText {
+  /** Durations are counted from the epoch, in no zone; who writes these means the calendar's. */
+  private static final Map<String, String> UNITS = Map.of("1h", "hour", "1d", "day", "1w", "week");
+
   private ShapeText() {}
 
   /** {@code FIELD}, {@code FIELD:asc} or {@code FIELD:desc}; the score descends unless told. */
@@ -37,7 +41,7 @@ public final class ShapeText {
     String field = fields.get(text.substring(0, colon)).name();
     String bucket = text.substring(colon + 1);
     for (GroupBy.Unit unit : GroupBy.Unit.values()) {
-      if (bucket.equalsIgnoreCase(unit.name())) {
+      if (UNITS.getOrDefault(bucket, bucket).equalsIgnoreCase(unit.name())) {
         return GroupBy.histogram(field, unit, zone);
       }
     }

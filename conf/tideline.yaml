@@ -112,6 +112,7 @@ memory:
   # Heap for writes on their way through the log; when full, writes are refused. 0 = automatic: an eighth
   # of -Xmx.
   write_bytes: 0
+  # Search indexes take up to 32 MiB of heap for writes that wait, and a twentieth of -Xmx for buffers (docs/indexes.md).
 
 engine:
   # A memtable of this size is flushed. Larger ones make fewer, larger files; at most half of the pool. 0 =

@@ -51,7 +51,7 @@ final class IndexHome {
    *
    * @param fedFrom the index will be told of the changes after this position, and of no others
    */
-  void find(long fedFrom) throws IOException {
+  Optional<StoredIndex> find(long fedFrom) throws IOException {
     for (int number : numbers()) {
       Path directory = root.resolve(prefix + number);
       if (stored == null) {
@@ -63,6 +63,7 @@ final class IndexHome {
       }
       IndexFiles.delete(directory);
     }
+    return Optional.ofNullable(stored);
   }
 
   private @Nullable StoredIndex usable(Path directory, long fedFrom) {

@@ -1,26 +1,23 @@
 package io.tideline.server.search.index;
 
 import io.tideline.lsm.Engine;
-import io.tideline.lsm.EngineState;
 import io.tideline.lsm.ReadView;
 import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexSchema;
 import io.tideline.proto.v1.IndexState;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One index of one replica: follows the log, commits before the engine flushes, shows searches an
@@ -40,7 +37,8 @@ import org.slf4j.LoggerFactory;
  * missing and the index is built again. That is why a flush waits for a commit. It waits only for
  * seconds: being late costs a rebuild at worst, never a wrong answer.
  *
- * <p><b>A new schema</b> is built beside the old index, which is fed and answers meanwhile.
+ * <p><b>A new schema</b> is built beside the old index ({@link Rebuilds}), which is fed and answers
+ * meanwhile.
  *
  * <p>Invariants: (1) a commit and a reader hold exactly the entries up to their positions; (2) an
  * index is gone on with only if the feed has all changes after its commit; (3) no failure in here
@@ -50,33 +48,16 @@ import org.slf4j.LoggerFactory;
  */
 final class PartitionIndex {
 
-  /** Searches wait for a build until it is so old: enough for a small one. */
-  private static final long BUILD_WAIT_MILLIS = 250;
-
-  /** How often an index is looked at for trimmed documents, while there are new trims. */
-  private static final long THINNING_MILLIS = 60_000;
-
-  /** Checksums are verified when an index that was found is first opened, and so often. */
-  private static final long VERIFY_MILLIS = Duration.ofDays(7).toMillis();
-
-  /** Expired documents are deleted so many times in their time to live, within the bounds below. */
-  private static final int EXPIRY_STEPS = 12;
-
-  private static final long EXPIRY_MILLIS_MIN = 1_000;
-  private static final long EXPIRY_MILLIS_MAX = 3_600_000;
-
-  private static final Logger LOG = LoggerFactory.getLogger(PartitionIndex.class);
-
   /** A search that waits for a turn. */
   private record Waiter(Set<IndexField> fields, CompletableFuture<IndexView> view) {}
 
-  private final long partitionId;
-  private final String name;
   private final OpenIndex.Setting setting;
   private final Engine engine;
   private final NodeIndexes node;
   private final IndexFeed feed;
   private final IndexHome home;
+  private final Rebuilds rebuilds;
+  private final Chores chores;
   private final Consumer<PartitionIndex> dropped;
 
   /** Null if the index is to be dropped. */
@@ -87,19 +68,10 @@ final class PartitionIndex {
 
   private volatile IndexStatus status = IndexStatus.NEW;
   private volatile long bufferBytes;
-  private volatile long oldestMillis = Long.MAX_VALUE;
+
   private volatile long searchedAtMillis;
   private volatile boolean isWriteOutAsked;
   private volatile boolean hasLooked;
-  private volatile boolean isUnverified;
-  private volatile long verifiedAtMillis;
-  private volatile long thinnedAtMillis;
-
-  /** The position of the last trim when it was thinned out. */
-  private volatile long thinnedThrough;
-
-  /** From when on searches do not wait for the build under way; never if there is none. */
-  private volatile long buildIsLongAtMillis = Long.MAX_VALUE;
 
   // Guarded by this.
   private final List<Waiter> newWaiters = new ArrayList<>();
@@ -112,16 +84,11 @@ final class PartitionIndex {
   private final ReentrantLock turnLock = new ReentrantLock();
 
   private final List<Waiter> waiters = new ArrayList<>();
-  private @Nullable IndexBuild build;
 
   /** The feed is taken up to here. */
   private long taken;
 
   private long changedAtMillis;
-  private Failures failures = new Failures();
-
-  /** The schema that {@link #failures} are of: another one is tried at once. */
-  private @Nullable IndexSchema tried;
 
   /**
    * @param from the feed will be offered every batch after this position
@@ -134,22 +101,17 @@ final class PartitionIndex {
       NodeIndexes node,
       long from,
       Consumer<PartitionIndex> dropped) {
-    this.partitionId = partitionId;
-    this.name =
-        (kind == IndexKind.INDEX_KIND_META ? "meta" : "message")
-            + " index of partition "
-            + partitionId;
     this.engine = engine;
     this.node = node;
     this.feed = new IndexFeed(kind, node, from);
     this.home = new IndexHome(partitionId, engine.directory(), kind);
     this.setting = new OpenIndex.Setting(kind, engine, feed, node, this::schedule);
+    this.rebuilds = new Rebuilds(partitionId, setting, home);
+    this.chores = new Chores(setting);
     this.dropped = dropped;
     this.taken = from;
     this.searchedAtMillis = node.nowMillis() - node.budget().idleMillis();
     this.changedAtMillis = searchedAtMillis;
-    this.verifiedAtMillis = node.nowMillis();
-    this.thinnedAtMillis = node.nowMillis();
   }
 
   // --- For other threads ---
@@ -197,8 +159,7 @@ final class PartitionIndex {
 
   /** As {@link PartitionIndexes#view}. */
   CompletableFuture<IndexView> view(Set<IndexField> fields, ReadView rows, List<byte[]> timelines) {
-    long now = node.nowMillis();
-    searchedAtMillis = now;
+    searchedAtMillis = node.nowMillis();
     OpenIndex index = serving;
     OpenIndex.Refreshed last = index == null ? null : index.refreshed();
     if (index != null
@@ -211,7 +172,7 @@ final class PartitionIndex {
     }
     rows.close();
     StoredIndex stored = home.stored();
-    if (now >= buildIsLongAtMillis
+    if (rebuilds.isLong()
         && (stored == null || !stored.commit().schema().getFieldsList().containsAll(fields))) {
       return CompletableFuture.failedFuture(
           IndexUnavailableException.rebuilding(status.progress()));
@@ -262,29 +223,9 @@ final class PartitionIndex {
 
   /** Called every second. A closed index that is well costs no turn. */
   void tick() {
-    if (serving != null
-        || status.state() != IndexState.INDEX_STATE_READY
-        || isExpiryDue()
-        || isThinningDue()
-        || isVerificationDue()) {
+    if (serving != null || status.state() != IndexState.INDEX_STATE_READY || chores.areDue()) {
       schedule();
     }
-  }
-
-  private boolean isThinningDue() {
-    return feed.trimmedAt() > thinnedThrough
-        && node.nowMillis() - thinnedAtMillis >= THINNING_MILLIS;
-  }
-
-  private boolean isVerificationDue() {
-    return node.nowMillis() - verifiedAtMillis >= VERIFY_MILLIS;
-  }
-
-  private boolean isExpiryDue() {
-    EngineState state = engine.appliedState();
-    long ttlMillis = state.timeMillis() - state.expireBeforeMillis();
-    long step = Math.clamp(ttlMillis / EXPIRY_STEPS, EXPIRY_MILLIS_MIN, EXPIRY_MILLIS_MAX);
-    return oldestMillis < state.expireBeforeMillis() - step;
   }
 
   /** Has a turn begin after this call. */
@@ -301,10 +242,11 @@ final class PartitionIndex {
     synchronized (this) {
       closed = true;
     }
-    feed.close();
     turnLock.lock();
     try {
-      closeBuild();
+      // Not before: the turn would commit the position of what is dropped here.
+      feed.close();
+      rebuilds.close();
       closeServing();
       takeRequests().forEach(gate -> gate.complete(null));
       refuse(IndexUnavailableException.closed());
@@ -327,7 +269,7 @@ final class PartitionIndex {
         }
       }
       List<CompletableFuture<Void>> gates = takeRequests();
-      boolean hadBuild = build != null;
+      boolean hadBuild = isBuilding();
       boolean mayBuild = hadBuild && node.builds().isGranted(this);
       try {
         work(!gates.isEmpty(), mayBuild);
@@ -337,14 +279,18 @@ final class PartitionIndex {
         fail(e);
       } finally {
         gates.forEach(gate -> gate.complete(null));
-        if (hadBuild || build != null) {
-          node.builds().turnEnded(this, mayBuild, build != null);
+        if (hadBuild || isBuilding()) {
+          node.builds().turnEnded(this, mayBuild, isBuilding());
         }
         endTurn();
       }
     } finally {
       turnLock.unlock();
     }
+  }
+
+  private boolean isBuilding() {
+    return rebuilds.build() != null;
   }
 
   /** Adds the new searches to {@link #waiters}; returns the flushes that wait. */
@@ -373,6 +319,7 @@ final class PartitionIndex {
       return;
     }
     prepare(schema);
+    IndexBuild build = rebuilds.build();
     boolean builds = build != null && (mayBuild || build.isUrgent());
     if (waiters.isEmpty() && !builds) {
       index(Long.MAX_VALUE);
@@ -380,7 +327,7 @@ final class PartitionIndex {
       try (SharedRows rows = new SharedRows(rowsNotBehind())) {
         index(rows.view().state().position().index());
         if (builds) {
-          advanceBuild(rows.view());
+          advance(rows.view());
         }
         answer(rows);
       }
@@ -392,49 +339,35 @@ final class PartitionIndex {
   }
 
   private void drop() throws IOException {
-    closeBuild();
-    closeServing();
-    index(Long.MAX_VALUE, false);
-    home.clear();
+    discard();
     refuse(IndexUnavailableException.closed());
-
     dropped.accept(this);
+  }
+
+  /** Gives up both indexes, with their files and what waits for them. The rows have everything. */
+  private void discard() throws IOException {
+    hasLooked = true; // Files that cannot be deleted would lack those changes.
+    rebuilds.close();
+    closeServing();
+    try {
+      home.clear();
+    } finally {
+      index(Long.MAX_VALUE);
+    }
   }
 
   /** Finds the index on disk, and begins to build one if that is not the wanted one. */
   private void prepare(IndexSchema schema) throws IOException {
     if (!hasLooked) {
-      try {
-        home.find(feed.from());
-      } finally {
-        hasLooked = true;
-      }
-      StoredIndex found = home.stored();
-      isUnverified = found != null;
-      // Nobody knows whether its last trims were seen to.
-      thinnedThrough = found != null && found.commit().trims() ? -1 : 0;
-    }
-    if (!schema.equals(tried)) {
-      tried = schema;
-      failures = new Failures();
+      home.find(feed.from()).ifPresent(chores::found);
+      hasLooked = true;
     }
     requireWell();
     StoredIndex stored = home.stored();
     if (stored != null && stored.inheritance() != null) {
       var _ = opened();
     }
-    Throwable ofBuild = build == null ? null : build.index().failure();
-    if (ofBuild != null) {
-      failBuild(ofBuild);
-    }
-    if (build != null && !build.index().schema().equals(schema)) {
-      closeBuild();
-    }
-    if (stored != null && stored.commit().schema().equals(schema)) {
-      failures.served(node.nowMillis());
-    } else if (build == null && failures.allowBuild(roomBytes(), node.nowMillis())) {
-      beginBuild(schema);
-    }
+    rebuilds.adjust(schema);
   }
 
   private void requireWell() throws IOException {
@@ -462,16 +395,8 @@ final class PartitionIndex {
       home.commit(index);
       Inheritance.clear(stored.directory());
     }
-    if (isUnverified) {
-      verify(index);
-    }
+    chores.opened(index);
     return index;
-  }
-
-  private void verify(OpenIndex index) throws IOException {
-    isUnverified = false;
-    verifiedAtMillis = node.nowMillis();
-    index.verify(index.refresh().reader());
   }
 
   /** The feed gets a batch a moment before views show it. */
@@ -486,21 +411,13 @@ final class PartitionIndex {
     }
   }
 
+  /** Indexes what the feed has up to a position. */
   private void index(long through) throws IOException {
-    index(through, home.stored() != null);
-  }
-
-  /**
-   * Indexes what the feed has up to a position.
-   *
-   * @param hasServing false if there is no index to answer, and a build alone gets the changes
-   */
-  private void index(long through, boolean hasServing) throws IOException {
     IndexFeed.Taken next = feed.take(through);
     ArrayDeque<IndexFeed.Batch> batches = new ArrayDeque<>(next.batches());
     try {
       while (!batches.isEmpty()) {
-        apply(batches.getFirst(), hasServing ? opened() : null);
+        apply(batches.getFirst());
         feed.done(batches.removeFirst());
         changedAtMillis = node.nowMillis();
       }
@@ -514,87 +431,25 @@ final class PartitionIndex {
     }
   }
 
-  private void apply(IndexFeed.Batch batch, @Nullable OpenIndex index) throws IOException {
+  private void apply(IndexFeed.Batch batch) throws IOException {
+    OpenIndex index = home.stored() == null ? null : opened();
     if (index != null && index.lacks(batch.position())) {
       for (Change change : batch.changes()) {
         index.apply(change);
       }
     }
-    try {
-      if (build != null) {
-        for (Change change : batch.changes()) {
-          build.apply(change);
-        }
-      }
-    } catch (IOException | RuntimeException e) {
-      failBuild(e);
-    }
+    rebuilds.apply(batch);
   }
 
-  // --- Building ---
-
-  private void beginBuild(IndexSchema schema) {
-    try {
-
-      Commit empty = Commit.empty(partitionId, taken, schema);
-      build = new IndexBuild(kind(), new OpenIndex(setting, home.create(), empty, true));
-      buildIsLongAtMillis = node.nowMillis() + BUILD_WAIT_MILLIS;
-    } catch (IOException | RuntimeException e) {
-      failBuild(e);
-    }
-  }
-
-  private long roomBytes() {
-    return node.roomBytes(engine.directory());
-  }
-
-  private void advanceBuild(ReadView rows) throws IOException {
-    IndexBuild building = build;
-    if (building == null) {
-      return;
-    }
+  /** Goes on with the build; one that is complete takes the place of the old index. */
+  private void advance(ReadView rows) throws IOException {
     StoredIndex old = home.stored();
-    try {
-
-      if (roomBytes() < 0) {
-
-        throw new IOException("its disk has no room for it");
-      }
-      if (!building.advance(rows)) {
-        return;
-      }
-      building.index().reached(taken);
-      home.commit(building.index());
-    } catch (IOException | RuntimeException e) {
-      failBuild(e);
-      return;
-    }
-    endBuild();
-    closeServing();
-    serving = building.index();
-    if (building.timelinesBuilt() > 0) {
-      node.count(NodeIndexes.Event.REBUILD);
-      LOG.info("the {} is built, of {} timelines", name, building.timelinesBuilt());
-    }
-    if (old != null) {
-      IndexFiles.delete(old.directory());
-    }
-  }
-
-  private void endBuild() {
-    build = null;
-    buildIsLongAtMillis = Long.MAX_VALUE;
-  }
-
-  private void closeBuild() {
-    IndexBuild building = build;
-    endBuild();
-    if (building != null) {
-      building.index().close();
-      try {
-        IndexFiles.delete(building.index().directory());
-      } catch (IOException e) {
-        LOG.warn("{} is deleted at the next start", building.index().directory(), e);
+    Optional<OpenIndex> built = rebuilds.advance(rows);
+    if (built.isPresent()) {
+      closeServing();
+      serving = built.get();
+      if (old != null) {
+        IndexFiles.delete(old.directory());
       }
     }
   }
@@ -617,7 +472,7 @@ final class PartitionIndex {
         }
       }
     }
-    if (!waiters.isEmpty() && (build == null || node.nowMillis() >= buildIsLongAtMillis)) {
+    if (!waiters.isEmpty() && (!isBuilding() || rebuilds.isLong())) {
       publish();
       refuse(IndexUnavailableException.rebuilding(status.progress()));
     }
@@ -631,17 +486,8 @@ final class PartitionIndex {
   // --- Housekeeping ---
 
   private void tidy() throws IOException {
-    if (home.stored() != null && isExpiryDue()) {
-      opened().expire(engine.appliedState().expireBeforeMillis());
+    if (home.stored() != null && chores.areDue() && chores.run(opened())) {
       home.commit(opened());
-    }
-    if (home.stored() != null && isThinningDue()) {
-      thinnedThrough = feed.trimmedAt();
-      thinnedAtMillis = node.nowMillis();
-      opened().thinOut();
-    }
-    if (home.stored() != null && isVerificationDue()) {
-      verify(opened());
     }
     if (isWriteOutAsked) {
       writeOut();
@@ -667,13 +513,7 @@ final class PartitionIndex {
     if (index != null) {
       index.writeOut();
     }
-    try {
-      if (build != null) {
-        build.index().writeOut();
-      }
-    } catch (IOException | RuntimeException e) {
-      failBuild(e);
-    }
+    rebuilds.writeOut();
     bufferedNow(0);
     isWriteOutAsked = false;
   }
@@ -686,32 +526,15 @@ final class PartitionIndex {
     }
   }
 
-  /** Gives up both indexes. The rows have everything. */
   private void fail(Throwable cause) {
-    closeBuild();
-    closeServing();
     try {
-      home.clear();
-      index(Long.MAX_VALUE, false);
+      discard();
     } catch (IOException | RuntimeException e) {
       cause.addSuppressed(e);
-      feed.take(Long.MAX_VALUE).batches().forEach(feed::done);
     }
-    noteFailure(cause);
+    rebuilds.failed(cause);
     publish();
     refuse(IndexUnavailableException.rebuilding(status.progress()));
-  }
-
-  /** The old index goes on. */
-  private void failBuild(Throwable cause) {
-    closeBuild();
-    noteFailure(cause);
-  }
-
-  private void noteFailure(Throwable cause) {
-    long pause = failures.note(cause, node.nowMillis());
-    node.count(NodeIndexes.Event.FAILURE);
-    LOG.error("the {} has failed and is built again in {} ms", name, pause, cause);
   }
 
   /** Tells other threads how it is. */
@@ -719,8 +542,9 @@ final class PartitionIndex {
     OpenIndex index = serving;
     StoredIndex stored = home.stored();
     OpenIndex.Refreshed last = index == null ? null : index.refreshed();
+    IndexBuild build = rebuilds.build();
     IndexState state =
-        !failures.last().isEmpty()
+        !rebuilds.failure().isEmpty()
             ? IndexState.INDEX_STATE_FAILED
             : build != null || stored == null
                 ? IndexState.INDEX_STATE_BUILDING
@@ -734,11 +558,11 @@ final class PartitionIndex {
             0,
             build == null ? 0 : build.timelinesBuilt(),
             build == null ? 0 : build.timelinesTotal(),
-            failures.last());
-    oldestMillis =
+            rebuilds.failure());
+    chores.oldestIs(
         index != null
             ? index.oldestMillis()
-            : stored != null ? stored.commit().oldestMillis() : Long.MAX_VALUE;
+            : stored != null ? stored.commit().oldestMillis() : Long.MAX_VALUE);
     bufferedNow(
         (index == null ? 0 : index.bufferBytes())
             + (build == null ? 0 : build.index().bufferBytes()));

@@ -458,6 +458,43 @@ final class PartitionIndexTest {
   }
 
   @Test
+  void anIndexThatIsClosedDuringATurnCommitsNothingThatItHasNotIndexed() throws Exception {
+    CountDownLatch inTurn = new CountDownLatch(1);
+    CountDownLatch goOn = new CountDownLatch(1);
+    AtomicBoolean holdsTurn = new AtomicBoolean();
+    // A turn reads the clock before it takes the feed.
+    node =
+        closing(
+            new NodeIndexes(
+                new NodeIndexes.Budget(1 << 20, 1 << 20, 0, IDLE_MILLIS, 1),
+                () -> {
+                  if (Thread.currentThread().getName().startsWith("indexer")
+                      && holdsTurn.getAndSet(false)) {
+                    inTurn.countDown();
+                    Uninterruptibles.awaitUninterruptibly(goOn);
+                  }
+                  return 0;
+                }));
+    IndexedEngine partition = partition(1);
+    AutoCloseable stall = stallIndexers();
+    partition.append(1, 3, 1, "a");
+    partition.indexes.awaitDurable(new LogPosition(1, 1));
+    holdsTurn.set(true);
+    stall.close();
+    inTurn.await();
+    Thread closer = Thread.ofPlatform().name("close").start(partition.indexes::abandon);
+    await()
+        .pollDelay(Duration.ofMillis(100))
+        .until(() -> closer.getState() == Thread.State.WAITING);
+    goOn.countDown();
+    closer.join();
+    partition.close();
+    partition.open();
+
+    assertThat(partition.verify()).isEqualTo(3);
+  }
+
+  @Test
   void closingCommitsAllThatAFlushUnderWayMayMakeDurable() throws Exception {
     IndexedEngine partition = partition(1);
     partition.append(1, 3, 1, "a");

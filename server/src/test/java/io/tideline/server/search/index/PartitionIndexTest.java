@@ -105,19 +105,22 @@ final class PartitionIndexTest {
 
   /** Keeps all indexers busy until the result is closed. */
   private AutoCloseable stallIndexers() throws InterruptedException {
-    int threads = ((ThreadPoolExecutor) node.indexers()).getCorePoolSize();
+    return closing(stall((ThreadPoolExecutor) node.indexers()));
+  }
+
+  private static AutoCloseable stall(ThreadPoolExecutor pool) throws InterruptedException {
+    int threads = pool.getCorePoolSize();
     CountDownLatch stalled = new CountDownLatch(threads);
     CountDownLatch free = new CountDownLatch(1);
     for (int i = 0; i < threads; i++) {
-      node.indexers()
-          .execute(
-              () -> {
-                stalled.countDown();
-                Uninterruptibles.awaitUninterruptibly(free);
-              });
+      pool.execute(
+          () -> {
+            stalled.countDown();
+            Uninterruptibles.awaitUninterruptibly(free);
+          });
     }
     stalled.await();
-    return closing(free::countDown);
+    return free::countDown;
   }
 
   private static Path messageIndex(IndexedEngine partition) throws IOException {
@@ -435,6 +438,60 @@ final class PartitionIndexTest {
 
     await().until(() -> node.counted(Event.REBUILD) == 1);
     assertThat(partition.verify()).isEqualTo(500);
+  }
+
+  @Test
+  void aWriterThatFailsDoesNotWaitForItsMergeBehindThoseOfOthers() throws Exception {
+    IndexedEngine partition = partition(1);
+    closing(stall((ThreadPoolExecutor) node.merges(0)));
+    while (node.mergesWaiting() == 0) {
+      partition.append(1, 1, 1, "a");
+      partition.verify(MESSAGES, List.of());
+    }
+    IndexFiles.delete(messageIndex(partition));
+
+    partition.append(1, 5_000, 1, "a");
+    partition.indexes.awaitDurable(new LogPosition(partition.position(), 1));
+
+    await().until(() -> node.counted(Event.REBUILD) == 1);
+    assertThat(partition.verify()).isEqualTo(partition.lastId(1));
+  }
+
+  @Test
+  void anIndexThatIsClosedDuringATurnCommitsNothingThatItHasNotIndexed() throws Exception {
+    CountDownLatch inTurn = new CountDownLatch(1);
+    CountDownLatch goOn = new CountDownLatch(1);
+    AtomicBoolean holdsTurn = new AtomicBoolean();
+    // A turn reads the clock before it takes the feed.
+    node =
+        closing(
+            new NodeIndexes(
+                new NodeIndexes.Budget(1 << 20, 1 << 20, 0, IDLE_MILLIS, 1),
+                () -> {
+                  if (Thread.currentThread().getName().startsWith("indexer")
+                      && holdsTurn.getAndSet(false)) {
+                    inTurn.countDown();
+                    Uninterruptibles.awaitUninterruptibly(goOn);
+                  }
+                  return 0;
+                }));
+    IndexedEngine partition = partition(1);
+    AutoCloseable stall = stallIndexers();
+    partition.append(1, 3, 1, "a");
+    partition.indexes.awaitDurable(new LogPosition(1, 1));
+    holdsTurn.set(true);
+    stall.close();
+    inTurn.await();
+    Thread closer = Thread.ofPlatform().name("close").start(partition.indexes::abandon);
+    await()
+        .pollDelay(Duration.ofMillis(100))
+        .until(() -> closer.getState() == Thread.State.WAITING);
+    goOn.countDown();
+    closer.join();
+    partition.close();
+    partition.open();
+
+    assertThat(partition.verify()).isEqualTo(3);
   }
 
   @Test

@@ -8,7 +8,10 @@ import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.tideline.server.FreePorts;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -179,6 +182,21 @@ public final class ServerProcess implements AutoCloseable {
 
   public int httpPort() {
     return httpPort;
+  }
+
+  /** A counter without labels, by its name in {@code /metrics}. It begins anew with each life. */
+  public long counter(String metric) {
+    URI page = URI.create("http://" + HOST + ":" + httpPort + "/metrics");
+    try (InputStream metrics = page.toURL().openStream()) {
+      return new String(metrics.readAllBytes(), StandardCharsets.UTF_8)
+          .lines()
+          .filter(line -> line.startsWith(metric + " "))
+          .map(line -> (long) Double.parseDouble(line.substring(metric.length())))
+          .findFirst()
+          .orElseThrow(() -> new AssertionError(name + " has no metric " + metric));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   public Path dataDirectory() {

@@ -5,10 +5,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.StatusRuntimeException;
 import io.tideline.client.AppendItem;
+import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
 import io.tideline.client.RetryPolicy;
+import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
+import io.tideline.it.harness.Indexes;
 import io.tideline.it.harness.NodeConfig;
 import io.tideline.it.harness.Nodes;
 import io.tideline.it.harness.Seed;
@@ -20,7 +23,6 @@ import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
 import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.ListPartitionsRequest;
 import io.tideline.proto.v1.PartitionStatus;
-import io.tideline.proto.v1.StoreOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -46,7 +48,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * Damage on the disk of one node of three, each time found by the node itself: what was
  * acknowledged stays readable, nothing else is ever read, and in the end all replicas hold the
- * same.
+ * same, also in their indexes.
  */
 @Tag("slow")
 class ClusterDamageIT {
@@ -82,7 +84,14 @@ class ClusterDamageIT {
             .deadline(PATIENCE)
             .retryPolicy(RetryPolicy.defaults().withAttemptTimeout(Duration.ofSeconds(3)))
             .build();
-    cluster.getFirst().wire().createStore(STORE, StoreOptions.getDefaultInstance());
+    client
+        .stores()
+        .create(
+            StoreSpec.builder(STORE)
+                .identifierField("name", IdentifierType.STRING)
+                .messageIndex(Indexes.OF_TEXT)
+                .build());
+    Indexes.awaitReady(client, STORE);
     append(200);
     flush();
     append(100);
@@ -250,6 +259,19 @@ class ClusterDamageIT {
               return hashes.size() == 1;
             });
     await("all vote").atMost(PATIENCE).until(() -> roles().equals(Set.of("LEADER", "FOLLOWER")));
+    assertAllFindTheSame();
+  }
+
+  /** A node that is given the files of another gets the index with them. */
+  private static void assertAllFindTheSame() {
+    Indexes.awaitReady(client, STORE);
+    for (ServerProcess node : cluster) {
+      try (TidelineClient asked =
+          TidelineClient.builder().addresses(node.endpoint()).deadline(PATIENCE).build()) {
+        Indexes.assertAgreesWithRows(asked, List.of(TimelineKey.of(STORE, TIMELINE)));
+      }
+    }
+    Indexes.assertNoneWasBuilt(cluster);
   }
 
   private static HashResponse hash(ServerProcess node) {

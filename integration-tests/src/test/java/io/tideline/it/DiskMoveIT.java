@@ -13,6 +13,7 @@ import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
 import io.tideline.it.harness.Cli;
+import io.tideline.it.harness.Indexes;
 import io.tideline.it.harness.NodeConfig;
 import io.tideline.it.harness.Nodes;
 import io.tideline.it.harness.ServerProcess;
@@ -28,7 +29,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A node ends, as in a power cut, while it moves its only copy from one disk to another. */
+/**
+ * A node ends, as in a power cut, while it moves its only copy, with its index, from one disk to
+ * another.
+ */
 @Tag("slow")
 class DiskMoveIT {
 
@@ -55,7 +59,9 @@ class DiskMoveIT {
           .create(
               StoreSpec.builder(TIMELINE.store())
                   .identifierField("name", IdentifierType.STRING)
+                  .messageIndex(Indexes.OF_TEXT)
                   .build());
+      Indexes.awaitReady(client, TIMELINE.store());
       append(client, 1);
     }
     dieAt(Failpoint.DISK_MOVE_COPIED, node, StorageType.HDD, 2);
@@ -74,6 +80,7 @@ class DiskMoveIT {
                 node.endpoint());
     assertThat(altered.exitCode()).as(altered.output()).isZero();
     await().atMost(PATIENCE).until(() -> partitions(hdd).equals(List.of("1")));
+    assertIndexCameAlong(node);
   }
 
   /** Has the node end there, and finish afterwards. */
@@ -99,6 +106,15 @@ class DiskMoveIT {
           .ignoreExceptionsInstanceOf(TidelineException.class)
           .until(() -> ids(client).size() == entry);
     }
+    assertIndexCameAlong(node);
+  }
+
+  private static void assertIndexCameAlong(ServerProcess node) {
+    try (TidelineClient client = client(node)) {
+      Indexes.awaitReady(client, TIMELINE.store());
+      Indexes.assertAgreesWithRows(client, List.of(TIMELINE));
+    }
+    Indexes.assertNoneWasBuilt(List.of(node));
   }
 
   private static TidelineClient client(ServerProcess node) {

@@ -11,7 +11,10 @@ import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
+import io.tideline.client.search.Query;
+import io.tideline.client.search.SearchSpec;
 import io.tideline.it.harness.ChildProcess;
+import io.tideline.it.harness.Indexes;
 import io.tideline.it.harness.NodeConfig;
 import io.tideline.it.harness.Nodes;
 import io.tideline.it.harness.ServerProcess;
@@ -47,7 +50,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * A node ends at each step of a split, a merge, a move and a join, as in a power cut. Whatever was
- * begun is carried out or undone, nobody's writes are lost, and nothing is left lying about.
+ * begun is carried out or undone, nobody's writes are lost, the index has them all, and nothing is
+ * left lying about.
  */
 @Tag("slow")
 class FailpointIT {
@@ -186,6 +190,7 @@ class FailpointIT {
               StoreSpec.builder(STORE)
                   .identifierField("name", IdentifierType.STRING)
                   .replicas(COPIES)
+                  .messageIndex(Indexes.OF_TEXT)
                   .build());
       // No copy moves but those that are asked for.
       client.admin().setBalance(false);
@@ -204,10 +209,12 @@ class FailpointIT {
           writing.get();
           System.out.printf("%tT round %d: %s%n", LocalTime.now(ZoneOffset.UTC), round, step);
           acks.putAll(writer.acks());
+          assertIndexesHave(acks.size(), step, client);
         }
       }
       assertThat(passed).as("steps at which no node ended").isLessThan(number / 8 + 1);
       KeyedWriter.assertWritten(client, TIMELINES, acks);
+      Indexes.assertAgreesWithRows(client, TIMELINES);
       assertEqualReplicas(client);
     }
   }
@@ -506,6 +513,21 @@ class FailpointIT {
           .filter(name -> name.matches("[0-9]+"))
           .forEach(names::add);
       return names;
+    }
+  }
+
+  /** Each node answers from its own copies. An index that was cut off may be built again. */
+  private void assertIndexesHave(int messages, Step step, TidelineClient client) {
+    Indexes.awaitReady(client, STORE);
+    SearchSpec all = SearchSpec.builder(STORE, Query.all()).limit(0).exactTotal().build();
+    for (ServerProcess node : cluster) {
+      try (TidelineClient asked =
+          TidelineClient.builder().addresses(node.endpoint()).deadline(PATIENCE).build()) {
+        assertThat(asked.search().messages(all).total())
+            .as("found on %s after %s", node.name(), step)
+            .hasValue(messages);
+      }
+      Indexes.assertNoneHasFailed(node);
     }
   }
 

@@ -89,6 +89,9 @@ class BadInputIT {
             BadEdits.all(),
             BadReads.all(),
             BadMetaRequests.all(),
+            BadIndexSchemas.all(),
+            BadQueries.all(),
+            BadSearches.all(),
             BadBytes.all())
         .flatMap(rows -> rows);
   }

@@ -235,7 +235,7 @@ final class BadStoreRequests {
             ERROR_REASON_INVALID_NAME,
             "update_fields[0]",
             "sequence_mode",
-            "dedup_window_ms, replicas, retention_max_bytes, retention_max_entries, storage_type,"
+            "dedup_window_ms, message_index, meta_index, replicas, retention_max_bytes, retention_max_entries, storage_type,"
                 + " ttl_ms"));
   }
 
@@ -334,7 +334,7 @@ final class BadStoreRequests {
     return wire -> wire.stores().createStore(spoil.apply(request.clone()).build());
   }
 
-  private static Consumer<Wire> options(UnaryOperator<StoreOptions.Builder> spoil) {
+  static Consumer<Wire> options(UnaryOperator<StoreOptions.Builder> spoil) {
     return create(r -> r.setOptions(spoil.apply(StoreOptions.newBuilder())));
   }
 }

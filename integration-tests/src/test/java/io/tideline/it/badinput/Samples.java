@@ -7,6 +7,8 @@ import io.tideline.proto.v1.BatchAppendItem;
 import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.IdentifierType;
+import io.tideline.proto.v1.IndexFieldType;
+import io.tideline.proto.v1.IndexSchema;
 import io.tideline.proto.v1.InitialPartitions;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.PutMetaRequest;
@@ -21,7 +23,7 @@ import io.tideline.proto.v1.Value;
 /** The stores and timelines the wrong requests aim at, and right requests to spoil. */
 final class Samples {
 
-  /** DENSE, one string field, two partitions. */
+  /** DENSE, one string field, two partitions; {@link #INDEX} of messages and of meta. */
   static final String DENSE = "dense";
 
   /** MANUAL, one string field. */
@@ -49,6 +51,14 @@ final class Samples {
 
   static final String USED_TEXT = "third";
 
+  static final IndexSchema INDEX =
+      IndexSchema.newBuilder()
+          .addFields(Wire.indexField("text", IndexFieldType.INDEX_FIELD_TYPE_TEXT))
+          .addFields(Wire.indexField("sender", IndexFieldType.INDEX_FIELD_TYPE_KEYWORD))
+          .addFields(Wire.indexField("size", IndexFieldType.INDEX_FIELD_TYPE_LONG))
+          .addFields(Wire.indexField("place", IndexFieldType.INDEX_FIELD_TYPE_GEO_POINT))
+          .build();
+
   private static final int MEBIBYTE = 1 << 20;
 
   private Samples() {}
@@ -60,6 +70,7 @@ final class Samples {
                 .setName(DENSE)
                 .addIdentifierSchema(Wire.field("name", IdentifierType.IDENTIFIER_TYPE_STRING))
                 .setInitialPartitions(InitialPartitions.newBuilder().addSplitPoints(Wire.id("m")))
+                .setOptions(StoreOptions.newBuilder().setMessageIndex(INDEX).setMetaIndex(INDEX))
                 .build());
     wire.createStore(
         MANUAL,

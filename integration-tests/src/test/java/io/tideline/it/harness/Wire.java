@@ -17,10 +17,13 @@ import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.IndexField;
+import io.tideline.proto.v1.IndexFieldType;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.ScanResponse;
+import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineHead;
@@ -82,6 +85,10 @@ public final class Wire implements AutoCloseable {
 
   public MetaServiceGrpc.MetaServiceBlockingStub meta() {
     return MetaServiceGrpc.newBlockingStub(channel).withDeadlineAfter(DEADLINE);
+  }
+
+  public SearchServiceGrpc.SearchServiceBlockingStub search() {
+    return SearchServiceGrpc.newBlockingStub(channel).withDeadlineAfter(DEADLINE);
   }
 
   public AdminServiceGrpc.AdminServiceBlockingStub admin() {
@@ -176,6 +183,10 @@ public final class Wire implements AutoCloseable {
 
   public static IdentifierField field(String name, IdentifierType type) {
     return IdentifierField.newBuilder().setName(name).setType(type).build();
+  }
+
+  public static IndexField indexField(String name, IndexFieldType type) {
+    return IndexField.newBuilder().setName(name).setType(type).build();
   }
 
   /** An identifier of strings, longs and byte arrays. */

@@ -18,6 +18,7 @@ import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.MetaServiceGrpc;
+import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import java.io.ByteArrayInputStream;
@@ -49,6 +50,7 @@ class LargestCallsIT {
           TimelineServiceGrpc.getServiceDescriptor(),
           MetaServiceGrpc.getServiceDescriptor(),
           CursorServiceGrpc.getServiceDescriptor(),
+          SearchServiceGrpc.getServiceDescriptor(),
           AdminServiceGrpc.getServiceDescriptor());
 
   private static final boolean FULL = "full".equals(System.getProperty("tideline.scale"));

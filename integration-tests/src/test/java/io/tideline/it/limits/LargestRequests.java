@@ -107,6 +107,7 @@ final class LargestRequests {
     for (int i = 0; i < rows; i++) {
       wire.append(DENSE, ROWS, Wire.text("x".repeat(ROW_CHARS)));
     }
+    LargestSearches.prepare(wire);
   }
 
   private static TimelineId largeTimeline(int number) {
@@ -273,6 +274,10 @@ final class LargestRequests {
                     .setReader("r".repeat(128))
                     .addAllTimelines(longNames)
                     .build()),
+            entry("SearchService/SearchMessages", LargestSearches.messages()),
+            entry("SearchService/SearchMeta", LargestSearches.meta()),
+            entry("SearchService/Aggregate", LargestSearches.aggregate()),
+            entry("SearchService/DescribeIndexes", LargestSearches.describe()),
             smallest("AdminService/GetNodeStatus"),
             smallest("AdminService/ListNodes"),
             entry(

@@ -55,6 +55,7 @@ class TortureIT {
     assertThat(result.path("acked").asLong()).as(torture.output()).isPositive();
     assertThat(result.path("faults").asInt()).isPositive();
     assertThat(result.path("session_reads").asLong()).isPositive();
+    assertThat(result.path("hits_due").asLong()).isPositive();
     for (String count :
         new String[] {
           "lost",
@@ -64,6 +65,9 @@ class TortureIT {
           "unread_own_writes",
           "backward_reads",
           "trimmed_seen",
+          "search_misses",
+          "wrong_hits",
+          "index_mismatches",
           "unexpected_exits",
           "replica_mismatches"
         }) {

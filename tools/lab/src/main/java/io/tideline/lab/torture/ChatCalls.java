@@ -86,6 +86,7 @@ final class ChatCalls {
     if (world.keys() == Keys.WRITER) {
       item = item.withMessageKey(value.writer() + "-" + value.number());
     }
+    history.appending(timeline);
     long begun = nanoClock.getAsLong();
     Outcome outcome;
     long sequenceId = 0;
@@ -114,7 +115,7 @@ final class ChatCalls {
   }
 
   /** Whether nodes in trouble explain it. */
-  private static boolean isTrouble(TidelineException e) {
+  static boolean isTrouble(TidelineException e) {
     return e.isRetryable() || TROUBLE.contains(e.status());
   }
 

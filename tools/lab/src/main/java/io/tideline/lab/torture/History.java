@@ -2,6 +2,10 @@ package io.tideline.lab.torture;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
@@ -96,10 +100,62 @@ final class History {
   /** The session was told that this is the last id of the timeline. */
   record SessionRead(int session, int timeline, long last) implements SessionStep {}
 
+  /** A message that a search found. */
+  record Hit(int timeline, long sequenceId, Value value) {}
+
+  /**
+   * What a search asks for: a writer's messages with the numbers {@code [from, to)}.
+   *
+   * @param timeline in which, or {@link #ANYWHERE}
+   */
+  record Wanted(int timeline, int writer, long from, long to) {
+
+    static final int ANYWHERE = -1;
+
+    boolean includes(int inTimeline, Value value) {
+      return (timeline == ANYWHERE || timeline == inTimeline)
+          && value.writer() == writer
+          && value.number() >= from
+          && value.number() < to;
+    }
+  }
+
+  /**
+   * Which ids of a timeline were trimmed or too old.
+   *
+   * @param surelyThrough before a search began
+   * @param perhapsThrough at most, when it had ended
+   */
+  record Gone(long surelyThrough, long perhapsThrough) {}
+
+  /**
+   * One search that was answered.
+   *
+   * @param due the writer's appends up to this number had ended before it began
+   * @param goneByTimeline for the timelines of those of them that are wanted
+   */
+  record Search(Wanted wanted, long due, Map<Integer, Gone> goneByTimeline, List<Hit> hits) {
+
+    Search {
+      goneByTimeline = Map.copyOf(goneByTimeline);
+      hits = List.copyOf(hits);
+    }
+
+    Gone gone(int timeline) {
+      return goneByTimeline.getOrDefault(timeline, new Gone(0, 0));
+    }
+  }
+
   private final List<Append> appends = new ArrayList<>();
   private final List<Page> pages = new ArrayList<>();
   private final List<SessionStep> sessionSteps = new ArrayList<>();
+  private final List<Search> searches = new ArrayList<>();
+  private final Map<Integer, NavigableMap<Long, Append>> byWriter = new ConcurrentHashMap<>();
   private final long keepEntries;
+
+  /** By timeline: appends that were begun and not refused. It has no larger id. */
+  private final AtomicLongArray lastIdMax;
+
   private final AtomicLongArray acknowledgedThrough;
   private final AtomicLongArray trimAskedThrough;
   private final AtomicLongArray trimmedThrough;
@@ -112,6 +168,7 @@ final class History {
    */
   History(int timelines, long keepEntries) {
     this.keepEntries = keepEntries;
+    lastIdMax = new AtomicLongArray(timelines);
     acknowledgedThrough = new AtomicLongArray(timelines);
     trimAskedThrough = new AtomicLongArray(timelines);
     trimmedThrough = new AtomicLongArray(timelines);
@@ -119,6 +176,11 @@ final class History {
 
   int timelines() {
     return acknowledgedThrough.length();
+  }
+
+  /** An append is about to begin: from now on it may push an old entry out. */
+  void appending(int timeline) {
+    lastIdMax.incrementAndGet(timeline);
   }
 
   /**
@@ -129,10 +191,28 @@ final class History {
       acknowledgedThrough.accumulateAndGet(append.timeline(), append.sequenceId(), Math::max);
       acknowledged.incrementAndGet();
       worstGapNanos.accumulateAndGet(nanos, Math::max);
+    } else if (append.outcome() == Outcome.REFUSED) {
+      lastIdMax.decrementAndGet(append.timeline());
     }
     synchronized (appends) {
       appends.add(append);
     }
+    of(append.value().writer()).put(append.value().number(), append);
+  }
+
+  private NavigableMap<Long, Append> of(int writer) {
+    return byWriter.computeIfAbsent(writer, _ -> new ConcurrentSkipListMap<>());
+  }
+
+  /** Those of a writer's appends with the numbers {@code [from, to)} that have ended. */
+  List<Append> appendsOf(int writer, long from, long to) {
+    return List.copyOf(of(writer).subMap(from, to).values());
+  }
+
+  /** A writer appends one after the other: all up to this number have ended. 0 for none. */
+  long endedThrough(int writer) {
+    Map.Entry<Long, Append> last = of(writer).lastEntry();
+    return last == null ? 0 : last.getKey();
   }
 
   /** Every linearizable read that begins now must show the timeline at least up to this id. */
@@ -170,6 +250,22 @@ final class History {
     return Math.max(trimAskedThrough(timeline), tooOldThrough(last));
   }
 
+  /** No search that begins now may find an id up to this one. */
+  long surelyGoneThrough(int timeline) {
+    return Math.max(trimmedThrough(timeline), tooOldThrough(acknowledgedThrough(timeline)));
+  }
+
+  /** No id above this one has gone so far. */
+  long perhapsGoneThrough(int timeline) {
+    return mayBeGoneThrough(timeline, lastIdMax.get(timeline));
+  }
+
+  void search(Search search) {
+    synchronized (searches) {
+      searches.add(search);
+    }
+  }
+
   void page(Page page) {
     synchronized (pages) {
       pages.add(page);
@@ -201,6 +297,12 @@ final class History {
   List<Page> pages() {
     synchronized (pages) {
       return List.copyOf(pages);
+    }
+  }
+
+  List<Search> searches() {
+    synchronized (searches) {
+      return List.copyOf(searches);
     }
   }
 

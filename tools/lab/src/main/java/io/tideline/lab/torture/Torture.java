@@ -7,6 +7,7 @@ import io.tideline.client.Scan;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.lab.torture.History.Content;
+import io.tideline.lab.torture.History.Hit;
 import io.tideline.lab.torture.History.Value;
 import java.io.IOException;
 import java.time.Duration;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -21,7 +23,7 @@ import java.util.function.LongSupplier;
 /** One run: cluster, workload, faults, verdict. */
 final class Torture {
 
-  private static final Workload.Crowd CROWD = new Workload.Crowd(8, 3, 2, 3, 1);
+  private static final Workload.Crowd CROWD = new Workload.Crowd(8, 3, 2, 3, 2, 1);
   private static final Duration FINAL_DEADLINE = Duration.ofSeconds(120);
 
   /**
@@ -30,6 +32,7 @@ final class Torture {
    * @param unknown appends whose fate their writers never learned
    * @param reads entries that readers were given
    * @param sessionReads reads that sessions made
+   * @param indexRebuilds indexes of replicas that were built from their rows
    * @param faults how many were injected
    * @param changes how many splits, merges and moves were done beside them
    * @param replicaMismatches partitions whose replicas differ in the end
@@ -43,6 +46,8 @@ final class Torture {
       long reads,
       long sessionReads,
       Verdict verdict,
+      SearchVerdict searches,
+      long indexRebuilds,
       int replicaMismatches,
       int wrongAnswers,
       int unexpectedExits,
@@ -54,11 +59,13 @@ final class Torture {
 
     boolean isGood() {
       return verdict.isGood()
+          && searches.isGood()
           && replicaMismatches == 0
           && wrongAnswers == 0
           && unexpectedExits == 0
           && acknowledged > 0
-          && reads > 0;
+          && reads > 0
+          && searches.checked() > 0;
     }
   }
 
@@ -181,7 +188,7 @@ final class Torture {
       Map<Reshaping.Change, Integer> done,
       List<String> wrongAnswers,
       Consumer<String> diary)
-      throws InterruptedException {
+      throws IOException, InterruptedException {
     diary.accept("reading everything on every node");
     History history = calls.history();
     List<String> findings = new ArrayList<>();
@@ -209,6 +216,9 @@ final class Torture {
         findings.add(difference);
       }
     }
+    diary.accept("searching for everything on every node");
+    SearchVerdict searches = SearchChecker.check(history, content, searchAll(calls));
+    findings.addAll(searches.examples());
     return new Result(
         history.acknowledged(),
         history.appends().stream().filter(a -> a.outcome() == History.Outcome.UNKNOWN).count(),
@@ -216,6 +226,8 @@ final class Torture {
         history.pages().stream().mapToLong(page -> page.entries().size()).sum(),
         history.sessionSteps().stream().filter(History.SessionRead.class::isInstance).count(),
         verdict,
+        searches,
+        cluster.indexRebuilds(),
         mismatches,
         wrongAnswers.size(),
         nemesis.unexpectedExits(),
@@ -224,6 +236,21 @@ final class Torture {
         done,
         history.worstGapNanos() / 1_000_000,
         findings);
+  }
+
+  /** What each node finds. It asks its own indexes, once they are built. */
+  private Map<String, List<Hit>> searchAll(ChatCalls calls) {
+    try (TidelineClient client = patientClient()) {
+      var _ = client.stores().awaitIndexes(TortureWorld.STORE, FINAL_DEADLINE);
+    }
+    SearchCalls searches = new SearchCalls(world, calls.history());
+    Map<String, List<Hit>> found = new TreeMap<>();
+    for (String endpoint : cluster.endpoints()) {
+      try (TidelineClient client = calls.client(List.of(endpoint), FINAL_DEADLINE)) {
+        found.put(endpoint, searches.everything(client));
+      }
+    }
+    return found;
   }
 
   /** Every timeline as one node shows it; what is not dense is a finding. */

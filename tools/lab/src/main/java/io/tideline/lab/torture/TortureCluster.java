@@ -12,6 +12,7 @@ import io.tideline.tools.node.LocalCluster;
 import io.tideline.tools.node.NodePorts;
 import io.tideline.tools.node.ReplicaWatch;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,7 +20,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A cluster of server processes and what can be done to them.
@@ -45,6 +48,9 @@ final class TortureCluster implements AutoCloseable {
 
   /** Of a node's own disk, where it has one: some segments, tables, and room to fill. */
   private static final String DISK_SIZE = "512m";
+
+  /** What a node logs when it has built an index from rows. */
+  private static final Pattern INDEX_BUILT = Pattern.compile("index of partition \\d+ is built");
 
   private static final Duration LEAVE_MAX = Duration.ofSeconds(30);
   private static final long LOOK_MILLIS = 200;
@@ -229,6 +235,18 @@ final class TortureCluster implements AutoCloseable {
 
   void unfill(int node) throws IOException {
     Files.deleteIfExists(disk(node).resolve(BALLAST));
+  }
+
+  /** Indexes that were built from rows, by the nodes' logs: their metrics end with each kill. */
+  long indexRebuilds() throws IOException {
+    long rebuilds = 0;
+    for (int node = 0; node < size(); node++) {
+      // A kill may have cut a character in two.
+      try (Stream<String> lines = Files.lines(processes.log(node), StandardCharsets.ISO_8859_1)) {
+        rebuilds += lines.filter(INDEX_BUILT.asPredicate()).count();
+      }
+    }
+    return rebuilds;
   }
 
   Network network() {

@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
         "Run a cluster under load, break it in every way, and check that nothing is lost.",
     footer = {
       "",
-      "Starts server processes on this machine, lets writers, followers and readers of history",
+      "Starts server processes on this machine, lets writers, followers, readers and searchers",
       "work on them, and injects faults one after the other, drawn from the seed: kill (kill",
       "-9), pause, slow, wipe (kill -9 and an empty disk), split and merge (kill -9 while partitions",
       "are split or merged), and, for root, cut (network namespaces) and full-disk (a small disk of",
@@ -36,7 +36,8 @@ import picocli.CommandLine.Option;
       "history is judged: nothing acknowledged may be lost, nothing may be there twice, ids are",
       "dense and in order, no read may miss what was acknowledged before it, no session may",
       "miss its own writes or go back, what was trimmed stays gone, and all replicas must be",
-      "equal.",
+      "equal. A search must find once what was acknowledged before it, and nothing that was not",
+      "written; in the end every index must have exactly the rows.",
       "Exit code 0 says that all this held.",
       "",
       "Examples:",
@@ -64,6 +65,11 @@ public final class TortureCommand extends LabCommand {
           Column.number("BACKWARD READS", "backward_reads"),
           Column.number("TRIMMED SEEN", "trimmed_seen"),
           Column.number("REPLICA MISMATCHES", "replica_mismatches"),
+          Column.number("SEARCHES CHECKED", "searches_checked"),
+          Column.number("SEARCH MISSES", "search_misses"),
+          Column.number("WRONG HITS", "wrong_hits"),
+          Column.number("INDEX MISMATCHES", "index_mismatches"),
+          Column.number("INDEX REBUILDS", "index_rebuilds"),
           Column.number("FAULTS", "faults"),
           Column.number("SPLITS", "splits"),
           Column.number("MERGES", "merges"),
@@ -255,6 +261,12 @@ public final class TortureCommand extends LabCommand {
     json.put("backward_reads", result.verdict().backwardReads());
     json.put("trimmed_seen", result.verdict().trimmedSeen());
     json.put("replica_mismatches", result.replicaMismatches());
+    json.put("searches_checked", result.searches().checked());
+    json.put("hits_due", result.searches().due());
+    json.put("search_misses", result.searches().missed());
+    json.put("wrong_hits", result.searches().wrongHits());
+    json.put("index_mismatches", result.searches().indexMismatches());
+    json.put("index_rebuilds", result.indexRebuilds());
     json.put("wrong_answers", result.wrongAnswers());
     json.put("unexpected_exits", result.unexpectedExits());
     json.put("faults", result.faults());

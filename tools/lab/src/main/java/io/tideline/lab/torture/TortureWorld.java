@@ -3,6 +3,7 @@ package io.tideline.lab.torture;
 import io.tideline.client.Message;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TimelineKey;
+import io.tideline.client.search.IndexSchema;
 import io.tideline.lab.WorldStore;
 import io.tideline.lab.torture.History.Value;
 import io.tideline.worlds.World;
@@ -37,6 +38,12 @@ record TortureWorld(World world, int timelines, long keepEntries, Keys keys) {
 
   static final String STORE = "torture";
 
+  /** In the text of every message. */
+  static final String COMMON_WORD = "hello";
+
+  private static final IndexSchema INDEX =
+      IndexSchema.builder().longField("writer").longField("number").text("text").build();
+
   /** Partitions, each with a third of the timelines. */
   private static final int PARTITIONS = 3;
 
@@ -63,7 +70,7 @@ record TortureWorld(World world, int timelines, long keepEntries, Keys keys) {
   }
 
   StoreSpec spec(int replicas) {
-    StoreSpec.Builder spec = store().spec(PARTITIONS).replicas(replicas);
+    StoreSpec.Builder spec = store().spec(PARTITIONS).replicas(replicas).messageIndex(INDEX);
     return keepEntries == Retention.UNLIMITED
         ? spec.build()
         : spec.retentionMaxEntries(keepEntries).build();
@@ -81,8 +88,14 @@ record TortureWorld(World world, int timelines, long keepEntries, Keys keys) {
     return Message.builder()
         .put("writer", value.writer())
         .put("number", value.number())
+        .put("text", COMMON_WORD + " " + name(value))
         .put("data", world.value(random))
         .build();
+  }
+
+  /** A piece of the text that no other message has. */
+  static String name(Value value) {
+    return "w" + value.writer() + "n" + value.number();
   }
 
   /** How long a writer has to wait after an append for the sake of its size. */

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Clients of a chat: writers that append to conversations as a {@link TortureWorld} says, each
  * message retried until its fate is known, if it has a key; readers that follow conversations;
- * readers of history; sessions; and one that trims.
+ * readers of history; sessions; searchers; and one that trims.
  *
  * <p>Lifetime: {@link #start}, {@link #stopWriting} waits for the writers, {@link #close} for all.
  */
@@ -29,22 +29,31 @@ final class Workload implements AutoCloseable {
    * @param tails who follow all conversations
    * @param histories who read somewhere in the past
    * @param sessions who write and read by sessions
+   * @param searchers who write and search
    * @param trimmers who remove what is old
    */
-  record Crowd(int writers, int tails, int histories, int sessions, int trimmers) {}
+  record Crowd(int writers, int tails, int histories, int sessions, int searchers, int trimmers) {
+
+    int allThatWrite() {
+      return writers + sessions + searchers;
+    }
+  }
 
   /** Far longer than any fault, so that only what never heals ends in an unknown outcome. */
   private static final Duration WRITE_DEADLINE = Duration.ofSeconds(90);
 
   private static final Duration READ_DEADLINE = Duration.ofSeconds(30);
 
-  /** A session that asks a node that is away asks another one then. */
+  /** A session or searcher that asks a node that is away asks another one then. */
   private static final Duration ONE_NODE_DEADLINE = Duration.ofSeconds(1);
 
   /** Between a writer's appends, so that there is room for elections on two processors. */
   private static final long WRITER_PAUSE_MILLIS = 2;
 
   private static final long READER_PAUSE_MILLIS = 10;
+
+  /** Nearly each search costs a refresh in each partition: milliseconds. */
+  private static final long SEARCHER_PAUSE_MILLIS = 25;
 
   /** Seldom, so that there is something to read. */
   private static final long TRIMMER_PAUSE_MILLIS = 500;
@@ -93,6 +102,11 @@ final class Workload implements AutoCloseable {
     for (int i = 0; i < crowd.trimmers(); i++) {
       long own = seeds.nextLong();
       others.add(client("trimmer-" + i, () -> trim(own)));
+    }
+    for (int i = 0; i < crowd.searchers(); i++) {
+      int writer = crowd.writers() + crowd.sessions() + i;
+      long own = seeds.nextLong();
+      others.add(client("searcher-" + i, () -> search(writer, crowd.allThatWrite(), own)));
     }
   }
 
@@ -199,6 +213,17 @@ final class Workload implements AutoCloseable {
     }
   }
 
+  private void search(int writer, int allThatWrite, long seed) {
+    try (Searcher searcher =
+        new Searcher(
+            writer, allThatWrite, calls, endpoints, WRITE_DEADLINE, ONE_NODE_DEADLINE, seed)) {
+      while (reading) {
+        searcher.step(writing);
+        pause(SEARCHER_PAUSE_MILLIS);
+      }
+    }
+  }
+
   private static void pause(long millis) {
     try {
       TimeUnit.MILLISECONDS.sleep(millis);
@@ -207,7 +232,7 @@ final class Workload implements AutoCloseable {
     }
   }
 
-  /** Ends the writers after their present append; sessions write no more. */
+  /** Ends the writers after their present append; sessions and searchers write no more. */
   void stopWriting() throws InterruptedException {
     writing = false;
     for (Thread writer : writers) {

@@ -6,8 +6,9 @@
  * io.tideline.lab.torture.TortureCluster} the processes, {@link io.tideline.lab.torture.Nemesis}
  * the faults, {@link io.tideline.lab.torture.Workload} the clients, {@link
  * io.tideline.lab.torture.History} their results, {@link io.tideline.lab.torture.HistoryChecker}
- * the verdict. The checks follow Jepsen's analysis of logs (jepsen.tests.kafka): a timeline is its
- * key, a sequence id its offset, values are unique.
+ * and {@link io.tideline.lab.torture.SearchChecker} the verdict. The checks follow Jepsen's
+ * analysis of logs (jepsen.tests.kafka): a timeline is its key, a sequence id its offset, values
+ * are unique.
  */
 @NullMarked
 package io.tideline.lab.torture;

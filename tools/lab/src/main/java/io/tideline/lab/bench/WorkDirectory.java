@@ -73,7 +73,8 @@ public final class WorkDirectory implements AutoCloseable {
     return JavaLaunch.likeThisProcess(LabMain.class.getName(), NODE_HEAP);
   }
 
-  private LocalCluster cluster(int nodes, List<String> settings, JavaLaunch launch)
+  /** As {@link #cluster(int, List)}, for nodes that are started in another way. */
+  public LocalCluster cluster(int nodes, List<String> settings, JavaLaunch launch)
       throws IOException {
     return new LocalCluster(
         launch,

@@ -1,5 +1,6 @@
 package io.tideline.lab.bench.engine;
 
+import io.tideline.lab.bench.CpuClock;
 import java.util.Locale;
 import java.util.Map;
 

@@ -1,6 +1,7 @@
 package io.tideline.lab.bench.engine;
 
 import com.sun.management.ThreadMXBean;
+import io.tideline.lab.bench.CpuClock;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;

@@ -11,12 +11,8 @@ import io.tideline.client.TidelineClient;
 import io.tideline.lab.bench.BenchStore;
 import io.tideline.lab.bench.NodeFigures;
 import io.tideline.lab.bench.ProcessSample;
-import io.tideline.tools.cli.ExitCode;
-import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.node.LocalCluster;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,31 +66,10 @@ final class IdleTails implements AutoCloseable {
     long heap = 0;
     long resident = 0;
     for (int node = 0; node < cluster.size(); node++) {
-      collectGarbage(cluster.pid(node));
-      heap +=
-          NodeFigures.of(cluster.httpEndpoint(node)).sum("jvm_memory_used_bytes", "area=\"heap\"");
+      heap += NodeFigures.liveHeapBytes(cluster, node);
       resident += ProcessSample.of(ProcessSample.PROCESSES, cluster.pid(node)).residentBytes();
     }
     return new Memory(heap, resident);
-  }
-
-  private static void collectGarbage(long pid) throws IOException, InterruptedException {
-    Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
-    if (!Files.isExecutable(jcmd)) {
-      throw new ToolException(
-          ExitCode.CONFIG,
-          "there is no " + jcmd + " to have the nodes collect garbage",
-          "Run this with a JDK, or with --tails 0.");
-    }
-    Process process =
-        new ProcessBuilder(jcmd.toString(), Long.toString(pid), "GC.run")
-            .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-            .start();
-    int exit = process.waitFor();
-    if (exit != 0) {
-      throw new IOException(jcmd + " " + pid + " GC.run ended with " + exit);
-    }
   }
 
   /**

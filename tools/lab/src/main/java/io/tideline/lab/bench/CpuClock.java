@@ -1,4 +1,4 @@
-package io.tideline.lab.bench.engine;
+package io.tideline.lab.bench;
 
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
@@ -14,7 +14,7 @@ import java.lang.management.ManagementFactory;
  *
  * <p>Threading: confined to one thread.
  */
-final class CpuClock {
+public final class CpuClock {
   private static final int LINUX_PROCESS_CPUTIME_ID = 2;
   private static final int MAC_PROCESS_CPUTIME_ID = 12;
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
@@ -26,7 +26,7 @@ final class CpuClock {
   private final MemorySegment time = Arena.ofAuto().allocate(ValueLayout.JAVA_LONG, 2);
 
   @SuppressWarnings("restricted") // The command line is started with native access enabled.
-  CpuClock() {
+  public CpuClock() {
     Linker linker = Linker.nativeLinker();
     clockGettime =
         linker.downcallHandle(
@@ -39,7 +39,7 @@ final class CpuClock {
   }
 
   /** CPU time of the process since it began, nanoseconds. */
-  long processNanos() {
+  public long processNanos() {
     int result;
     try {
       result = (int) clockGettime.invokeExact(clockId, time);
@@ -54,7 +54,7 @@ final class CpuClock {
   }
 
   /** CPU time of the calling thread, nanoseconds. */
-  long threadNanos() {
+  public long threadNanos() {
     return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
   }
 }

@@ -130,7 +130,8 @@ class ArchitectureTest {
   void luceneStaysInTheServer() {
     noClasses()
         .that()
-        .resideOutsideOfPackage(SERVER)
+        // The benchmark compares with plain Lucene.
+        .resideOutsideOfPackages(SERVER, "io.tideline.lab.bench.search")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("org.apache.lucene..")

@@ -13,6 +13,7 @@ import io.tideline.lab.bench.replication.HotRangeBenchCommand;
 import io.tideline.lab.bench.replication.HotTimelineBenchCommand;
 import io.tideline.lab.bench.replication.RestartBenchCommand;
 import io.tideline.lab.bench.replication.SplitBenchCommand;
+import io.tideline.lab.bench.search.SearchBenchCommand;
 import io.tideline.lab.bench.sync.SyncBenchCommand;
 import io.tideline.lab.simulate.HotRangeSimulateCommand;
 import io.tideline.lab.simulate.SimulateCommand;
@@ -46,6 +47,7 @@ public final class LabMain {
         .addSubcommand(new ClusterBenchCommand(context))
         .addSubcommand(new FanOutBenchCommand(context))
         .addSubcommand(new SyncBenchCommand(context))
+        .addSubcommand(new SearchBenchCommand(context))
         .addSubcommand(new FailoverBenchCommand(context))
         .addSubcommand(new SplitBenchCommand(context))
         .addSubcommand(new HotRangeBenchCommand(context))

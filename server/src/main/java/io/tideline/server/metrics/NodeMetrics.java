@@ -19,6 +19,7 @@ import io.tideline.server.replica.Replica;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
@@ -35,6 +36,9 @@ public final class NodeMetrics implements AutoCloseable {
   private final PrometheusMeterRegistry registry =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
   private final JvmGcMetrics gc = new JvmGcMetrics();
+
+  /** The registry holds what counters read only weakly: once that is collected they stand still. */
+  private final List<LongSupplier> counted = new CopyOnWriteArrayList<>();
 
   /** State of the partitions at the last scrape, so that one scrape asks each of them once. */
   private volatile List<PartitionStatus> partitions = List.of();
@@ -103,6 +107,7 @@ public final class NodeMetrics implements AutoCloseable {
 
   /** A number that only rises. */
   public void counter(String name, String description, LongSupplier value) {
+    counted.add(value);
     FunctionCounter.builder(name, value, LongSupplier::getAsLong)
         .description(description)
         .register(registry);

@@ -9,7 +9,6 @@ import io.tideline.client.search.SearchSpec;
 import io.tideline.client.search.SortKey;
 import io.tideline.server.search.query.SearchLimits;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Gatherers;
@@ -29,6 +28,9 @@ record Attack(String name, Consumer<SearchClient> send) {
 
   /** Fit into the longest text that a query may have. */
   private static final int WORDS = 400;
+
+  /** Of most English words; so many prefixes are allowed in an index of any size. */
+  private static final String FIRST_LETTERS = "taiswocbphfmdrnl";
 
   private static final int PHRASE_WORDS = 3;
   private static final int PAGE_MAX = 1_000;
@@ -50,7 +52,12 @@ record Attack(String name, Consumer<SearchClient> send) {
 
   /** Those that are just within the limits, and look at all or most of the store. */
   static List<Attack> legal(Questions questions) {
-    List<String> words = Stream.generate(questions::word).limit(WORDS).toList();
+    // A Chinese character alone would count as a prefix.
+    List<String> words =
+        Stream.generate(questions::word)
+            .filter(word -> word.codePoints().count() > 1)
+            .limit(WORDS)
+            .toList();
     AggregateSpec distinct =
         AggregateSpec.builder(Questions.STORE, Query.all())
             .groupBy(GroupBy.histogram("_time", Duration.ofMinutes(1)))
@@ -75,15 +82,11 @@ record Attack(String name, Consumer<SearchClient> send) {
         new Attack("distinct", client -> client.aggregate(distinct)));
   }
 
-  /** Every pair of letters. */
   private static List<Query> prefixes() {
-    List<Query> prefixes = new ArrayList<>();
-    for (char first = 'a'; first <= 'z'; first++) {
-      for (char second = 'a'; second <= 'z'; second++) {
-        prefixes.add(Query.prefix(Chat.TEXT, "" + first + second));
-      }
-    }
-    return prefixes;
+    return FIRST_LETTERS
+        .chars()
+        .mapToObj(letter -> Query.prefix(Chat.TEXT, Character.toString(letter)))
+        .toList();
   }
 
   private static List<Query.Phrase> phrases(List<String> words) {

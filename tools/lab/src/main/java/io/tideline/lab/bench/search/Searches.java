@@ -67,7 +67,7 @@ final class Searches {
   void measureSearches() throws IOException {
     ObjectNode cases = bench.report().putObject("searches");
     for (Where where : Where.values()) {
-      search(where, bench.length().dividedBy(2), Json.object());
+      search(where, bench.length(), Json.object());
     }
     for (Where where : Where.values()) {
       search(where, bench.length(), cases.putObject(where.word()));
@@ -131,6 +131,9 @@ final class Searches {
       int sign = inSame ? 1 : -1;
       cpuNanos += sign * (node.cpuNanos() - cpuBefore);
       refreshes += sign * (node.metric(REFRESHES) - refreshesBefore);
+    }
+    if (refreshes <= 0) {
+      throw new IOException("the node has counted no refreshes for what was just written");
     }
     bench
         .report()

@@ -32,6 +32,11 @@ final class Limits {
   /** Bytes of a fan-out call: three quarters of what a node takes in. */
   static final long FAN_OUT_REQUEST_BYTES_MAX = 6L << 20;
 
+  /**
+   * Levels of a query that are sent. Nodes refuse far fewer by name; more could overflow a stack.
+   */
+  static final int QUERY_DEPTH_MAX = 40;
+
   private Limits() {}
 
   static int pageSize(int pageSize) {

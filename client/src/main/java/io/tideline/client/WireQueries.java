@@ -14,6 +14,14 @@ final class WireQueries {
   private WireQueries() {}
 
   static io.tideline.proto.v1.Query toWire(Query query) {
+    return toWire(query, 1);
+  }
+
+  private static io.tideline.proto.v1.Query toWire(Query query, int depth) {
+    if (depth > Limits.QUERY_DEPTH_MAX) {
+      throw new IllegalArgumentException(
+          "the query is nested deeper than " + Limits.QUERY_DEPTH_MAX + " levels; flatten it");
+    }
     var out = io.tideline.proto.v1.Query.newBuilder();
     if (query instanceof Query.Match q) {
       out.getMatchBuilder()
@@ -48,7 +56,7 @@ final class WireQueries {
           .setSouthWest(WireValues.toWire(q.southWest()))
           .setNorthEast(WireValues.toWire(q.northEast()));
     } else if (query instanceof Query.Bool q) {
-      out.setBool(bool(q));
+      out.setBool(bool(q, depth + 1));
     } else if (!(query instanceof Query.All)) {
       throw new AssertionError("unknown kind of query " + query.getClass());
     }
@@ -70,21 +78,21 @@ final class WireQueries {
     return PatternQuery.newBuilder().setField(field).setPattern(pattern).build();
   }
 
-  private static BoolQuery bool(Query.Bool bool) {
+  private static BoolQuery bool(Query.Bool bool, int depth) {
     BoolQuery.Builder out =
         BoolQuery.newBuilder()
-            .addAllMust(toWire(bool.must()))
-            .addAllFilter(toWire(bool.filter()))
-            .addAllMustNot(toWire(bool.mustNot()))
-            .addAllShould(toWire(bool.should()));
+            .addAllMust(toWire(bool.must(), depth))
+            .addAllFilter(toWire(bool.filter(), depth))
+            .addAllMustNot(toWire(bool.mustNot(), depth))
+            .addAllShould(toWire(bool.should(), depth));
     if (!bool.should().isEmpty()) {
       out.setMinimumShouldMatch(bool.minimumShouldMatch());
     }
     return out.build();
   }
 
-  private static List<io.tideline.proto.v1.Query> toWire(List<Query> queries) {
-    return queries.stream().map(WireQueries::toWire).toList();
+  private static List<io.tideline.proto.v1.Query> toWire(List<Query> queries, int depth) {
+    return queries.stream().map(query -> toWire(query, depth)).toList();
   }
 
   static io.tideline.proto.v1.SearchScope toWire(SearchScope scope) {

@@ -283,4 +283,12 @@ class SearchMappingTest {
       throw new AssertionError(text, e);
     }
   }
+
+  @Test
+  void aQueryThatWouldOverflowTheStackIsRefused() {
+    Query deep = Stream.iterate(Query.all(), Query::not).skip(1_000).findFirst().orElseThrow();
+
+    assertThatThrownBy(() -> WireQueries.toWire(deep))
+        .hasMessageContaining("deeper than 40 levels");
+  }
 }

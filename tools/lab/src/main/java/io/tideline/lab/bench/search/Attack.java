@@ -23,7 +23,10 @@ import java.util.stream.Stream;
 record Attack(String name, Consumer<SearchClient> send) {
 
   private static final int TERMS = 10_000;
-  private static final int DEPTH = 1_000;
+
+  /** As deep as the client sends. */
+  private static final int DEPTH = 39;
+
   private static final int OFFSET = 1_000_000_000;
 
   /** Fit into the longest text that a query may have. */

@@ -41,9 +41,6 @@ final class Hostility {
 
   private static final int PULL_ENTRIES = 20;
 
-  /** The client encodes a query by recursion, and the deep one must reach the node. */
-  private static final long ATTACKER_STACK_BYTES = 64 << 20;
-
   private enum Call {
     APPEND,
     PULL,
@@ -110,12 +107,8 @@ final class Hostility {
                 attacks.forEach(attack -> send(attack, attacker, waits.attacks));
               } while (!attacks.isEmpty() && bench.nanos() < end);
             },
-            work ->
-                Thread.ofPlatform()
-                    .daemon()
-                    .name("attacker")
-                    .stackSize(ATTACKER_STACK_BYTES)
-                    .start(work));
+            work -> Thread.ofPlatform().daemon().name("attacker").start(work));
+
     List<CompletableFuture<?>> calls = new ArrayList<>(List.of(attacking));
     for (long due = bench.nanos(); due < end || !attacking.isDone(); due += PACE.toNanos()) {
       TimeUnit.NANOSECONDS.sleep(due - bench.nanos());

@@ -5,17 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-final class NodeMetricsTest {
+class NodeMetricsTest {
 
   @Test
-  void aCounterGoesOnAfterAGarbageCollection() {
+  void aCounterGoesOnAfterGarbageWasCollected() {
     AtomicLong events = new AtomicLong();
     try (NodeMetrics metrics = new NodeMetrics()) {
-      metrics.counter("tideline.events", "Events", events::get);
+      metrics.counter("events", "Events", events::get);
       System.gc();
-      events.set(3);
+      events.set(7);
 
-      assertThat(metrics.scrape().lines()).contains("tideline_events_total 3.0");
+      assertThat(metrics.scrape()).contains("events_total 7.0");
     }
   }
 }

@@ -425,7 +425,7 @@ class SnapshotTransferTest {
     for (int second = 0; second < 100; second++) {
       nanos.addAndGet(TimeUnit.SECONDS.toNanos(1));
       try {
-        pins.release(pins.pin(PARTITION, fixture.engine, directory.resolve("pins")));
+        pins.release(pins.pin(PARTITION, fixture.engine, null, directory.resolve("pins")));
         made++;
       } catch (IOException e) {
         assertThat(e).hasMessageContaining("no room");
@@ -435,7 +435,8 @@ class SnapshotTransferTest {
     // Once it is read, the next is there at once.
     nanos.addAndGet(TimeUnit.SECONDS.toNanos(10));
     for (int i = 0; i < 3; i++) {
-      PinnedSnapshots.Pin read = pins.pin(PARTITION, fixture.engine, directory.resolve("pins"));
+      PinnedSnapshots.Pin read =
+          pins.pin(PARTITION, fixture.engine, null, directory.resolve("pins"));
       assertThat(pins.find(PARTITION, read.id())).isPresent();
       pins.release(read);
     }

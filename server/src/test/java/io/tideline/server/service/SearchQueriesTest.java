@@ -319,7 +319,7 @@ final class SearchQueriesTest {
 
   @Test
   void aListCanBeSortedByItsLargestValueAndThenByItsSmallest() {
-    Searches lists = Searches.create(node, "lists", SCHEMA);
+    Searches lists = Searches.create(node, "sorted-lists", SCHEMA);
     lists.append("a", "files", List.of("a", "z"));
     lists.append("a", "files", List.of("c", "z"));
     lists.append("a", "files", List.of("b", "z"));

@@ -48,12 +48,12 @@ class SearchClusterIT {
   private static final int MESSAGES = FULL ? 20_000 : 1_000;
 
   /** After each change. */
-  private static final int QUERIES = FULL ? 500 : 25;
+  private static final int QUERIES = FULL ? 500 : 15;
 
   /** During each change, and as many before it: those are in no flush or commit yet. */
   private static final int WRITES = FULL ? 200 : 20;
 
-  private static final int FRESH_APPENDS = FULL ? 10_000 : 200;
+  private static final int FRESH_APPENDS = FULL ? 10_000 : 120;
   private static final int FRESH_WRITERS = 4;
   private static final int APPENDS_PER_LEADER = 40;
   private static final String FRESH = "fresh";

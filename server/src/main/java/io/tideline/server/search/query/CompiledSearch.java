@@ -22,7 +22,6 @@ import org.apache.lucene.index.Term;
 import org.apache.lucene.search.BooleanClause;
 import org.apache.lucene.search.BooleanQuery;
 import org.apache.lucene.search.IndexOrDocValuesQuery;
-import org.apache.lucene.search.MultiTermQuery;
 import org.apache.lucene.search.Query;
 import org.apache.lucene.search.TermInSetQuery;
 import org.apache.lucene.search.TermQuery;
@@ -158,9 +157,7 @@ public final class CompiledSearch {
     if (timelines.size() == 1) {
       return new TermQuery(new Term(Fields.TIMELINE, new BytesRef(timelines.getFirst())));
     }
-    return TermInSetQuery.newIndexOrDocValuesQuery(
-        MultiTermQuery.CONSTANT_SCORE_BLENDED_REWRITE,
-        Fields.TIMELINE,
-        timelines.stream().map(BytesRef::new).toList());
+    // Not by doc values: Lucene takes these terms for most of the index, and would choose them.
+    return new TermInSetQuery(Fields.TIMELINE, timelines.stream().map(BytesRef::new).toList());
   }
 }

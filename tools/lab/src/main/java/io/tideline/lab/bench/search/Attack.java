@@ -10,6 +10,7 @@ import io.tideline.client.search.SortKey;
 import io.tideline.server.search.query.SearchLimits;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
@@ -37,6 +38,22 @@ record Attack(String name, Consumer<SearchClient> send) {
 
   private static final int PHRASE_WORDS = 3;
   private static final int PAGE_MAX = 1_000;
+
+  /** The same with a pause before it. */
+  Attack after(Duration pause) {
+    return new Attack(
+        name,
+        client -> {
+          LockSupport.parkNanos(pause.toNanos());
+          send.accept(client);
+        });
+  }
+
+  /** An ordinary search: what any caller who never pauses does to the others. */
+  static Attack harmless(Questions questions) {
+    SearchSpec ordinary = questions.next(Questions.Where.ONE_CONVERSATION);
+    return new Attack("ordinary", client -> client.messages(ordinary));
+  }
 
   /** Those that are beyond a limit. */
   static List<Attack> refused() {

@@ -39,6 +39,9 @@ final class Hostility {
   /** A turn has this part of the benchmark's length. There is one for each legal attack. */
   private static final int TURN_SHARE = 4;
 
+  /** An attacker who sends as often as one kind of ordinary call comes. */
+  private static final Duration ATTACK_PACE = Duration.ofMillis(10);
+
   private static final int PULL_ENTRIES = 20;
 
   private enum Call {
@@ -80,6 +83,8 @@ final class Hostility {
     Waits calm = new Waits();
     Waits underRefused = new Waits();
     Waits underLegal = new Waits();
+    Waits underPaced = new Waits();
+    Waits underHarmless = new Waits();
     try (TidelineClient attacker = node.connect();
         Progress progress = bench.progress("hostile", "rounds")) {
       SearchClient once = attacker.withRetryPolicy(RetryPolicy.never()).search();
@@ -88,11 +93,15 @@ final class Hostility {
       for (int round = 0; round < legal.size(); round++) {
         progress.update(round, (double) round / legal.size());
         turn(calm, once, List.of());
+        turn(underPaced, once, refused.stream().map(attack -> attack.after(ATTACK_PACE)).toList());
         turn(underRefused, once, refused);
+        turn(underHarmless, once, List.of(Attack.harmless(questions)));
         turn(underLegal, once, List.of(legal.get(round)));
       }
     }
     report("hostile", underRefused, calm);
+    report("paced", underPaced, calm);
+    report("harmless", underHarmless, calm);
     report("expensive", underLegal, calm);
   }
 

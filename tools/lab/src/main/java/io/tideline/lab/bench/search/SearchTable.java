@@ -38,6 +38,8 @@ final class SearchTable {
           search("Search in the store", Where.WHOLE_STORE),
           line("Refresh", "%s ms of CPU", "refresh_cpu_ms"),
           attacked("Beside refused searches", "hostile"),
+          attacked("Beside refused ones, 100 a second", "paced"),
+          attacked("Beside an ordinary one, without a pause", "harmless"),
           attacked("Beside expensive ones", "expensive"),
           line("Idle index", "%s KiB of heap, %s maps", "idle_heap_kib", "idle_maps"));
 

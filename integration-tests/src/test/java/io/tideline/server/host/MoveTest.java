@@ -171,6 +171,11 @@ class MoveTest {
   @Tag("slow")
   @Test
   void aMoveOfAnOnlyCopyThatIsCancelledWhileBothCopiesVoteGoesForward() throws Exception {
+    // Or the balancer may move the copy first, to the node that has none.
+    await()
+        .atMost(LONG)
+        .until(
+            () -> cluster.host(0).catalog().balance(false).get() instanceof WriteOutcome.Applied);
     rows = new WrittenRows(cluster, "single");
     partition = rows.create(HostFixture.DENSE.toBuilder().setReplicas(1).build());
     int from = holders().getFirst();

@@ -47,4 +47,16 @@ final class Refusals {
                         == ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE)
         .until(call, Objects::nonNull);
   }
+
+  /** What a call answers, which is repeated while it is refused with a hint when to try again. */
+  static <T> T paced(Callable<T> call) {
+    return await()
+        .atMost(Duration.ofMinutes(1))
+        .pollDelay(Duration.ZERO)
+        .ignoreExceptionsMatching(
+            e ->
+                e instanceof StatusRuntimeException refused
+                    && detail(refused).getRetryAfterMs() > 0)
+        .until(call, Objects::nonNull);
+  }
 }

@@ -161,7 +161,8 @@ final class Searches {
       // One that is slowed down for the index is refused as a whole, or partition by partition.
       while (batch.getItemsCount() > 0) {
         List<BatchAppendItem> items = List.copyOf(batch.getItemsList());
-        BatchAppendResponse response = node.timelines().batchAppend(batch.build());
+        BatchAppendResponse response =
+            Refusals.paced(() -> node.timelines().batchAppend(batch.build()));
         batch.clearItems();
         for (int i = 0; i < items.size(); i++) {
           if (response.getResults(i).hasError()) {

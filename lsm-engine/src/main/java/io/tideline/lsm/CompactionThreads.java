@@ -6,6 +6,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * The threads that compact for all engines of a process. Jobs are short; the most urgent goes
@@ -56,6 +57,12 @@ final class CompactionThreads implements AutoCloseable {
   private final AtomicLong numbers = new AtomicLong();
   private final ThreadPoolExecutor executor;
 
+  /** By {@link System#nanoTime}; written under this object's monitor. */
+  private volatile long pauseEnd = System.nanoTime();
+
+  /** No pause begins before. Guarded by this. */
+  private long nextPause = pauseEnd;
+
   CompactionThreads(int threads, ThreadFactory factory) {
     executor =
         new ThreadPoolExecutor(
@@ -63,9 +70,33 @@ final class CompactionThreads implements AutoCloseable {
   }
 
   Ticket submit(Urgency urgency, Runnable work) {
-    Ticket ticket = new Ticket(urgency, numbers.incrementAndGet(), work);
+    Ticket ticket =
+        new Ticket(
+            urgency,
+            numbers.incrementAndGet(),
+            () -> {
+              awaitPauseEnd();
+              work.run();
+            });
     executor.execute(ticket);
     return ticket;
+  }
+
+  /** As {@link EngineResources#pauseCompactions}. */
+  synchronized void pause(long millis) {
+    long now = System.nanoTime();
+    if (now - nextPause >= 0) {
+      long nanos = TimeUnit.MILLISECONDS.toNanos(millis);
+      pauseEnd = now + nanos;
+      nextPause = now + 2 * nanos;
+    }
+  }
+
+  private void awaitPauseEnd() {
+    long end = pauseEnd;
+    for (long left; (left = end - System.nanoTime()) > 0; ) {
+      LockSupport.parkNanos(left);
+    }
   }
 
   /** Takes a job out of the queue; false if it was started. */

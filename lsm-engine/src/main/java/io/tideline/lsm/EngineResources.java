@@ -356,6 +356,16 @@ public final class EngineResources implements Closeable {
     return flushThreads;
   }
 
+  /**
+   * Has no compaction of any engine begin for a moment, in which the owner needs disk and
+   * processors for something that callers wait for. Those under way go on. Does nothing until the
+   * last pause has been over for as long as it lasted: compaction keeps half of the time, however
+   * often this is called.
+   */
+  public void pauseCompactions(long millis) {
+    compactionThreads.pause(millis);
+  }
+
   CompactionThreads compactionThreads() {
     return compactionThreads;
   }

@@ -37,7 +37,9 @@ final class StagedDirectory {
     if (fileSystem.exists(directory.staging)) {
       directory.remove();
     }
-    Syncs.createDirectories(fileSystem, directory.staging);
+    Syncs.createDirectories(fileSystem, directory.parent());
+    // Its own name need not last: publishing makes the final one durable.
+    fileSystem.createDirectories(directory.staging);
     return directory;
   }
 
@@ -46,17 +48,21 @@ final class StagedDirectory {
     fileSystem.link(existing, staging.resolve(name));
   }
 
-  /** Makes the links durable, then a manifest that names them. */
+  /** Writes a manifest that names the links; it and they are durable on return. */
   void writeManifest(UUID engineId, ManifestState state) throws IOException {
-    Syncs.directory(fileSystem, staging);
+
     Manifest.create(fileSystem, staging, engineId, state).close();
   }
 
   /** Gives the directory its final name, durably. */
   void publish() throws IOException {
     fileSystem.rename(staging, target);
-    Path parent = target.toAbsolutePath().getParent();
-    Syncs.directory(fileSystem, Objects.requireNonNull(parent, "parent of an engine's directory"));
+    Syncs.directory(fileSystem, parent());
+  }
+
+  private Path parent() {
+    return Objects.requireNonNull(
+        target.toAbsolutePath().getParent(), "parent of an engine's directory");
   }
 
   /** Takes back what was made, so that the caller may try again. */

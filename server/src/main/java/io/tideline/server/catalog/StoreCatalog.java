@@ -302,6 +302,11 @@ public final class StoreCatalog implements Catalog, SplitWatch {
   }
 
   @Override
+  public CompletableFuture<Void> whenLed(long partitionId) {
+    return partitions.young().whenLed(partitionId);
+  }
+
+  @Override
   public void noteSplit(long partitionId) {
     CatalogImage stored = catalog.image();
     // A merge may have been given up, and another one planned since.

@@ -96,6 +96,7 @@ public final class Peers implements AutoCloseable {
    * What other nodes may call on this one.
    *
    * @param replicas the replicas on this node, by partition
+   * @param whenLed as {@link SplitWatch#whenLed}
    * @param lost why a partition's only copy, which is on this node, cannot be used, for people
    * @param clock this node's
    * @param joins takes nodes into the cluster
@@ -104,12 +105,13 @@ public final class Peers implements AutoCloseable {
    */
   public BindableService service(
       LongFunction<Optional<PartitionReplica>> replicas,
+      LongFunction<CompletableFuture<Void>> whenLed,
       LongFunction<Optional<String>> lost,
       ClusterClock clock,
       Joins joins,
       LoadReceiver load,
       Merges made) {
-    return new ReplicaCalls(replicas, lost, members, clock, joins, load, made);
+    return new ReplicaCalls(replicas, whenLed, lost, members, clock, joins, load, made);
   }
 
   /**

@@ -27,6 +27,7 @@ import io.tideline.proto.internal.v1.WriteRefused;
 import io.tideline.proto.internal.v1.WriteRequest;
 import io.tideline.proto.internal.v1.WriteResponse;
 import io.tideline.proto.internal.v1.WriteUnknown;
+import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandFormat;
 import io.tideline.server.command.CommandResult;
 import io.tideline.server.command.FormatException;
@@ -53,6 +54,7 @@ final class ReplicaCalls extends ReplicaServiceGrpc.ReplicaServiceImplBase {
   private static final long RETRY_AFTER_MILLIS = 20;
 
   private final LongFunction<Optional<PartitionReplica>> replicas;
+  private final LongFunction<CompletableFuture<Void>> whenLed;
   private final LongFunction<Optional<String>> lost;
   private final Members members;
   private final ClusterClock clock;
@@ -65,6 +67,7 @@ final class ReplicaCalls extends ReplicaServiceGrpc.ReplicaServiceImplBase {
 
   ReplicaCalls(
       LongFunction<Optional<PartitionReplica>> replicas,
+      LongFunction<CompletableFuture<Void>> whenLed,
       LongFunction<Optional<String>> lost,
       Members members,
       ClusterClock clock,
@@ -72,6 +75,7 @@ final class ReplicaCalls extends ReplicaServiceGrpc.ReplicaServiceImplBase {
       LoadReceiver load,
       Merges merges) {
     this.replicas = replicas;
+    this.whenLed = whenLed;
     this.lost = lost;
     this.members = members;
     this.clock = clock;
@@ -143,32 +147,32 @@ final class ReplicaCalls extends ReplicaServiceGrpc.ReplicaServiceImplBase {
   @Override
   public void write(WriteRequest request, StreamObserver<WriteResponse> answer) {
     long partitionId = request.getPartitionId();
-    Optional<PartitionReplica> replica = replicas.apply(partitionId);
-    CompletableFuture<WriteOutcome<List<CommandResult>>> outcome;
+    List<Command> commands;
     try {
-      outcome =
-          replica.isPresent()
-              ? replica
-                  .get()
-                  .write(
-                      CommandFormat.decode(request.getCommands().toByteArray()).commands(),
-                      request.getInternal())
-              : CompletableFuture.completedFuture(notHere(partitionId));
+      commands = CommandFormat.decode(request.getCommands().toByteArray()).commands();
     } catch (FormatException e) {
       answer.onError(
           Status.INVALID_ARGUMENT.withDescription(e.getMessage()).withCause(e).asException());
       return;
     }
     var _ =
-        outcome.whenComplete(
-            (done, error) -> {
-              if (error == null) {
-                answer.onNext(toProto(done, replica));
-                answer.onCompleted();
-              } else {
-                answer.onError(Status.INTERNAL.withCause(error).asException());
-              }
-            });
+        whenLed
+            .apply(partitionId)
+            .thenCompose(
+                led ->
+                    replicas
+                        .apply(partitionId)
+                        .map(replica -> replica.write(commands, request.getInternal()))
+                        .orElseGet(() -> CompletableFuture.completedFuture(notHere(partitionId))))
+            .whenComplete(
+                (done, error) -> {
+                  if (error == null) {
+                    answer.onNext(toProto(done, partitionId));
+                    answer.onCompleted();
+                  } else {
+                    answer.onError(Status.INTERNAL.withCause(error).asException());
+                  }
+                });
   }
 
   @Override
@@ -309,8 +313,7 @@ final class ReplicaCalls extends ReplicaServiceGrpc.ReplicaServiceImplBase {
                         RETRY_AFTER_MILLIS)));
   }
 
-  private WriteResponse toProto(
-      WriteOutcome<List<CommandResult>> outcome, Optional<PartitionReplica> replica) {
+  private WriteResponse toProto(WriteOutcome<List<CommandResult>> outcome, long partitionId) {
     return switch (outcome) {
       case WriteOutcome.Applied<List<CommandResult>> applied ->
           WriteResponse.newBuilder()
@@ -330,7 +333,7 @@ final class ReplicaCalls extends ReplicaServiceGrpc.ReplicaServiceImplBase {
                       .setLimit(refusal.limit())
                       .setRetryAfterMs(refusal.retryAfterMillis())
                       .setLeaderNodeId(
-                          refusal.reason() == Refusal.Reason.NOT_LEADER ? leader(replica) : ""))
+                          refusal.reason() == Refusal.Reason.NOT_LEADER ? leader(partitionId) : ""))
               .build();
       case WriteOutcome.Unknown<List<CommandResult>> unknown ->
           WriteResponse.newBuilder()
@@ -339,7 +342,7 @@ final class ReplicaCalls extends ReplicaServiceGrpc.ReplicaServiceImplBase {
     };
   }
 
-  private String leader(Optional<PartitionReplica> replica) {
-    return replica.flatMap(PartitionReplica::leader).orElse("");
+  private String leader(long partitionId) {
+    return replicas.apply(partitionId).flatMap(PartitionReplica::leader).orElse("");
   }
 }

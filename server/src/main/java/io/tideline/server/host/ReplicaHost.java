@@ -578,6 +578,7 @@ public final class ReplicaHost implements AutoCloseable {
   public BindableService peerService() {
     return peers.service(
         this::replica,
+        partitions.young()::whenLed,
         partitions::lostOnlyCopy,
         clock,
         stores.joins(),
@@ -779,7 +780,9 @@ public final class ReplicaHost implements AutoCloseable {
     for (PartitionReplica replica : replicas) {
       long id = replica.partitionId();
       handOver.toFirst(
-          replica, isBalanced ? partitions.first(id) : Optional.empty(), partitions.isYoung(id));
+          replica,
+          isBalanced ? partitions.first(id) : Optional.empty(),
+          partitions.young().isYoung(id));
     }
   }
 

@@ -1,6 +1,5 @@
 package io.tideline.server.partition;
 
-import io.grpc.Deadline;
 import io.tideline.lsm.CompactionScheme;
 import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.Damage;
@@ -132,9 +131,6 @@ public final class PartitionHost {
 
   private static final long TURN_POLL_MILLIS = 20;
 
-  /** Within so long a new partition has its first leader, also after an election that failed. */
-  private static final long YOUNG_SECONDS = 15;
-
   /** Where an engine keeps tables that were found damaged. */
   private static final String QUARANTINE = "quarantine";
 
@@ -167,8 +163,7 @@ public final class PartitionHost {
   /** Partitions whose copy here was moved away, with the version of their members then. */
   private final Map<Long, Long> left = new ConcurrentHashMap<>();
 
-  /** Partitions that a split or a merge has made here, with the end of their youth. */
-  private final Map<Long, Deadline> young = new ConcurrentHashMap<>();
+  private final YoungPartitions young;
 
   /** Partitions that are on their way to another disk. */
   private final Set<Long> changingDisk = ConcurrentHashMap.newKeySet();
@@ -193,6 +188,7 @@ public final class PartitionHost {
     this.nodeIndexes = nodeIndexes;
     this.context = context;
     this.members = members;
+    this.young = new YoungPartitions(context.answers());
     Arrays.setAll(locks, i -> new ReentrantLock());
   }
 
@@ -231,10 +227,9 @@ public final class PartitionHost {
         .filter(member -> !member.equals(members.self()));
   }
 
-  /** Whether a split or a merge has just made a partition: whoever leads it is the first to. */
-  public boolean isYoung(long partitionId) {
-    Deadline end = young.get(partitionId);
-    return end != null && !end.isExpired();
+  /** The partitions that splits and merges have just made. */
+  public YoungPartitions young() {
+    return young;
   }
 
   /** The nodes that serve a replica. */
@@ -501,7 +496,7 @@ public final class PartitionHost {
       if (stopping.isDone() || damaged.containsKey(id)) {
         return;
       }
-      young.put(id, Deadline.after(YOUNG_SECONDS, TimeUnit.SECONDS));
+      young.expect(id);
       if (running.containsKey(id)) {
         // Whoever follows the catalog has found it first. What it has applied since is news for
         // those who watch the partition that was split.
@@ -510,7 +505,13 @@ public final class PartitionHost {
         reopen(id, placed, options);
       }
       Failpoint.SPLIT_OPENED.pass();
-      election.ifPresent(first -> find(id).ifPresent(replica -> replica.elect(first)));
+      Optional<PartitionReplica> opened = find(id);
+      election.ifPresent(first -> opened.ifPresent(replica -> replica.elect(first)));
+      var _ =
+          opened
+              .map(PartitionReplica::ready)
+              .orElseGet(() -> CompletableFuture.completedFuture(null))
+              .whenComplete((led, never) -> young.settled(id));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
@@ -723,6 +724,8 @@ public final class PartitionHost {
         members.self().nodeId(),
         context,
         indexes,
+        young,
+        resources,
         id -> disks.beside(id, partitionId),
         () ->
             holders(Objects.requireNonNull(placement.get())).stream().map(Member::nodeId).toList(),
@@ -1180,7 +1183,7 @@ public final class PartitionHost {
   }
 
   private void stop(long partitionId) {
-    young.remove(partitionId);
+    young.forget(partitionId);
     Running partition = running.remove(partitionId);
     if (partition != null) {
       closeQuietly(partition.replica());

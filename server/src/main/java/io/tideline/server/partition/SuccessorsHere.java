@@ -2,6 +2,7 @@ package io.tideline.server.partition;
 
 import io.tideline.lsm.Engine;
 import io.tideline.lsm.EnginePart;
+import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.KeyRange;
 import io.tideline.lsm.LogPosition;
 import io.tideline.server.command.Command;
@@ -52,6 +53,8 @@ final class SuccessorsHere implements Successors {
   private final String self;
   private final ReplicaContext context;
   private final PartitionIndexes indexes;
+  private final YoungPartitions young;
+  private final EngineResources resources;
   private final LongFunction<Path> path;
   private final Supplier<List<String>> holders;
   private final LongConsumer splitHere;
@@ -70,6 +73,8 @@ final class SuccessorsHere implements Successors {
       String self,
       ReplicaContext context,
       PartitionIndexes indexes,
+      YoungPartitions young,
+      EngineResources resources,
       LongFunction<Path> path,
       Supplier<List<String>> holders,
       LongConsumer splitHere,
@@ -79,6 +84,8 @@ final class SuccessorsHere implements Successors {
     this.self = self;
     this.context = context;
     this.indexes = indexes;
+    this.young = young;
+    this.resources = resources;
     this.path = path;
     this.holders = holders;
     this.splitHere = splitHere;
@@ -95,6 +102,7 @@ final class SuccessorsHere implements Successors {
   @Override
   public void make(Engine engine, LogPosition position, byte[] members, Command.Split split)
       throws IOException {
+    resources.pauseCompactions(YoungPartitions.HOLD_MILLIS_MAX);
     List<EnginePart> parts = new ArrayList<>();
     byte[] start = {};
     for (long id : ids(split)) {
@@ -120,6 +128,7 @@ final class SuccessorsHere implements Successors {
 
   @Override
   public void open(Command.Split split, Optional<String> leader) {
+    ids(split).forEach(young::expect);
     context.changes().split(partitionId, ids(split));
     splitHere.accept(partitionId);
     for (long id : ids(split)) {

@@ -128,6 +128,8 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
   /** The term for which this node stands because the leader has asked it to. */
   private volatile long takeOverTerm = -1;
 
+  private volatile boolean isEnding;
+
   /**
    * @param lease null if there are none in this group
    * @param votesFromMillis by {@code clock}
@@ -281,6 +283,7 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
 
   @Override
   public void shutdown(Closure done) {
+    isEnding = true;
     backlog.leave();
     super.shutdown(done);
   }
@@ -433,6 +436,13 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
 
   @Override
   public Message handleTimeoutNowRequest(TimeoutNowRequest request, RpcRequestClosure done) {
+    if (isEnding) {
+      // A leader that ends asks for that, as when all delete the group. JRaft would stand all the
+      // same.
+      return RpcFactoryHelper.responseFactory()
+          .newResponse(
+              TimeoutNowResponse.getDefaultInstance(), RaftError.ENODESHUTDOWN, "this member ends");
+    }
     takeOverTerm = request.getTerm() + 1;
     return super.handleTimeoutNowRequest(request, done);
   }

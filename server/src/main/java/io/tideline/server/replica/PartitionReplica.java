@@ -1042,13 +1042,14 @@ public final class PartitionReplica implements Replica, AutoCloseable {
               SPLIT_RETRY_MILLIS);
       split = ended;
       proposer.close(ended);
-      LOG.info("partition {} was split at {} into {}", partitionId, position, command);
+
       // While the log is applied again at a start there is no group yet, and nobody leads.
       successors.open(command, joined.isDone() ? joined.join().leader() : Optional.empty());
       if (proposal != null) {
         proposal.applied(position.index(), List.of(CommandResult.Done.INSTANCE));
       }
       waiters.applied(position.index(), context.answers());
+      LOG.info("partition {} was split at index {}", partitionId, position.index());
     }
 
     /**

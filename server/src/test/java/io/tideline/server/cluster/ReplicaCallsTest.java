@@ -20,6 +20,7 @@ final class ReplicaCallsTest {
   private final ReplicaCalls calls =
       new ReplicaCalls(
           partition -> Optional.empty(),
+          SplitWatch.NONE::whenLed,
           partition -> Optional.empty(),
           members,
           ClusterClock.of(InstantSource.system(), false),

@@ -29,6 +29,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -44,6 +46,7 @@ final class RoutedPartitionTest {
   private final List<Node> nodes;
   private final PeerChannels channels;
   private final RoutedPartition partition;
+  private volatile CompletableFuture<Void> led = CompletableFuture.completedFuture(null);
 
   RoutedPartitionTest() throws IOException {
     nodes = List.of(new Node("n2"), new Node("n3"), new Node("n4"));
@@ -60,7 +63,20 @@ final class RoutedPartitionTest {
             List.of("n2", "n3", "n4"),
             members,
             new RemoteWrites(channels),
-            SplitWatch.NONE);
+            new SplitWatch() {
+              @Override
+              public void noteSplit(long partitionId) {}
+
+              @Override
+              public CompletableFuture<Void> whenLed(long partitionId) {
+                return led;
+              }
+
+              @Override
+              public boolean isAhead(SortedMap<Long, Long> seen, long partitionId) {
+                return false;
+              }
+            });
   }
 
   @AfterEach
@@ -73,6 +89,21 @@ final class RoutedPartitionTest {
   void aHolderThatIsAwayIsPassedOver() throws Exception {
     nodes.get(1).start();
     assertThat(trim()).isEqualTo(new WriteOutcome.Applied<>(DONE, 9));
+  }
+
+  @Test
+  void aWriteWaitsForTheFirstLeaderOfANewPartitionAndAsksNobodyBefore() throws Exception {
+    nodes.get(0).start();
+    CompletableFuture<Void> elected = new CompletableFuture<>();
+    led = elected;
+    var held = partition.trim(TRIM);
+    led = CompletableFuture.completedFuture(null);
+    trim(); // Takes as long as the other one would have.
+    assertThat(nodes.get(0).asked).hasValue(1);
+    assertThat(held).isNotDone();
+
+    elected.complete(null);
+    assertThat(held.get(20, TimeUnit.SECONDS)).isEqualTo(new WriteOutcome.Applied<>(DONE, 9));
   }
 
   @Test

@@ -1,0 +1,86 @@
+package io.tideline.server.partition;
+
+import io.grpc.Deadline;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The partitions that a split or a merge has just made on this node, or is about to.
+ *
+ * <p>Threading: safe for many threads; nothing blocks.
+ */
+public final class YoungPartitions {
+
+  /**
+   * How long writes wait here for a first leader. After that they are refused, and their callers
+   * may ask another node.
+   */
+  static final long HOLD_MILLIS_MAX = 500;
+
+  /** Within so long a new partition has its first leader, also after an election that failed. */
+  private static final long YOUNG_SECONDS = 15;
+
+  private static final CompletableFuture<Void> NOW = CompletableFuture.completedFuture(null);
+
+  private record Youth(Deadline end, CompletableFuture<Void> led, CompletableFuture<Void> told) {}
+
+  private final Executor answers;
+  private final Map<Long, Youth> young = new ConcurrentHashMap<>();
+
+  /**
+   * @param answers goes on with the writes that have waited
+   */
+  YoungPartitions(Executor answers) {
+    this.answers = answers;
+  }
+
+  /** A partition is about to be opened here; from the first call on. */
+  void expect(long partitionId) {
+    young.computeIfAbsent(
+        partitionId,
+        id -> {
+          CompletableFuture<Void> led =
+              new CompletableFuture<Void>()
+                  .completeOnTimeout(null, HOLD_MILLIS_MAX, TimeUnit.MILLISECONDS);
+          // Not on JRaft's thread, nor on the timer's.
+          return new Youth(
+              Deadline.after(YOUNG_SECONDS, TimeUnit.SECONDS),
+              led,
+              led.thenRunAsync(() -> {}, answers));
+        });
+  }
+
+  /** The replica here leads or follows, or will do neither. */
+  void settled(long partitionId) {
+    Youth youth = young.get(partitionId);
+    if (youth != null) {
+      youth.led().complete(null);
+    }
+  }
+
+  /** The partition is closed. */
+  void forget(long partitionId) {
+    settled(partitionId);
+    young.remove(partitionId);
+  }
+
+  /** Whether whoever leads a partition is the first to. */
+  public boolean isYoung(long partitionId) {
+    Youth youth = young.get(partitionId);
+    return youth != null && !youth.end().isExpired();
+  }
+
+  /**
+   * When a write should be tried: at once, unless the partition's first leader is being elected.
+   * Writes that asked again and again would take the processor from that election, and come late.
+   *
+   * @return never fails; not to be completed by the caller
+   */
+  public CompletableFuture<Void> whenLed(long partitionId) {
+    Youth youth = young.get(partitionId);
+    return youth == null || youth.told().isDone() ? NOW : youth.told();
+  }
+}

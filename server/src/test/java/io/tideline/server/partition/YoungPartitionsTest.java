@@ -1,0 +1,43 @@
+package io.tideline.server.partition;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class YoungPartitionsTest {
+
+  private final YoungPartitions young = new YoungPartitions(Runnable::run);
+
+  @Test
+  void writesWaitOnlyUntilThereIsALeader() {
+    young.expect(7);
+    CompletableFuture<Void> led = young.whenLed(7);
+    assertThat(young.whenLed(8)).isDone();
+
+    young.settled(7);
+    assertThat(led).isDone();
+    young.expect(7);
+    assertThat(young.whenLed(7)).isDone();
+    assertThat(young.isYoung(7)).isTrue();
+  }
+
+  @Test
+  void withoutALeaderTheyGoOnToBeRefused() {
+    long begun = System.nanoTime();
+    young.expect(7);
+    assertThat(young.whenLed(7)).succeedsWithin(Duration.ofSeconds(20));
+    assertThat(Duration.ofNanos(System.nanoTime() - begun))
+        .isGreaterThanOrEqualTo(Duration.ofMillis(YoungPartitions.HOLD_MILLIS_MAX));
+  }
+
+  @Test
+  void nobodyWaitsForOneThatIsClosed() {
+    young.expect(7);
+    CompletableFuture<Void> led = young.whenLed(7);
+    young.forget(7);
+    assertThat(led).isDone();
+    assertThat(young.isYoung(7)).isFalse();
+  }
+}

@@ -80,16 +80,27 @@ final class PacedWriter implements Runnable {
   public void run() {
     try {
       TimeUnit.NANOSECONDS.sleep(delay.toNanos());
+      long first = nanoClock.getAsLong();
       for (long number = 1; writing; number++) {
         long begun = nanoClock.getAsLong();
         if (!append(number, begun)) {
           return;
         }
-        TimeUnit.NANOSECONDS.sleep(begun + interval.toNanos() - nanoClock.getAsLong());
+        TimeUnit.NANOSECONDS.sleep(
+            nextTurn(first, begun, interval.toNanos()) - nanoClock.getAsLong());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /**
+   * The first of a writer's turns after a message that it has begun. Counted from that message,
+   * writers that waited for the same thing would go in step from then on, and all miss a short
+   * pause of the server.
+   */
+  static long nextTurn(long firstNanos, long begunNanos, long intervalNanos) {
+    return begunNanos + intervalNanos - (begunNanos - firstNanos) % intervalNanos;
   }
 
   /** False if the message was not acknowledged: the writer was stopped, or refused for good. */

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.PartitionInfo;
-import io.tideline.client.PartitionStatus;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
@@ -22,11 +21,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.PriorityQueue;
-import java.util.Queue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -36,12 +33,12 @@ import picocli.CommandLine.Option;
 /** {@code tideline bench split}. */
 @Command(
     name = "split",
-    description = "Measure how long writers wait when partitions are split and moved.",
+    description = "Measure how long writers wait when partitions are split, merged and moved.",
     footer = {
       "",
       "Starts server processes on this machine with a store of one partition. Writers append to a",
       "timeline each, one message at a time at a fixed pace, with the Java client's retries. Again and",
-      "again the partition with most writers is split in the middle, and a copy is moved to another node.",
+      "again the partition is split in the middle and merged, and a copy is moved to another node.",
       "A gap is the longest any writer waited from beginning an append until it was acknowledged,",
       "retries included; a second without any change before each shows what the machine itself adds.",
       "Then, in another cluster, some timelines get most of the load: see",
@@ -50,7 +47,7 @@ import picocli.CommandLine.Option;
       "",
       "Examples:",
       "  tideline bench split",
-      "  tideline bench split --splits 100 --moves 100 --writers 101 --output json",
+      "  tideline bench split --splits 100 --moves 100 --output json",
       "  tideline bench split --nodes 3 --hot-ranges 0",
     })
 public final class SplitBenchCommand extends LabCommand {
@@ -62,7 +59,7 @@ public final class SplitBenchCommand extends LabCommand {
   private static final int COPIES = 3;
 
   private static final int MOVES = 10;
-  private static final long MOVE_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
+  private static final long CHANGE_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
 
   // As the defaults of `bench hot-range`.
   private static final int HOT_SECONDS = 30;
@@ -84,6 +81,8 @@ public final class SplitBenchCommand extends LabCommand {
           Column.number("  longest", "split_gap_max_ms"),
           Column.number("Call, ms: p50", "split_call_p50_ms"),
           Column.number("  longest", "split_call_max_ms"),
+          Column.number("Writers' gap at a merge, ms: p50", "merge_gap_p50_ms"),
+          Column.number("  p99", "merge_gap_p99_ms"),
           Column.number("Moves", "moves"),
           Column.number("Writers' gap at a move, ms: p50", "move_gap_p50_ms"),
           Column.number("  p99", "move_gap_p99_ms"),
@@ -108,7 +107,7 @@ public final class SplitBenchCommand extends LabCommand {
       names = "--splits",
       paramLabel = "N",
       defaultValue = "20",
-      description = "Splits, one after the other (default: ${DEFAULT-VALUE}).")
+      description = "Splits, each followed by a merge (default: ${DEFAULT-VALUE}).")
   private int splits;
 
   @Option(
@@ -159,15 +158,9 @@ public final class SplitBenchCommand extends LabCommand {
 
   @Mixin private JitOption jit;
 
-  /** A partition with the writers from {@code from} to before {@code to}. */
-  private record Written(long partitionId, int from, int to) {}
-
-  /** The one with most writers first. */
-  private final Queue<Written> partitions =
-      new PriorityQueue<>(Comparator.comparingInt(one -> one.from() - one.to()));
-
   private final List<Double> gaps = new ArrayList<>();
   private final List<Double> calls = new ArrayList<>();
+  private final List<Double> mergeGaps = new ArrayList<>();
   private final List<Double> moveGaps = new ArrayList<>();
   private final List<Double> calmGaps = new ArrayList<>();
 
@@ -187,9 +180,7 @@ public final class SplitBenchCommand extends LabCommand {
     require(moves == 0 || nodes > COPIES, "--moves " + moves + " need more than three --nodes");
     requireInRange("--hot-ranges", hotRanges, 0, HotRanges.RANGES_MAX);
     requireInRange("--writers", writerCount, 2, COUNT_MAX);
-    require(
-        splits < writerCount,
-        "--splits " + splits + " need more --writers than " + writerCount + ": one for each part");
+
     require(rate > 0 && rate <= 1_000, "--rate " + rate + " is not above 0 and at most 1000");
     ObjectNode report;
     try (WorkDirectory where = new WorkDirectory(context, directory);
@@ -218,14 +209,13 @@ public final class SplitBenchCommand extends LabCommand {
                 context.nanoClock());
         TidelineClient operator = cluster.connect(Duration.ofMinutes(1))) {
       operator.admin().setBalance(false);
-      PartitionInfo only = operator.stores().describe(BenchStore.NAME).partitions().getFirst();
-      partitions.add(new Written(only.partitionId(), 0, writerCount));
+
       writers.start();
       tell(writerCount + " writers write");
       TimeUnit.SECONDS.sleep(warmUpSeconds);
       for (int i = 0; i < Math.max(splits, moves); i++) {
         if (i < splits) {
-          split(operator, writers);
+          splitAndMerge(operator, writers);
         }
         if (i < moves) {
           move(operator, writers);
@@ -237,33 +227,49 @@ public final class SplitBenchCommand extends LabCommand {
     }
   }
 
-  private void split(TidelineClient operator, PacedWriters writers) throws InterruptedException {
-    Written widest = partitions.remove();
-    long id = widest.partitionId();
-    int middle = (widest.from() + widest.to()) / 2;
+  /** Splits the only partition in the middle, so that all writers feel it, and merges it again. */
+  private void splitAndMerge(TidelineClient operator, PacedWriters writers)
+      throws InterruptedException {
+    long id = only(operator).partitionId();
     beCalm(writers);
     long begun = context.nanoClock().getAsLong();
     List<PartitionInfo> parts =
-        operator.admin().splitPartition(id, BenchStore.timeline(middle).identifier());
+        operator.admin().splitPartition(id, BenchStore.timeline(writerCount / 2).identifier());
+    calls.add((context.nanoClock().getAsLong() - begun) / 1e6);
+    gaps.add(gapSince(begun, writers));
+
+    begun = context.nanoClock().getAsLong();
+    long end = begun + CHANGE_NANOS_MAX;
+    while (onceAllHaveIt(
+                () ->
+                    operator
+                        .admin()
+                        .mergePartitions(parts.get(0).partitionId(), parts.get(1).partitionId()),
+                end)
+            .merged()
+        == null) {
+      requireTime(end, "the parts are not merged yet");
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+    }
+    mergeGaps.add(gapSince(begun, writers));
+    tell(
+        "split %d: writers waited %.0f ms, the call took %.0f ms; merged again: %.0f ms"
+            .formatted(gaps.size(), gaps.getLast(), calls.getLast(), mergeGaps.getLast()));
+  }
+
+  private static PartitionInfo only(TidelineClient operator) {
+    return operator.stores().describe(BenchStore.NAME).partitions().getFirst();
+  }
+
+  /** Waits until all have written after a change that is over; returns their longest wait in ms. */
+  private double gapSince(long begun, PacedWriters writers) throws InterruptedException {
     long done = context.nanoClock().getAsLong();
-    partitions.add(new Written(parts.get(0).partitionId(), widest.from(), middle));
-    partitions.add(new Written(parts.get(1).partitionId(), middle, widest.to()));
     while (!PacedWriters.haveWrittenSince(writers.writers(), done)) {
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }
     TimeUnit.MILLISECONDS.sleep(AFTER_CHANGE_MILLIS);
-    gaps.add(
-        PacedWriters.longestWaitMillis(writers.writers(), begun, context.nanoClock().getAsLong()));
-    calls.add((done - begun) / 1e6);
-    tell(
-        "split %d: partition %d into %d and %d; writers waited %.0f ms, the call took %.0f ms"
-            .formatted(
-                gaps.size(),
-                id,
-                parts.get(0).partitionId(),
-                parts.get(1).partitionId(),
-                gaps.getLast(),
-                calls.getLast()));
+    return PacedWriters.longestWaitMillis(
+        writers.writers(), begun, context.nanoClock().getAsLong());
   }
 
   /** What writers wait for while nothing changes. */
@@ -274,12 +280,12 @@ public final class SplitBenchCommand extends LabCommand {
         PacedWriters.longestWaitMillis(writers.writers(), begun, context.nanoClock().getAsLong()));
   }
 
-  /** Moves the copy that leads the largest partition, which writers feel most. */
+  /** Moves the copy that leads, which writers feel most. */
   private void move(TidelineClient operator, PacedWriters writers) throws InterruptedException {
     beCalm(writers);
-    long end = context.nanoClock().getAsLong() + MOVE_NANOS_MAX;
-    PartitionStatus leading = leadingLargest(operator);
-    PartitionInfo partition = leading.partition();
+    long end = context.nanoClock().getAsLong() + CHANGE_NANOS_MAX;
+    PartitionInfo partition = only(operator);
+    String from = leader(operator, partition);
     String to =
         IntStream.range(0, nodes)
             .mapToObj(LocalCluster::nodeId)
@@ -287,48 +293,36 @@ public final class SplitBenchCommand extends LabCommand {
             .findFirst()
             .orElseThrow();
     long begun = context.nanoClock().getAsLong();
-    PartitionInfo moving = plan(operator, partition.partitionId(), leading.nodeId(), to, end);
-    while (isOn(moving, leading.nodeId()) || !isOn(moving, to)) {
+    PartitionInfo moving =
+        onceAllHaveIt(() -> operator.admin().moveReplica(partition.partitionId(), from, to), end);
+    while (isOn(moving, from) || !isOn(moving, to)) {
       requireTime(end, "a copy is still on its way");
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-      moving =
-          operator.stores().describe(BenchStore.NAME).partitions().stream()
-              .filter(one -> one.partitionId() == partition.partitionId())
-              .findFirst()
-              .orElseThrow();
+      moving = only(operator);
     }
-    long done = context.nanoClock().getAsLong();
-    while (!PacedWriters.haveWrittenSince(writers.writers(), done)) {
-      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-    }
-    TimeUnit.MILLISECONDS.sleep(AFTER_CHANGE_MILLIS);
-    moveGaps.add(
-        PacedWriters.longestWaitMillis(writers.writers(), begun, context.nanoClock().getAsLong()));
+    double seconds = (context.nanoClock().getAsLong() - begun) / 1e9;
+    moveGaps.add(gapSince(begun, writers));
     tell(
-        "move %d: partition %d from %s to %s in %.1f s; writers waited %.0f ms"
-            .formatted(
-                moveGaps.size(),
-                partition.partitionId(),
-                leading.nodeId(),
-                to,
-                (done - begun) / 1e9,
-                moveGaps.getLast()));
+        "move %d: from %s to %s in %.1f s; writers waited %.0f ms"
+            .formatted(moveGaps.size(), from, to, seconds, moveGaps.getLast()));
   }
 
-  private PartitionStatus leadingLargest(TidelineClient operator) {
+  private static String leader(TidelineClient operator, PartitionInfo partition) {
     return operator.admin().replicas(BenchStore.NAME).replicas().stream()
-        .filter(replica -> replica.role().equals("LEADER"))
-        .max(Comparator.comparingLong(PartitionStatus::tableBytes))
-        .orElseThrow();
+        .filter(
+            replica ->
+                replica.partition().partitionId() == partition.partitionId()
+                    && replica.role().equals("LEADER"))
+        .findFirst()
+        .orElseThrow()
+        .nodeId();
   }
 
-  /** Parts of a split are moved once every node has made them. */
-  private PartitionInfo plan(
-      TidelineClient operator, long partitionId, String from, String to, long end)
-      throws InterruptedException {
+  /** What a split or a merge has made is changed only once every node has made it. */
+  private <T> T onceAllHaveIt(Supplier<T> change, long end) throws InterruptedException {
     while (true) {
       try {
-        return operator.admin().moveReplica(partitionId, from, to);
+        return change.get();
       } catch (TidelineException notYet) {
         if (notYet.code() != ErrorCode.OUT_OF_RANGE) {
           throw notYet;
@@ -343,7 +337,7 @@ public final class SplitBenchCommand extends LabCommand {
     if (context.nanoClock().getAsLong() > end) {
       throw new ToolException(
           ExitCode.FAILED,
-          "a move took more than a minute: " + what,
+          "a change took more than a minute: " + what,
           "Look at the logs of the nodes with --directory.");
     }
   }
@@ -387,6 +381,7 @@ public final class SplitBenchCommand extends LabCommand {
     json.put("splits", gaps.size());
     new Distribution(gaps).putInto(json, "split_gap");
     new Distribution(calls).putInto(json, "split_call");
+    new Distribution(mergeGaps).putInto(json, "merge_gap");
     json.put("moves", moveGaps.size());
     new Distribution(moveGaps).putInto(json, "move_gap");
     new Distribution(calmGaps).putInto(json, "calm_gap");

@@ -9,7 +9,11 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.MetaServiceGrpc;
+import io.tideline.proto.v1.SearchServiceGrpc;
+import io.tideline.proto.v1.StoreServiceGrpc;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -71,10 +75,10 @@ public final class FakeServer implements AutoCloseable {
               .maxConcurrentCallsPerConnection(CALLS_PER_CONNECTION)
               .intercept(new UserAgentRecorder())
               .addService(services.timelines())
-              .addService(services.metas())
-              .addService(services.stores())
-              .addService(services.searches())
-              .addService(services.admin())
+              .addService(services.scripted(MetaServiceGrpc.getServiceDescriptor()))
+              .addService(services.scripted(StoreServiceGrpc.getServiceDescriptor()))
+              .addService(services.scripted(SearchServiceGrpc.getServiceDescriptor()))
+              .addService(services.scripted(AdminServiceGrpc.getServiceDescriptor()))
               .build()
               .start();
       port = server.getPort();

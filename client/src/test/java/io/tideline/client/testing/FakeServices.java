@@ -2,7 +2,12 @@ package io.tideline.client.testing;
 
 import com.google.protobuf.Message;
 import io.grpc.BindableService;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Map;
@@ -10,7 +15,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The services of a fake server: what they were asked, what they answer and what goes wrong.
@@ -49,24 +53,30 @@ public final class FakeServices {
     return new FakeTimelineService(this);
   }
 
-  BindableService metas() {
-    return new ScriptedServices.Metas(this);
+  /** A service whose calls answer what a test scripted, and an empty response otherwise. */
+  ServerServiceDefinition scripted(ServiceDescriptor service) {
+    ServerServiceDefinition.Builder definition = ServerServiceDefinition.builder(service);
+    service.getMethods().forEach(method -> addScripted(definition, method));
+    return definition.build();
   }
 
-  BindableService stores() {
-    return new ScriptedServices.Stores(this);
-  }
-
-  BindableService searches() {
-    return new ScriptedServices.Searches(this);
-  }
-
-  BindableService admin() {
-    return new ScriptedServices.Admin(this);
+  private <Q, R> void addScripted(
+      ServerServiceDefinition.Builder definition, MethodDescriptor<Q, R> method) {
+    var responses = (PrototypeMarshaller<R>) method.getResponseMarshaller();
+    definition.addMethod(
+        method,
+        ServerCalls.asyncUnaryCall(
+            (request, out) ->
+                serve(
+                    method.getBareMethodName(),
+                    (Message) request,
+                    responses.getMessageClass(),
+                    out,
+                    responses::getMessagePrototype)));
   }
 
   /** Answers one call: with its script if it has one, and unless it is to go wrong. */
-  <R extends Message> void serve(
+  <R> void serve(
       String method, Message request, Class<R> type, StreamObserver<R> out, Supplier<R> work) {
     received.add(new Received(method, request));
     Fault fault = faults.take(method);
@@ -101,17 +111,16 @@ public final class FakeServices {
     }
   }
 
-  private Message answer(
-      String method, Message request, Supplier<? extends @Nullable Message> work) {
+  private Object answer(String method, Message request, Supplier<?> work) {
     Function<Message, Message> script = scripts.get(method);
-    Message response = script == null ? work.get() : script.apply(request);
+    Object response = script == null ? work.get() : script.apply(request);
     if (response == null) {
       throw new IllegalStateException("no script for " + method);
     }
     return response;
   }
 
-  private static void fail(Fault fault, StreamObserver<?> out, Supplier<Message> work) {
+  private static void fail(Fault fault, StreamObserver<?> out, Supplier<?> work) {
     switch (fault.kind()) {
       case REFUSE -> out.onError(fault.toException());
       case LOSE_ANSWER -> {

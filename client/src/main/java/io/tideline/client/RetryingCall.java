@@ -10,9 +10,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * One call of the application: attempts, and the waits between them, within one deadline.
  *
- * <p>Threading: attempts follow one another, but an attempt's outcome, the timer, a cancel and the
- * closing of the client race; {@code this} guards all state, and outcomes are told outside the
- * lock.
+ * <p>Attempts follow one another, with one exception. A read that its node leaves alone may only be
+ * a long one, a search for example. So it goes on beside the next attempts, and the first answer
+ * counts.
+ *
+ * <p>Threading: an attempt's outcome, the timer, a cancel and the closing of the client race;
+ * {@code this} guards all state, and outcomes are told outside the lock.
  *
  * <p>Invariants: at most one of {@code attempt} and {@code timer} is set; once {@code done},
  * neither starts again. {@code maybeWritten} never falls: after one attempt with an unknown
@@ -43,6 +46,9 @@ final class RetryingCall<Q, R> implements UnaryAttempt.Outcome<R>, Caller.Call {
   private boolean done;
   private @Nullable UnaryAttempt<Q, R> attempt;
   private ClientClock.@Nullable Timer timer;
+
+  /** The attempt of a read that was left alone and goes on; set once at most. */
+  private volatile @Nullable UnaryAttempt<Q, R> overtaken;
 
   /**
    * @param request asked once for each attempt
@@ -75,7 +81,7 @@ final class RetryingCall<Q, R> implements UnaryAttempt.Outcome<R>, Caller.Call {
         future.whenComplete(
             (response, failure) -> {
               caller.ended(this);
-              if (future.isCancelled()) {
+              if (future.isCancelled() || overtaken != null) {
                 cancel();
               }
             });
@@ -104,15 +110,15 @@ final class RetryingCall<Q, R> implements UnaryAttempt.Outcome<R>, Caller.Call {
             request.get(),
             settings.ofAttempt(remainingNanos(), mayRepeat, caller.channels().toSeveral()),
             this);
-    boolean cancelled;
+    boolean isUnwanted;
     synchronized (this) {
-      cancelled = future.isCancelled();
+      isUnwanted = done;
       // The outcome may have come already, and even the next attempt may have begun.
       if (!done && timer == null && attempts == number) {
         attempt = started;
       }
     }
-    if (cancelled) {
+    if (isUnwanted) {
       started.cancel();
     }
   }
@@ -130,13 +136,33 @@ final class RetryingCall<Q, R> implements UnaryAttempt.Outcome<R>, Caller.Call {
     }
     synchronized (this) {
       done = true;
-      attempt = null;
     }
     future.complete(response);
   }
 
   @Override
-  public void failed(Status status, Metadata trailers, boolean sent, Peers.@Nullable Peer node) {
+  public boolean keeps(UnaryAttempt<?, R> slow) {
+    if (kind != WriteKind.READ) {
+      return false;
+    }
+    synchronized (this) {
+      if (slow == attempt && attempts < policy.maxAttempts() && !done && !caller.isClosed()) {
+        overtaken = attempt;
+        attempt = null;
+        leftAlone = true;
+        timer = caller.clock().schedule(0, this::attempt);
+      }
+    }
+    return true;
+  }
+
+  @Override
+  public void failed(
+      UnaryAttempt<?, R> ended,
+      Status status,
+      Metadata trailers,
+      boolean sent,
+      Peers.@Nullable Peer node) {
     Failure failure = RetryRules.judge(decode(status, trailers, sent), kind, sent);
     if (failure.code() == ErrorCode.WRONG_CLUSTER && node != null) {
       caller.channels().avoid(node);
@@ -149,7 +175,11 @@ final class RetryingCall<Q, R> implements UnaryAttempt.Outcome<R>, Caller.Call {
     boolean retry;
     long delay;
     synchronized (this) {
-      attempt = null;
+      if (ended != overtaken) {
+        attempt = null;
+      } else if (failure.isRetryable()) {
+        return; // Its retry has begun already.
+      }
       maybeWritten |= failure.isOutcomeUnknown();
       leftAlone |= status.getCode() == Status.Code.DEADLINE_EXCEEDED;
       delay = policy.delayNanos(attempts, failure.retryAfterMillis(), caller.clock().random());
@@ -219,6 +249,10 @@ final class RetryingCall<Q, R> implements UnaryAttempt.Outcome<R>, Caller.Call {
     }
     if (running != null) {
       running.cancel();
+    }
+    UnaryAttempt<Q, R> beside = overtaken;
+    if (beside != null) {
+      beside.cancel();
     }
   }
 }

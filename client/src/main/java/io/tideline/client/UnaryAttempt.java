@@ -47,7 +47,19 @@ final class UnaryAttempt<Q, R> extends ClientCall.Listener<R> {
      * @param sent false only if the request for certain never left this process
      * @param node where it was sent, if that is known
      */
-    void failed(Status status, Metadata trailers, boolean sent, Peers.@Nullable Peer node);
+    void failed(
+        UnaryAttempt<?, R> attempt,
+        Status status,
+        Metadata trailers,
+        boolean sent,
+        Peers.@Nullable Peer node);
+
+    /**
+     * Its node leaves it alone. Told on the timer, and perhaps after the outcome.
+     *
+     * @return whether it shall go on all the same; if not, it fails
+     */
+    boolean keeps(UnaryAttempt<?, R> attempt);
   }
 
   /** Set by a node that did not lead what was written, and passed it on. */
@@ -131,7 +143,10 @@ final class UnaryAttempt<Q, R> extends ClientCall.Listener<R> {
     call.cancel("the caller cancelled the call", null);
   }
 
-  /** Ends it if its node is silent, or has answered what was sent much later and is no larger. */
+  /**
+   * Ends it, unless it is kept, if its node is silent or has answered what was sent much later and
+   * is no larger.
+   */
   void giveUpIfLeftAlone(long nowNanoTime) {
     Peers.Peer asked = node;
     if (asked == null) {
@@ -141,7 +156,11 @@ final class UnaryAttempt<Q, R> extends ClientCall.Listener<R> {
     if (isSilent) {
       way.peers().avoid(asked);
     }
-    if (isSilent || (!takesLong && asked.hasPassedOver(sentNanoTime, patienceNanos))) {
+    if (!isSilent && (takesLong || !asked.hasPassedOver(sentNanoTime, patienceNanos))) {
+      return;
+    }
+    way.peers().ended(this);
+    if (!outcome.keeps(this)) {
       leftAlone =
           "no answer within "
               + TimeUnit.NANOSECONDS.toMillis(nowNanoTime - sentNanoTime)
@@ -165,6 +184,7 @@ final class UnaryAttempt<Q, R> extends ClientCall.Listener<R> {
     if (!status.isOk()) {
       boolean wasGivenUp = leftAlone != null && status.getCode() == Status.Code.CANCELLED;
       outcome.failed(
+          this,
           wasGivenUp
               ? Status.DEADLINE_EXCEEDED.withDescription(leftAlone)
               : asConnectionLost(status),
@@ -173,6 +193,7 @@ final class UnaryAttempt<Q, R> extends ClientCall.Listener<R> {
           node);
     } else if (answer == null) {
       outcome.failed(
+          this,
           Status.INTERNAL.withDescription("the server answered without a response"),
           trailers,
           sent,

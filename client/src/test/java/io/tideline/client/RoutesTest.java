@@ -3,6 +3,8 @@ package io.tideline.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grpc.Context;
+import io.grpc.Status;
 import io.tideline.client.search.Query;
 import io.tideline.client.search.SearchSpec;
 import io.tideline.client.testing.FakeServer;
@@ -11,12 +13,15 @@ import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.DescribeStoreResponse;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.PartitionDescriptor;
 import io.tideline.proto.v1.ReplicaDescriptor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -137,11 +142,7 @@ class RoutesTest {
     any.lead(true);
     leader.faults().always("Append", Fault::hang);
     leader.faults().always("BatchAppend", Fault::hang);
-    try (TidelineClient both =
-        TidelineClient.builder()
-            .addresses(any.address(), leader.address())
-            .deadline(Duration.ofSeconds(3))
-            .build()) {
+    try (TidelineClient both = clientOfBoth()) {
       int before = appends(leader);
       long began = System.nanoTime();
       for (int i = 0; i < 50; i++) {
@@ -228,37 +229,59 @@ class RoutesTest {
                 return null;
               });
     }
-    try (TidelineClient both =
-        TidelineClient.builder()
-            .addresses(any.address(), leader.address())
-            .deadline(Duration.ofSeconds(3))
-            .build()) {
+    try (TidelineClient both = clientOfBoth()) {
       assertThat(both.head(ROOM).exists()).isFalse();
     }
   }
 
-  /** It needs more than the two thirds of the deadline that a second node would have. */
+  /** The first node is silent for a third of the deadline, and answers before the second. */
   @Tag("slow")
   @Test
-  void aLongSearchStaysWithItsNodeIfAnAttemptHasTheWholeDeadline() {
-    for (FakeServer node : List.of(any, leader)) {
-      node.faults()
-          .always(
-              "SearchMessages",
-              () -> {
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2_100));
-                return null;
-              });
-    }
-    Duration deadline = Duration.ofSeconds(3);
-    try (TidelineClient both =
-        TidelineClient.builder()
-            .addresses(any.address(), leader.address())
-            .deadline(deadline)
-            .retryPolicy(RetryPolicy.defaults().withAttemptTimeout(deadline))
-            .build()) {
-      assertThat(both.search().messages(SearchSpec.builder("chat", Query.all()).build()).hits())
-          .isEmpty();
+  void aLongSearchGoesOnBesideItsRepetition() {
+    assertThat(searchedTwice(null, Fault.hang())).isCompleted();
+  }
+
+  @Tag("slow")
+  @Test
+  void aLongSearchThatIsRefusedEndsItsRepetition() {
+    Fault refusal = Fault.refuse(Status.Code.INVALID_ARGUMENT, ErrorReason.ERROR_REASON_TOO_MANY);
+    assertThat(searchedTwice(refusal, Fault.hang()))
+        .failsWithin(Duration.ZERO)
+        .withThrowableThat()
+        .withMessageContaining("TOO_MANY");
+  }
+
+  @Tag("slow")
+  @Test
+  void aSearchOnANodeThatHangsEndsWithTheAnswerOfAnother() {
+    assertThat(searchedTwice(Fault.hang(), null)).isCompleted();
+  }
+
+  /**
+   * A search that has ended, and with it both of its attempts, before its deadline. The first is
+   * served once there is a second; null is an answer.
+   */
+  private CompletableFuture<?> searchedTwice(Fault ofFirst, Fault ofSecond) {
+    Queue<Context> attempts = new ConcurrentLinkedQueue<>();
+    Supplier<Fault> faults =
+        () -> {
+          attempts.add(Context.current());
+          if (attempts.size() > 1) {
+            return ofSecond;
+          }
+          await().until(() -> attempts.size() > 1);
+          return ofFirst;
+        };
+    any.faults().always("SearchMessages", faults);
+    leader.faults().always("SearchMessages", faults);
+    try (TidelineClient both = clientOfBoth()) {
+      CompletableFuture<?> search =
+          both.withDeadline(Duration.ofMillis(4_500))
+              .search()
+              .messagesAsync(SearchSpec.of("chat", Query.all()));
+      await().until(() -> search.isDone() && attempts.stream().allMatch(Context::isCancelled));
+      assertThat(attempts).hasSize(2).noneMatch(attempt -> attempt.getDeadline().isExpired());
+      return search;
     }
   }
 
@@ -278,11 +301,7 @@ class RoutesTest {
                 return null;
               });
     }
-    try (TidelineClient both =
-        TidelineClient.builder()
-            .addresses(any.address(), leader.address())
-            .deadline(Duration.ofSeconds(3))
-            .build()) {
+    try (TidelineClient both = clientOfBoth()) {
       both.append(ROOM, HELLO);
       List<CompletableFuture<AppendResult>> burst = new ArrayList<>();
       for (int i = 0; i < 500; i++) {
@@ -311,7 +330,7 @@ class RoutesTest {
 
   @Test
   void routesThatCannotBeToldLeaveEveryNodeUsable() {
-    any.faults().next("DescribeStore", Fault.refuse(io.grpc.Status.Code.UNAVAILABLE));
+    any.faults().next("DescribeStore", Fault.refuse(Status.Code.UNAVAILABLE));
     client.append(ROOM, HELLO);
     assertThat(client.append(ROOM, HELLO).sequenceId()).isEqualTo(2);
   }
@@ -325,6 +344,13 @@ class RoutesTest {
               client.append(ROOM, HELLO);
               return appends(leader) > 0;
             });
+  }
+
+  private TidelineClient clientOfBoth() {
+    return TidelineClient.builder()
+        .addresses(any.address(), leader.address())
+        .deadline(Duration.ofSeconds(3))
+        .build();
   }
 
   private static int appends(FakeServer server) {

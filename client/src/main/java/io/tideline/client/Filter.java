@@ -16,27 +16,27 @@ import java.util.List;
 public sealed interface Filter {
 
   static Filter equal(String field, Object value) {
-    return new Comparison(field, Operator.EQUAL, Values.of(value));
+    return new Comparison(field, Operator.EQUAL, Value.from(value));
   }
 
   static Filter notEqual(String field, Object value) {
-    return new Comparison(field, Operator.NOT_EQUAL, Values.of(value));
+    return new Comparison(field, Operator.NOT_EQUAL, Value.from(value));
   }
 
   static Filter less(String field, Object value) {
-    return new Comparison(field, Operator.LESS, Values.of(value));
+    return new Comparison(field, Operator.LESS, Value.from(value));
   }
 
   static Filter lessOrEqual(String field, Object value) {
-    return new Comparison(field, Operator.LESS_OR_EQUAL, Values.of(value));
+    return new Comparison(field, Operator.LESS_OR_EQUAL, Value.from(value));
   }
 
   static Filter greater(String field, Object value) {
-    return new Comparison(field, Operator.GREATER, Values.of(value));
+    return new Comparison(field, Operator.GREATER, Value.from(value));
   }
 
   static Filter greaterOrEqual(String field, Object value) {
-    return new Comparison(field, Operator.GREATER_OR_EQUAL, Values.of(value));
+    return new Comparison(field, Operator.GREATER_OR_EQUAL, Value.from(value));
   }
 
   /** A text field that begins with this. */

@@ -33,7 +33,7 @@ public final class Identifier implements Comparable<Identifier> {
   public static Identifier of(Object... fields) {
     List<Value> values = new ArrayList<>(fields.length);
     for (Object field : fields) {
-      values.add(Values.of(field));
+      values.add(Value.from(field));
     }
     return ofValues(values);
   }

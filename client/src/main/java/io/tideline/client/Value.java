@@ -51,6 +51,39 @@ public sealed interface Value {
     return new Geo(value);
   }
 
+  /**
+   * The value of a String, integer, double, boolean, byte[] or {@link GeoPoint}; a value is itself.
+   *
+   * @throws IllegalArgumentException for any other type
+   */
+  static Value from(Object object) {
+    if (object instanceof Value value) {
+      return value;
+    }
+    if (object instanceof String text) {
+      return of(text);
+    }
+    if (object instanceof Long || object instanceof Integer || object instanceof Short) {
+      return of(((Number) object).longValue());
+    }
+    if (object instanceof Double || object instanceof Float) {
+      return of(((Number) object).doubleValue());
+    }
+    if (object instanceof Boolean bool) {
+      return of(bool.booleanValue());
+    }
+    if (object instanceof byte[] bytes) {
+      return of(bytes);
+    }
+    if (object instanceof GeoPoint point) {
+      return of(point);
+    }
+    throw new IllegalArgumentException(
+        "a value is a "
+            + object.getClass().getName()
+            + "; give a String, integer, double, boolean, byte[], GeoPoint or Value");
+  }
+
   /** Text. */
   record Text(String value) implements Value {
     public Text {

@@ -122,29 +122,27 @@ class SearchMappingTest {
           partitions { partition_id: 2 answer: PARTITION_ANSWER_TIMED_OUT detail: 'slow' } }
         """
             .formatted(ROOM));
-    SearchResult<MessageHit> result =
-        client
-            .search()
-            .messages(
-                SearchSpec.builder("chat", exists("t"))
-                    .scope(SearchScope.meta("rooms", exists("m")))
-                    .sort(SortKey.bestFirst())
-                    .limit(0)
-                    .offset(3)
-                    .exactTotal()
-                    .projection(Projection.of("t"))
-                    .highlight()
-                    .neighbours(1, 2)
-                    .allowPartial()
-                    .build());
+    SearchSpec spec =
+        SearchSpec.builder("chat", exists("t"))
+            .scope(SearchScope.meta("rooms", exists("m")))
+            .sort(SortKey.bestFirst())
+            .limit(0)
+            .offset(3)
+            .exactTotal()
+            .projection(Projection.of("t"))
+            .highlight()
+            .neighbours(1, 2)
+            .allowPartial()
+            .build();
+    SearchResult<MessageHit> result = client.search().messages(spec.withPageToken("YQ"));
 
     assertAsked(
         "SearchMessages",
         SearchMessagesRequest.class,
         """
         store: 'chat' query { exists: 't' } scope { meta { store: 'rooms' query { exists: 'm' } } }
-        page { sort { field: '_score' descending: true } limit: 0 offset: 3 exact_total: true
-          projection { field_names: 't' } highlight: true }
+        page { sort { field: '_score' descending: true } limit: 0 page_token: 'a' offset: 3
+          exact_total: true projection { field_names: 't' } highlight: true }
         entries_before: 1 entries_after: 2 allow_partial: true
         """);
     MessageHit hit = result.hits().get(0);

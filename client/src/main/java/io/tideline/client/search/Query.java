@@ -2,6 +2,7 @@ package io.tideline.client.search;
 
 import io.tideline.client.GeoPoint;
 import io.tideline.client.Value;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -15,9 +16,9 @@ import java.util.Optional;
  * and(term("sender", "alice"), phrase("text", "天气 不错"), range("_time").from(yesterday))
  * }</pre>
  *
- * <p>Immutable. Values are given as a String, integer, double, boolean, {@link java.time.Instant}
- * or {@link Value}. The server allows 10 levels (TOO_DEEP), 1,024 conditions, words and values
- * together (TOO_MANY), and 4,096 bytes for a text or value (TOO_LARGE). A query that does not fit
+ * <p>Immutable. Values are given as a String, integer, double, boolean, {@link Instant} or {@link
+ * Value}. The server allows 10 levels (TOO_DEEP), 1,024 conditions, words and values together
+ * (TOO_MANY), 4,096 bytes for a text and 1,024 for a keyword (TOO_LARGE). A query that does not fit
  * the type of its field is refused as FIELD_TYPE.
  */
 public sealed interface Query {
@@ -47,7 +48,7 @@ public sealed interface Query {
 
   /** Equal to one of the values, at least one. */
   static Query terms(String field, Collection<?> values) {
-    return new Terms(field, values.stream().map(Operands::of).toList());
+    return new Terms(field, values.stream().map(Query::operand).toList());
   }
 
   /** A range of a KEYWORD, LONG, DOUBLE or DATE field; give it its bounds next. */
@@ -141,6 +142,10 @@ public sealed interface Query {
     return new Bool(List.of(), List.of(query), List.of(), List.of(), 0);
   }
 
+  private static Value operand(Object value) {
+    return value instanceof Instant time ? Value.of(time.toEpochMilli()) : Value.from(value);
+  }
+
   /** See {@link Query#all}. */
   record All() implements Query {}
 
@@ -214,7 +219,7 @@ public sealed interface Query {
     }
 
     private static Optional<Bound> bound(Object value, boolean inclusive) {
-      return Optional.of(new Bound(Operands.of(value), inclusive));
+      return Optional.of(new Bound(operand(value), inclusive));
     }
   }
 

@@ -53,20 +53,7 @@ public record SearchSpec(
 
   /** The same search for another page; see {@link Builder#pageToken}. */
   public SearchSpec withPageToken(String token) {
-    return new SearchSpec(
-        store,
-        query,
-        scope,
-        sort,
-        limit,
-        token,
-        offset,
-        exactTotal,
-        projection,
-        highlight,
-        entriesBefore,
-        entriesAfter,
-        allowPartial);
+    return new Builder(this).pageToken(token).build();
   }
 
   /** Collects the parts of a search. Not thread-safe. */
@@ -88,6 +75,21 @@ public record SearchSpec(
     private Builder(String store, Query query) {
       this.store = store;
       this.query = query;
+    }
+
+    private Builder(SearchSpec spec) {
+      this(spec.store, spec.query);
+      scope = spec.scope;
+      sort = spec.sort;
+      limit = spec.limit;
+      pageToken = spec.pageToken;
+      offset = spec.offset;
+      exactTotal = spec.exactTotal;
+      projection = spec.projection;
+      highlight = spec.highlight;
+      entriesBefore = spec.entriesBefore;
+      entriesAfter = spec.entriesAfter;
+      allowPartial = spec.allowPartial;
     }
 
     /** In which timelines; by default in all. */
@@ -113,7 +115,8 @@ public record SearchSpec(
 
     /**
      * Goes on after the page that had this {@link SearchResult#nextPageToken}; empty for the first.
-     * Store, scope, query and sort must be the same (INVALID_TOKEN). A token never expires.
+     * Store, scope, query and sort must be the same (INVALID_TOKEN). A token is good until the
+     * fields of the index change.
      */
     public Builder pageToken(String token) {
       this.pageToken = token;

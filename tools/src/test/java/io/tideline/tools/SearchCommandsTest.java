@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -162,8 +163,20 @@ class SearchCommandsTest {
     assertThat(run(ExitCode.USAGE, "search chat", "天气 sendr:bob").err())
         .contains("column 4 of the query", "sender, text, n", "\n    天气 sendr:bob\n         ^\n");
     assertThat(run(ExitCode.USAGE, "search chat --group-by n --all").err()).contains("for hits");
+    assertThat(run(ExitCode.USAGE, "search chat -C 21").err())
+        .contains("--context must be 0 to 20");
     assertThat(run(ExitCode.FAILED, "search chat --sort text").err())
         .contains("FIELD_TYPE", "store index show chat");
+  }
+
+  @Test
+  void aQueryOfAnyDepthIsAnsweredOrRefused() {
+    IntFunction<String> nested =
+        levels -> "a OR b (".repeat(levels) + "a OR b n:1" + ")".repeat(levels);
+    run("search chat", nested.apply(3));
+    assertThat(run(ExitCode.FAILED, "search chat", nested.apply(15)).err()).contains("TOO_DEEP");
+    assertThat(run(ExitCode.USAGE, "search chat", nested.apply(25)).err())
+        .contains("column", "levels deep");
   }
 
   @Test

@@ -68,6 +68,9 @@ public final class SearchCommand implements Callable<Integer> {
   /** What one call may ask for. */
   private static final int PAGE_HITS_MAX = 1_000;
 
+  /** What a node returns on each side of a hit. */
+  private static final int NEIGHBOURS_MAX = 20;
+
   /** These mean nothing to groups. */
   private static final List<String> HIT_OPTIONS =
       List.of("--sort", "--limit", "--page-token", "--all", "--fields", "--context");
@@ -187,6 +190,9 @@ public final class SearchCommand implements Callable<Integer> {
     if (limit != null && (limit < (total && !all ? 0 : 1) || limit > PAGE_HITS_MAX)) {
       throw target.wrong(
           "--limit must be 1 to " + PAGE_HITS_MAX + ", got " + limit + "; --all shows all hits");
+    }
+    if (neighbours < 0 || neighbours > NEIGHBOURS_MAX) {
+      throw target.wrong("--context must be 0 to " + NEIGHBOURS_MAX + ", got " + neighbours);
     }
     if (neighbours != 0 && target.kind() == IndexKind.META) {
       throw target.wrong("--context is for messages, not for --meta");

@@ -1,17 +1,24 @@
 package io.tideline.tools.query;
 
 import io.tideline.client.GeoPoint;
+import io.tideline.client.Value;
 import io.tideline.client.search.FieldType;
 import io.tideline.client.search.IndexField;
 import io.tideline.client.search.Query;
 import io.tideline.client.search.TextAnalyzer;
+import java.nio.charset.StandardCharsets;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
 
 /** Reads one condition of a query: what follows the colon, as the type of the field asks. */
 final class ConditionParser {
+  // Limits of nodes, whose own refusals cannot point at a column.
+  private static final int SLOP_MAX = 50;
+  private static final int PATTERN_CHARACTERS_MAX = 32;
+
   private final QueryScanner in;
   private final ZonedDateTime now;
 
@@ -75,7 +82,11 @@ final class ConditionParser {
     if (!number.raw().matches("\\d{1,9}")) {
       throw in.error(number.start(), "write by how many words the phrase may differ, like ~2");
     }
-    return Integer.parseInt(number.raw());
+    int slop = Integer.parseInt(number.raw());
+    if (slop > SLOP_MAX) {
+      throw in.error(number.start(), "a phrase may differ by at most " + SLOP_MAX + " words");
+    }
+    return slop;
   }
 
   private Query text(IndexField field, Word word, int slop) {
@@ -141,6 +152,17 @@ final class ConditionParser {
                   + field.name()
                   + ":keyword:suffixes");
     }
+    if (!word.outline().matches(field.suffixes() ? "xx.*|.*xx" : "xx.*")) {
+      throw in.error(
+          word.start(),
+          "a pattern must begin "
+              + (field.suffixes() ? "or end " : "")
+              + "with two fixed characters");
+    }
+    if (word.raw().codePoints().count() > PATTERN_CHARACTERS_MAX) {
+      throw in.error(
+          word.start(), "a pattern has at most " + PATTERN_CHARACTERS_MAX + " characters");
+    }
     return Query.wildcard(field.name(), word.raw());
   }
 
@@ -160,6 +182,7 @@ final class ConditionParser {
   }
 
   private Query range(IndexField field) {
+    int start = in.index();
     boolean withLower = in.sees("[");
     var _ = in.take(withLower ? "[" : "{");
     in.skipBlanks();
@@ -175,8 +198,33 @@ final class ConditionParser {
     if (!withUpper && !in.take("}")) {
       throw in.error(in.index(), "']' or '}' is missing here");
     }
-    return upper(
-        lower(Query.range(field.name()), field, lower, withLower), field, upper, withUpper);
+    Query.Range range =
+        upper(lower(Query.range(field.name()), field, lower, withLower), field, upper, withUpper);
+    if (!lower.isStar() && !upper.isStar()) {
+      int order = compare(range.lower().orElseThrow().value(), range.upper().orElseThrow().value());
+      // Times end before their upper bound, so equal bounds have none between them.
+      if (field.type() == FieldType.DATE && order >= 0) {
+        throw in.error(start, "no time lies in this range; write the earlier one first");
+      }
+      if (order > 0) {
+        throw in.error(start, "this range runs backwards; write the smaller value first");
+      }
+    }
+    return range;
+  }
+
+  /** Two bounds of one field, in the order of the index. */
+  private static int compare(Value lower, Value upper) {
+    return switch (lower) {
+      case Value.Int64(long number) -> Long.compare(number, ((Value.Int64) upper).value());
+      case Value.Float64(double number) ->
+          (int) Math.signum(number - ((Value.Float64) upper).value());
+      default -> Arrays.compareUnsigned(utf8(lower), utf8(upper));
+    };
+  }
+
+  private static byte[] utf8(Value keyword) {
+    return ((Value.Text) keyword).value().getBytes(StandardCharsets.UTF_8);
   }
 
   /** A bound that is a day, say, belongs to the range with all of it or with nothing. */

@@ -25,8 +25,11 @@ import org.jspecify.annotations.Nullable;
  * name of one.
  */
 public final class QueryParser {
-  /** Far more than a node takes; it only keeps the stack from overflowing. */
-  private static final int DEPTH_MAX = 100;
+  /**
+   * More than the 10 that a node takes, since parentheses may be needless. Each may make two levels
+   * of the query, and the client sends no more than 40.
+   */
+  private static final int DEPTH_MAX = 16;
 
   private final QueryScanner in;
   private final SearchFields fields;

@@ -23,8 +23,13 @@ record Word(int start, String raw, boolean isQuoted) {
     return !isQuoted && raw.equals("*");
   }
 
+  /** Its wildcards, and an "x" for each other character; it must not be quoted. */
+  String outline() {
+    return raw.replaceAll("(?s)\\\\.|[^*?]", "x");
+  }
+
   /** Its wildcards in order, with one "x" for each run of other characters: "x*" is a prefix. */
   String shape() {
-    return isQuoted ? "x" : raw.replaceAll("(?s)\\\\.", "x").replaceAll("[^*?]+", "x");
+    return isQuoted ? "x" : outline().replaceAll("x+", "x");
   }
 }

@@ -86,12 +86,15 @@ class QueryParserTest {
         arguments("\"sender\":a\\ b\\*", term("sender", "a b*")),
         arguments("sender:an*", prefix("sender", "an")),
         arguments("sender:an\\**a", wildcard("sender", "an\\**a")),
+        arguments("file:?a*\\?b", wildcard("file", "?a*\\?b")),
+        arguments("n:[1 TO 1]", range("n").from(1).through(1)),
+        arguments("sender:[ｚ TO 😀]", range("sender").from("ｚ").through("😀")),
         arguments("file:*.png", suffix("file", ".png")),
         arguments("(file:*) place:*", and(exists("file"), exists("place"))),
         arguments("n:-5 n:(-1 OR NOT 2)", and(term("n", -5), or(term("n", -1), not(term("n", 2))))),
         arguments("x:1 ok:true", and(term("x", 1.0), term("ok", true))),
         arguments("n:[1 TO 5}", range("n").from(1).below(5)),
-        arguments("sender:{ a TO \"*\" ]", range("sender").above("a").through("*")),
+        arguments("sender:{ ! TO \"*\" ]", range("sender").above("!").through("*")),
         arguments("id:(>3 <=9)", and(range("_id").above(3), range("_id").through(9))),
         arguments("x:>=-1e3", range("x").from(-1000.0)),
         arguments("time:2026", during("2026-01-01T00:00", "2027-01-01T00:00")),
@@ -135,6 +138,15 @@ class QueryParserTest {
           sender:"a"~1          | 11 | for phrases
           sender:*na            |  8 | sender:keyword:suffixes
           *unch                 |  1 | cannot begin with a wildcard
+          a g?ub                |  3 | two fixed characters
+          sender:a*b            |  8 | two fixed characters
+          file:*a*b             |  6 | two fixed characters
+          "a b"~51              |  7 | at most 50
+          a n:[5 TO 1]          |  5 | runs backwards
+          x:{-1 TO -1.5}        |  3 | runs backwards
+          sender:[b TO a]       |  8 | runs backwards
+          time:[2026 TO 2025]   |  6 | no time
+          time:{2025 TO 2026}   |  6 | no time
           example.c*m           |  1 | within one word
           a iphone1*pro         |  3 | within one word
           吃饭*好               |  1 | within one word
@@ -192,6 +204,13 @@ class QueryParserTest {
     assertThat(QueryParser.parse("w:(a/b*1 &) s:ip1.c*m", fields, NOW))
         .isEqualTo(and(and(wildcard("w", "a/b*1"), match("w", "&")), wildcard("s", "ip1.c*m")));
     assertThat(refusal("g:lu?ch", fields)).hasMessageContaining("needs no wildcards");
+  }
+
+  @Test
+  void aLongPatternIsPointedAt() {
+    String longest = "a".repeat(30) + "?b";
+    assertThat(QueryParser.parse(longest, FIELDS, NOW)).isEqualTo(wildcard("text", longest));
+    assertThat(refusal(longest + "c", FIELDS)).hasMessageContaining("at most 32");
   }
 
   @Test

@@ -10,6 +10,8 @@ import io.tideline.client.search.AggregateSpec;
 import io.tideline.client.search.GroupBy;
 import io.tideline.client.search.IndexField;
 import io.tideline.client.search.IndexKind;
+import io.tideline.client.search.MessageHit;
+import io.tideline.client.search.MetaHit;
 import io.tideline.client.search.Metric;
 import io.tideline.client.search.Query;
 import io.tideline.client.search.SearchResult;
@@ -218,12 +220,19 @@ final class SearchCheck {
   private SearchResult<Document> page(IndexKind kind, SearchSpec spec) {
     SearchClient node = dice.pick(nodes).search();
     return kind == IndexKind.META
-        ? documents(node.meta(spec), hit -> Document.of(hit.meta()))
-        : documents(node.messages(spec), hit -> Document.of(hit.timeline(), hit.entry()));
+        ? documents(node.meta(spec), hit -> Document.of(hit.meta()), MetaHit::score)
+        : documents(
+            node.messages(spec),
+            hit -> Document.of(hit.timeline(), hit.entry()),
+            MessageHit::score);
   }
 
+  /** Scores are all 0, or the order is best first. */
   private static <H> SearchResult<Document> documents(
-      SearchResult<H> page, Function<H, Document> document) {
+      SearchResult<H> page, Function<H, Document> document, Function<H, Float> score) {
+    assertThat(page.hits().stream().map(score).toList())
+        .as("scores")
+        .isSortedAccordingTo(Comparator.reverseOrder());
     List<Document> hits = page.hits().stream().map(document).toList();
     return new SearchResult<>(hits, page.nextPageToken(), page.total(), page.coverage());
   }

@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** AdminService: what one node knows by itself; the rest is {@link ClusterCalls}. */
+/** AdminService: what one node knows by itself; the rest is left to its {@link Subjects}. */
 final class AdminCalls {
 
   private final Catalog catalog;
@@ -25,10 +25,19 @@ final class AdminCalls {
   private final int messageBytesMax;
   private final LongSupplier logBytes;
   private final LongSupplier replayedEntries;
-  private final ClusterCalls cluster;
-  private final HotTimelineCalls hotTimelines;
-  private final OperatorCalls operators;
-  private final MergeCalls merges;
+  private final Subjects subjects;
+
+  /** Who serves the calls that are about several nodes. */
+  record Subjects(
+      NodeCalls nodes,
+      PartitionListing partitions,
+      LeaderCalls leaders,
+      SplitCalls splits,
+      MergeCalls merges,
+      MoveCalls moves,
+      BalanceCalls balance,
+      OperatorCalls operators,
+      HotTimelineCalls hotTimelines) {}
 
   AdminCalls(
       Catalog catalog,
@@ -36,38 +45,32 @@ final class AdminCalls {
       int messageBytesMax,
       LongSupplier logBytes,
       LongSupplier replayedEntries,
-      ClusterCalls cluster,
-      HotTimelineCalls hotTimelines,
-      OperatorCalls operators,
-      MergeCalls merges) {
+      Subjects subjects) {
     this.catalog = catalog;
     this.node = node;
     this.messageBytesMax = messageBytesMax;
     this.logBytes = logBytes;
     this.replayedEntries = replayedEntries;
-    this.cluster = cluster;
-    this.hotTimelines = hotTimelines;
-    this.operators = operators;
-    this.merges = merges;
+    this.subjects = subjects;
   }
 
   ServerServiceDefinition bind(CallRunner runner) {
     return new ServiceTable(AdminServiceGrpc.getServiceDescriptor(), runner, false)
         .on(AdminServiceGrpc.getGetNodeStatusMethod(), this::nodeStatus)
-        .on(AdminServiceGrpc.getListNodesMethod(), cluster::listNodes)
-        .on(AdminServiceGrpc.getListPartitionsMethod(), cluster::listPartitions)
+        .on(AdminServiceGrpc.getListNodesMethod(), subjects.nodes()::listNodes)
+        .on(AdminServiceGrpc.getListPartitionsMethod(), subjects.partitions()::listPartitions)
         .on(AdminServiceGrpc.getFlushPartitionsMethod(), this::flush)
-        .on(AdminServiceGrpc.getTransferLeaderMethod(), cluster::transferLeader)
-        .on(AdminServiceGrpc.getSplitPartitionMethod(), cluster::splitPartition)
-        .on(AdminServiceGrpc.getMergePartitionsMethod(), merges::merge)
-        .on(AdminServiceGrpc.getMoveReplicaMethod(), cluster::moveReplica)
-        .on(AdminServiceGrpc.getCancelMoveMethod(), cluster::cancelMove)
-        .on(AdminServiceGrpc.getDrainNodeMethod(), cluster::drainNode)
-        .on(AdminServiceGrpc.getRemoveNodeMethod(), cluster::removeNode)
-        .on(AdminServiceGrpc.getPlanClusterMethod(), cluster::plan)
-        .on(AdminServiceGrpc.getSetBalanceMethod(), cluster::setBalance)
-        .on(AdminServiceGrpc.getListOperatorsMethod(), operators::list)
-        .on(AdminServiceGrpc.getListHotTimelinesMethod(), hotTimelines::list)
+        .on(AdminServiceGrpc.getTransferLeaderMethod(), subjects.leaders()::transferLeader)
+        .on(AdminServiceGrpc.getSplitPartitionMethod(), subjects.splits()::splitPartition)
+        .on(AdminServiceGrpc.getMergePartitionsMethod(), subjects.merges()::merge)
+        .on(AdminServiceGrpc.getMoveReplicaMethod(), subjects.moves()::moveReplica)
+        .on(AdminServiceGrpc.getCancelMoveMethod(), subjects.moves()::cancelMove)
+        .on(AdminServiceGrpc.getDrainNodeMethod(), subjects.nodes()::drainNode)
+        .on(AdminServiceGrpc.getRemoveNodeMethod(), subjects.nodes()::removeNode)
+        .on(AdminServiceGrpc.getPlanClusterMethod(), subjects.balance()::plan)
+        .on(AdminServiceGrpc.getSetBalanceMethod(), subjects.balance()::setBalance)
+        .on(AdminServiceGrpc.getListOperatorsMethod(), subjects.operators()::list)
+        .on(AdminServiceGrpc.getListHotTimelinesMethod(), subjects.hotTimelines()::list)
         .build();
   }
 

@@ -121,7 +121,7 @@ public final class GrpcServices {
             replicas,
             tailThreads,
             TAILS_SHARE * runner.memory().limitBytes());
-    ClusterCalls cluster = new ClusterCalls(catalog, peers, stores, protos, node, warnings);
+    ClusterNodes cluster = new ClusterNodes(catalog, peers);
     PartitionSearches searches = new PartitionSearches(catalog, stores);
     return new GrpcServices(
         tails,
@@ -147,11 +147,30 @@ public final class GrpcServices {
                     messageBytesMax,
                     logBytes,
                     replayedEntries,
-                    cluster,
-                    new HotTimelineCalls(catalog, peers, stores),
-                    new OperatorCalls(catalog, stores),
-                    new MergeCalls(catalog, peers, stores, protos, cluster))
+                    adminSubjects(catalog, peers, stores, protos, cluster, node, warnings))
                 .bind(runner)));
+  }
+
+  private static AdminCalls.Subjects adminSubjects(
+      Catalog catalog,
+      PeerAdmin peers,
+      Stores stores,
+      StoreProtos protos,
+      ClusterNodes cluster,
+      Supplier<NodeInfo> node,
+      Supplier<List<String>> warnings) {
+    BalanceCalls balance = new BalanceCalls(catalog, peers, stores, cluster);
+    NodeCalls nodes = new NodeCalls(catalog, peers, stores, node, warnings, cluster, balance);
+    return new AdminCalls.Subjects(
+        nodes,
+        new PartitionListing(catalog, peers, stores, protos, cluster),
+        new LeaderCalls(catalog, peers, cluster),
+        new SplitCalls(catalog, peers, stores, protos, cluster),
+        new MergeCalls(catalog, peers, stores, protos, cluster),
+        new MoveCalls(catalog, peers, stores, protos, cluster, nodes),
+        balance,
+        new OperatorCalls(catalog, stores),
+        new HotTimelineCalls(catalog, peers, stores));
   }
 
   private static ServerServiceDefinition timelines(

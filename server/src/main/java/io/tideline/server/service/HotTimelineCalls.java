@@ -52,7 +52,7 @@ final class HotTimelineCalls {
       // Another node may have made it a moment ago, by a split.
       stores.awaitCurrent();
       if (catalog.storeOf(id).isEmpty()) {
-        throw ClusterCalls.notFound(id).toException();
+        throw PartitionFailures.notFound(id).toException();
       }
     }
     int limit = request.getLimit() == 0 ? LIMIT_DEFAULT : request.getLimit();

@@ -31,13 +31,13 @@ final class MergeCalls {
   private final PeerAdmin peers;
   private final Stores stores;
   private final StoreProtos protos;
-  private final ClusterCalls cluster;
+  private final ClusterNodes cluster;
 
   /**
    * @param cluster passes calls on, and knows who answers
    */
   MergeCalls(
-      Catalog catalog, PeerAdmin peers, Stores stores, StoreProtos protos, ClusterCalls cluster) {
+      Catalog catalog, PeerAdmin peers, Stores stores, StoreProtos protos, ClusterNodes cluster) {
     this.catalog = catalog;
     this.peers = peers;
     this.stores = stores;
@@ -55,7 +55,7 @@ final class MergeCalls {
         catalog
             .storeOf(leftId)
             .filter(known -> known.state() == StoreState.LIVE)
-            .orElseThrow(() -> ClusterCalls.notFound(leftId).toException());
+            .orElseThrow(() -> PartitionFailures.notFound(leftId).toException());
     Optional<PartitionDescriptor> merged = merged(store, leftId, rightId);
     if (merged.isPresent()) {
       return done(store, merged.get()); // The call is repeated.
@@ -120,7 +120,7 @@ final class MergeCalls {
     for (PartitionDescriptor one : List.of(left, right)) {
       for (String node : one.replicas()) {
         if (!answering.contains(node)) {
-          throw ClusterCalls.unavailable(
+          throw PartitionFailures.unavailable(
               one.partitionId(),
               "stays as it is: its copy on "
                   + node
@@ -131,7 +131,7 @@ final class MergeCalls {
   }
 
   private static PartitionDescriptor require(StoreDescriptor store, long id) {
-    return store.partition(id).orElseThrow(() -> ClusterCalls.notFound(id).toException());
+    return store.partition(id).orElseThrow(() -> PartitionFailures.notFound(id).toException());
   }
 
   /** The partition that has taken the place of these two, for as long as they are kept. */

@@ -55,9 +55,9 @@ final class StoreCalls {
   private final Catalog catalog;
   private final Stores stores;
   private final StoreProtos protos;
-  private final ClusterCalls cluster;
+  private final ClusterNodes cluster;
 
-  StoreCalls(Catalog catalog, Stores stores, StoreProtos protos, ClusterCalls cluster) {
+  StoreCalls(Catalog catalog, Stores stores, StoreProtos protos, ClusterNodes cluster) {
     this.catalog = catalog;
     this.stores = stores;
     this.protos = protos;
@@ -258,7 +258,7 @@ final class StoreCalls {
             .toException();
       }
       case PARTITION_NOT_FOUND ->
-          throw ClusterCalls.notFound(outcome.getPartitionNotFound()).toException();
+          throw PartitionFailures.notFound(outcome.getPartitionNotFound()).toException();
       case OUTCOME_NOT_SET -> throw new IllegalStateException("the catalog answered nothing");
     };
   }

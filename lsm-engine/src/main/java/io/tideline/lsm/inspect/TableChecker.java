@@ -80,6 +80,13 @@ abstract class TableChecker {
     }
   }
 
+  /** The key is put into words only if it is wrong: that costs more than the check. */
+  private void requireOfKey(boolean holds, String expected, byte[] found) {
+    if (!holds) {
+      problem(expected, EngineInspector.keyText(found));
+    }
+  }
+
   final void check(FileSystem fileSystem) throws IOException {
     try (TableWalk walk = TableWalk.open(fileSystem, path, meta)) {
       flags |= walk.properties().flags() & TableProperties.COLD; // Says nothing of the content.
@@ -142,36 +149,32 @@ abstract class TableChecker {
     if (counts) {
       byte[] before = counted;
       int order = before == null ? -1 : Arrays.compareUnsigned(before, now);
-      require(
+      requireOfKey(
           order < 0 || (order == 0 && !fragment.first()),
           "keys that count in ascending order",
-          EngineInspector.keyText(now));
+          now);
       counted = now;
     }
     if (fragment.first()) {
-      require(!groupOpen, "the rest of the group before", EngineInspector.keyText(now));
-      require(
-          previous == null || Arrays.compareUnsigned(previous, now) < 0,
-          "ascending keys",
-          EngineInspector.keyText(now));
+      requireOfKey(!groupOpen, "the rest of the group before", now);
+      requireOfKey(
+          previous == null || Arrays.compareUnsigned(previous, now) < 0, "ascending keys", now);
       groups++;
       lastId = Long.MIN_VALUE;
     } else if (counts || firstKey != null) {
       // Else the table that starts this group is another engine's.
-      require(
+      requireOfKey(
           groupOpen && previous != null && Arrays.equals(previous, now),
           "the start of a group",
-          EngineInspector.keyText(now));
+          now);
     }
-    require(
+    requireOfKey(
         walk.mayContain(KeyHash.of(now, meta.origin().hashSeed())),
         "a filter that knows the key",
-        EngineInspector.keyText(now));
+        now);
     require(fragment.record() != InternalKey.isTimeline(now), "records in record spaces", fragment);
-    require(
-        !fragment.continues() || !fragment.rows().isEmpty(),
-        "rows before the group goes on",
-        EngineInspector.keyText(now));
+    requireOfKey(
+        !fragment.continues() || !fragment.rows().isEmpty(), "rows before the group goes on", now);
     TimelineHead head = fragment.head();
     if (head != null) {
       if (counts) {
@@ -188,10 +191,11 @@ abstract class TableChecker {
 
   private void checkRow(FragmentInfo fragment, RowInfo row) {
     boolean firstOfGroup = lastId == Long.MIN_VALUE;
-    require(
-        firstOfGroup || row.sequenceId() > lastId,
-        "ids above " + lastId + " in " + EngineInspector.keyText(fragment.key()),
-        row.sequenceId());
+    if (!firstOfGroup && row.sequenceId() <= lastId) {
+      problem(
+          "ids above " + lastId + " in " + EngineInspector.keyText(fragment.key()),
+          Long.toString(row.sequenceId()));
+    }
     lastId = row.sequenceId();
     rows++;
     minId = Math.min(minId, row.sequenceId());

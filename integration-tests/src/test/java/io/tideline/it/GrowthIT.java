@@ -43,6 +43,13 @@ class GrowthIT {
   private static final NodeConfig CONFIG =
       NodeConfig.shortLived().with("raft.election_timeout_ms", 2_000);
 
+  /**
+   * Between two writes. Without any they take all processors, from five nodes and from some twenty
+   * JVMs that have to start meanwhile; the full size has the time for that.
+   */
+  private static final Duration PAUSE =
+      Duration.ofMillis("full".equals(System.getProperty("tideline.scale")) ? 0 : 25);
+
   /** One in each partition. */
   private static final List<TimelineKey> TIMELINES =
       Stream.of("a", "h", "p").map(name -> TimelineKey.of(STORE, name)).toList();
@@ -60,7 +67,8 @@ class GrowthIT {
     run(0, "store create chat --id name:string --split h --split p");
     try (TidelineClient client = TidelineClient.connect(cluster.getFirst().endpoint());
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      KeyedWriter writer = new KeyedWriter(client, "w", TIMELINES, Integer.MAX_VALUE, written);
+      KeyedWriter writer =
+          new KeyedWriter(client, "w", TIMELINES, Integer.MAX_VALUE, written).pausing(PAUSE);
       Future<Void> writing = threads.submit(writer);
       try {
         grow(client);

@@ -37,6 +37,7 @@ final class KeyedWriter implements Callable<Void> {
   private final int messages;
   private final AtomicLong progress;
   private final Map<String, Ack> acks = new ConcurrentHashMap<>();
+  private Duration pause = Duration.ZERO;
   private volatile boolean stopped;
 
   /**
@@ -56,6 +57,12 @@ final class KeyedWriter implements Callable<Void> {
     this.progress = progress;
   }
 
+  /** Has it wait so long before each message; to be called before it begins. */
+  KeyedWriter pausing(Duration beforeEach) {
+    pause = beforeEach;
+    return this;
+  }
+
   @Override
   public Void call() {
     for (int i = 0; i < messages && !stopped; i++) {
@@ -65,7 +72,7 @@ final class KeyedWriter implements Callable<Void> {
       AppendResult result =
           await("acknowledgement of " + text)
               .atMost(GIVE_UP)
-              .pollDelay(Duration.ZERO)
+              .pollDelay(pause)
               .pollInterval(Duration.ofMillis(20))
               .until(() -> tryAppend(item), answer -> answer.isPresent())
               .orElseThrow();

@@ -65,7 +65,7 @@ class ChatLogKillIT {
   private void survivesKills(ChatLog log) {
     SplittableRandom random = Seed.random("ChatLogKillIT");
     ChatModel model = ChatModel.of(log, INBOX_CAP);
-    ServerProcess node = nodes.start(NodeConfig.defaults());
+    ServerProcess node = nodes.start(NodeConfig.sized());
     try (TidelineClient client = TidelineClient.connect(node.endpoint())) {
       ChatImport chatImport = new ChatImport(nodes, node, log, INBOX_CAP);
       long start = System.nanoTime();

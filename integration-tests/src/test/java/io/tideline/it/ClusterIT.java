@@ -190,7 +190,8 @@ class ClusterIT {
   }
 
   private static List<Node> cluster(ChildProcess dev) throws IOException {
-    JsonNode started = new ObjectMapper().readTree(dev.output().strip());
+    String output = dev.output(); // The JVM may first tell of options from its environment.
+    JsonNode started = new ObjectMapper().readTree(output.substring(output.indexOf('{')));
     List<Node> cluster = new ArrayList<>();
     for (JsonNode node : started.path("nodes")) {
       cluster.add(new Node(node.path("endpoint").asText(), node.path("pid").asLong()));

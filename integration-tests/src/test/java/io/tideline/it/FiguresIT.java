@@ -57,7 +57,7 @@ class FiguresIT {
             ? ChatLog.whole(ChatLog.Source.UBUNTU_IRC, nodes.directory())
             : ChatLog.slice(ChatLog.Source.UBUNTU_IRC, SMALL_LINES, nodes.directory());
     ChatModel model = ChatModel.of(log, INBOX_CAP);
-    ServerProcess node = nodes.start(NodeConfig.defaults());
+    ServerProcess node = nodes.start(NodeConfig.sized());
     try (TidelineClient client = TidelineClient.connect(node.endpoint())) {
       long start = System.nanoTime();
       new ChatImport(nodes, node, log, INBOX_CAP).finish();

@@ -20,6 +20,9 @@ public final class Cli {
    */
   private static final Set<String> LONG_LIVED = Set.of("import", "demo");
 
+  /** Commands that start nodes, which inherit the environment but no choice of compiler. */
+  private static final Set<String> WITH_NODES = Set.of("dev", "demo");
+
   private final Path directory;
   private int runs;
 
@@ -46,8 +49,17 @@ public final class Cli {
     options.addAll(jvmOptions);
     if (!LONG_LIVED.contains(arguments[0])) {
       options.addAll(NodeConfig.SHORT_LIFE);
+    } else if (!NodeConfig.FULL) {
+      options.add(NodeConfig.QUICK_COMPILER);
     }
+    Map<String, String> environment =
+        WITH_NODES.contains(arguments[0]) && !NodeConfig.FULL
+            ? Map.of("JAVA_TOOL_OPTIONS", NodeConfig.QUICK_COMPILER)
+            : Map.of();
     return ChildProcess.start(
-        name, Jvm.command(options, List.of(arguments)), Map.of(), directory.resolve(name + ".out"));
+        name,
+        Jvm.command(options, List.of(arguments)),
+        environment,
+        directory.resolve(name + ".out"));
   }
 }

@@ -17,8 +17,14 @@ import java.util.TreeMap;
  */
 public record NodeConfig(List<String> jvmOptions, Map<String, Object> settings) {
 
+  /** Without the optimising compiler, which in a JVM's first minute costs more than it gains. */
+  static final String QUICK_COMPILER = "-XX:TieredStopAtLevel=1";
+
+  /** At the full size, what works for long runs as it does for a user. */
+  static final boolean FULL = "full".equals(System.getProperty("tideline.scale"));
+
   /** Options of a JVM that does little before it ends: quicker to start, slower at work. */
-  static final List<String> SHORT_LIFE = List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC");
+  static final List<String> SHORT_LIFE = List.of(QUICK_COMPILER, "-XX:+UseSerialGC");
 
   /** The heap every node must manage with. */
   private static final String HEAP = "-Xmx512m";
@@ -31,6 +37,11 @@ public record NodeConfig(List<String> jvmOptions, Map<String, Object> settings) 
   /** The defaults a user gets, in 512 MiB of heap. */
   public static NodeConfig defaults() {
     return new NodeConfig(List.of(HEAP), Map.of());
+  }
+
+  /** The {@link #defaults}, but at the small size with the quick compiler alone. */
+  public static NodeConfig sized() {
+    return FULL ? defaults() : new NodeConfig(List.of(HEAP, QUICK_COMPILER), Map.of());
   }
 
   /** For nodes that start, serve a few calls and end. */

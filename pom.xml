@@ -119,6 +119,8 @@
     <!-- The same on every machine, unlike the order of the file system. And the long tests of lsm-engine and tools begin
          early, beside the others. -->
     <tideline.test.order>alphabetical</tideline.test.order>
+    <!-- Test JVMs at a time for the tests of integration-tests that have nodes within them. -->
+    <tideline.test.nodeForks>3</tideline.test.nodeForks>
     <!-- A hung test JVM is killed after this long. -->
     <tideline.test.timeoutSeconds>900</tideline.test.timeoutSeconds>
     <!-- What tests print goes to target/*-reports/*-output.txt; failures are still shown in the build's log. -->
@@ -721,9 +723,25 @@
         <tideline.test.groups>slow</tideline.test.groups>
         <tideline.test.excludedGroups/>
         <tideline.test.timeoutSeconds>3600</tideline.test.timeoutSeconds>
-        <tideline.test.jit>-XX:+TieredCompilation</tideline.test.jit>
+        <!-- They wait still more. Four with the first compiler take less CPU than three with both. -->
+        <tideline.test.nodeForks>4</tideline.test.nodeForks>
         <mdep.analyze.skip>true</mdep.analyze.skip>
         <spotless.check.skip>true</spotless.check.skip>
+      </properties>
+    </profile>
+
+    <!-- At the full size tests run long enough for the second compiler. -->
+    <profile>
+      <id>full-scale</id>
+      <activation>
+        <property>
+          <name>tideline.scale</name>
+          <value>full</value>
+        </property>
+      </activation>
+      <properties>
+        <tideline.test.jit>-XX:+TieredCompilation</tideline.test.jit>
+        <tideline.test.nodeForks>3</tideline.test.nodeForks>
       </properties>
     </profile>
   </profiles>

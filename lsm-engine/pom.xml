@@ -150,4 +150,17 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>slow</id>
+      <properties>
+        <!-- Minutes of computation: here the second compiler pays at the small size too. -->
+        <tideline.test.jit>-XX:+TieredCompilation</tideline.test.jit>
+        <!-- SeededBugTest first, for one of its bugs is noticed by a minute of waiting; EngineCrashTest late, for it
+             keeps two processors busy by itself. -->
+        <tideline.test.order>reversealphabetical</tideline.test.order>
+      </properties>
+    </profile>
+  </profiles>
 </project>

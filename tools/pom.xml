@@ -14,6 +14,11 @@
   <name>Tideline tools</name>
   <description>The command line: admin, demo, import and export, inspection; and the runnable distribution.</description>
 
+  <properties>
+    <!-- For a second build of the same sources: the distribution is not cleared, nor its AOT cache recorded again. -->
+    <tideline.dist.keep>false</tideline.dist.keep>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tideline</groupId>
@@ -146,6 +151,7 @@
               <goal>clean</goal>
             </goals>
             <configuration>
+              <skip>${tideline.dist.keep}</skip>
               <excludeDefaultDirectories>true</excludeDefaultDirectories>
               <filesets>
                 <fileset>
@@ -239,6 +245,7 @@
               <goal>exec</goal>
             </goals>
             <configuration>
+              <skip>${tideline.dist.keep}</skip>
               <executable>java</executable>
               <arguments>
                 <argument>-XX:AOTCacheOutput=${project.build.directory}/tideline.aot</argument>

@@ -75,7 +75,9 @@ final class CompactionThreads implements AutoCloseable {
             urgency,
             numbers.incrementAndGet(),
             () -> {
-              awaitPauseEnd();
+              if (urgency != Urgency.EXPIRED) {
+                awaitPauseEnd();
+              }
               work.run();
             });
     executor.execute(ticket);

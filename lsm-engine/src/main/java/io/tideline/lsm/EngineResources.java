@@ -358,9 +358,10 @@ public final class EngineResources implements Closeable {
 
   /**
    * Has no compaction of any engine begin for a moment, in which the owner needs disk and
-   * processors for something that callers wait for. Those under way go on. Does nothing until the
-   * last pause has been over for as long as it lasted: compaction keeps half of the time, however
-   * often this is called.
+   * processors for something that callers wait for. Those under way go on, and so do those that
+   * drop what has expired. An engine that is closed meanwhile may wait for the end of it. Does
+   * nothing until the last pause has been over for as long as it lasted: compaction keeps half of
+   * the time, however often this is called.
    */
   public void pauseCompactions(long millis) {
     compactionThreads.pause(millis);

@@ -45,6 +45,7 @@ final class MergeJob {
   void run(Side left, Side right, byte[] boundary, EnginePart target) throws IOException {
     if (fileSystem.exists(target.directory())) {
       if (fileSystem.exists(target.directory().resolve(FileNames.MANIFEST))) {
+        StagedDirectory.syncName(fileSystem, target.directory());
         return; // Complete: made by an earlier attempt.
       }
       throw new FileAlreadyExistsException(target.directory() + " exists and is no merged engine");

@@ -43,6 +43,7 @@ final class SplitJob {
     for (EnginePart part : parts) {
       if (fileSystem.exists(part.directory())) {
         requireEngine(part.directory());
+        StagedDirectory.syncName(fileSystem, part.directory());
       } else {
         make(part);
       }

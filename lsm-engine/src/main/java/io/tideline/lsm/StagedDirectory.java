@@ -37,7 +37,7 @@ final class StagedDirectory {
     if (fileSystem.exists(directory.staging)) {
       directory.remove();
     }
-    Syncs.createDirectories(fileSystem, directory.parent());
+    Syncs.createDirectories(fileSystem, parent(target));
     // Its own name need not last: publishing makes the final one durable.
     fileSystem.createDirectories(directory.staging);
     return directory;
@@ -57,10 +57,15 @@ final class StagedDirectory {
   /** Gives the directory its final name, durably. */
   void publish() throws IOException {
     fileSystem.rename(staging, target);
-    Syncs.directory(fileSystem, parent());
+    syncName(fileSystem, target);
   }
 
-  private Path parent() {
+  /** Makes the final name durable; an earlier attempt may have ended just before that. */
+  static void syncName(FileSystem fileSystem, Path target) throws IOException {
+    Syncs.directory(fileSystem, parent(target));
+  }
+
+  private static Path parent(Path target) {
     return Objects.requireNonNull(
         target.toAbsolutePath().getParent(), "parent of an engine's directory");
   }

@@ -156,10 +156,9 @@ final class ReplicaCalls extends ReplicaServiceGrpc.ReplicaServiceImplBase {
       return;
     }
     var _ =
-        whenLed
-            .apply(partitionId)
-            .thenCompose(
-                led ->
+        HeldWrite.after(
+                whenLed.apply(partitionId),
+                () ->
                     replicas
                         .apply(partitionId)
                         .map(replica -> replica.write(commands, request.getInternal()))

@@ -1,6 +1,5 @@
 package io.tideline.server.cluster;
 
-import io.grpc.Context;
 import io.grpc.Deadline;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.server.command.AppendResult;
@@ -236,13 +235,12 @@ public final class RoutedPartition implements Partition {
 
   private <R> CompletableFuture<WriteOutcome<R>> write(
       List<Command> commands, boolean internal, Function<List<CommandResult>, R> toResult) {
-    CompletableFuture<Void> led = splits.whenLed(partitionId);
-    if (!led.isDone()) {
-      // In the caller's context: a call to another node ends with the caller's.
-      return led.thenComposeAsync(
-          now -> write(commands, internal, toResult),
-          Context.current().fixedContextExecutor(Runnable::run));
-    }
+    return HeldWrite.after(
+        splits.whenLed(partitionId), () -> writeNow(commands, internal, toResult));
+  }
+
+  private <R> CompletableFuture<WriteOutcome<R>> writeNow(
+      List<Command> commands, boolean internal, Function<List<CommandResult>, R> toResult) {
     Optional<PartitionReplica> here = local.get();
     if (here.isPresent()
         && (here.get().leads()

@@ -1,11 +1,14 @@
 package io.tideline.server.partition;
 
 import io.grpc.Deadline;
+import java.util.ArrayDeque;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The partitions that a split or a merge has just made on this node, or is about to.
@@ -25,7 +28,40 @@ public final class YoungPartitions {
 
   private static final CompletableFuture<Void> NOW = CompletableFuture.completedFuture(null);
 
-  private record Youth(Deadline end, CompletableFuture<Void> led, CompletableFuture<Void> told) {}
+  private static final class Youth {
+    final Deadline end = Deadline.after(YOUNG_SECONDS, TimeUnit.SECONDS);
+    final CompletableFuture<Void> led = new CompletableFuture<>();
+
+    /** Guarded by this. */
+    private final Queue<CompletableFuture<Void>> held = new ArrayDeque<>();
+
+    private volatile boolean isReleased;
+
+    CompletableFuture<Void> hold() {
+      return isReleased ? NOW : enqueue();
+    }
+
+    private synchronized CompletableFuture<Void> enqueue() {
+      if (isReleased) {
+        return NOW;
+      }
+      CompletableFuture<Void> turn = new CompletableFuture<>();
+      held.add(turn);
+      return turn;
+    }
+
+    /** In the order of their coming; a future would tell those who wait for it last to first. */
+    void release() {
+      for (CompletableFuture<Void> turn; (turn = next()) != null; ) {
+        turn.complete(null);
+      }
+    }
+
+    private synchronized @Nullable CompletableFuture<Void> next() {
+      isReleased = held.isEmpty();
+      return held.poll();
+    }
+  }
 
   private final Executor answers;
   private final Map<Long, Youth> young = new ConcurrentHashMap<>();
@@ -42,14 +78,14 @@ public final class YoungPartitions {
     young.computeIfAbsent(
         partitionId,
         id -> {
-          CompletableFuture<Void> led =
-              new CompletableFuture<Void>()
-                  .completeOnTimeout(null, HOLD_MILLIS_MAX, TimeUnit.MILLISECONDS);
+          Youth youth = new Youth();
           // Not on JRaft's thread, nor on the timer's.
-          return new Youth(
-              Deadline.after(YOUNG_SECONDS, TimeUnit.SECONDS),
-              led,
-              led.thenRunAsync(() -> {}, answers));
+          var _ =
+              youth
+                  .led
+                  .completeOnTimeout(null, HOLD_MILLIS_MAX, TimeUnit.MILLISECONDS)
+                  .thenRunAsync(youth::release, answers);
+          return youth;
         });
   }
 
@@ -57,7 +93,7 @@ public final class YoungPartitions {
   void settled(long partitionId) {
     Youth youth = young.get(partitionId);
     if (youth != null) {
-      youth.led().complete(null);
+      youth.led.complete(null);
     }
   }
 
@@ -70,17 +106,17 @@ public final class YoungPartitions {
   /** Whether whoever leads a partition is the first to. */
   public boolean isYoung(long partitionId) {
     Youth youth = young.get(partitionId);
-    return youth != null && !youth.end().isExpired();
+    return youth != null && !youth.end.isExpired();
   }
 
   /**
    * When a write should be tried: at once, unless the partition's first leader is being elected.
    * Writes that asked again and again would take the processor from that election, and come late.
    *
-   * @return never fails; not to be completed by the caller
+   * @return never fails; those of one partition complete in the order of the calls
    */
   public CompletableFuture<Void> whenLed(long partitionId) {
     Youth youth = young.get(partitionId);
-    return youth == null || youth.told().isDone() ? NOW : youth.told();
+    return youth == null ? NOW : youth.hold();
   }
 }

@@ -107,6 +107,20 @@ final class RoutedPartitionTest {
   }
 
   @Test
+  void aWriteWhoseCallHasEndedMeanwhileIsNotMade() throws Exception {
+    nodes.get(0).start();
+    led = new CompletableFuture<>();
+    Context.CancellableContext call = Context.current().withCancellation();
+    var held = call.call(() -> partition.trim(TRIM));
+    call.close();
+    led.complete(null);
+    assertThat(held.get(20, TimeUnit.SECONDS))
+        .isInstanceOfSatisfying(
+            WriteOutcome.Refused.class,
+            refused -> assertThat(refused.refusal().detail()).contains("the call ended"));
+  }
+
+  @Test
   void whoHasWrittenIsAskedFirstTheNextTime() throws Exception {
     nodes.get(0).start().answer = refused("NOT_LEADER", "");
     nodes.get(1).start();

@@ -3,7 +3,9 @@ package io.tideline.server.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
 class YoungPartitionsTest {
@@ -21,6 +23,17 @@ class YoungPartitionsTest {
     young.expect(7);
     assertThat(young.whenLed(7)).isDone();
     assertThat(young.isYoung(7)).isTrue();
+  }
+
+  @Test
+  void writesGoOnInTheOrderInWhichTheyCame() {
+    young.expect(7);
+    List<Integer> order = new CopyOnWriteArrayList<>();
+    for (int write : List.of(1, 2, 3)) {
+      var _ = young.whenLed(7).thenRun(() -> order.add(write));
+    }
+    young.settled(7);
+    assertThat(order).containsExactly(1, 2, 3);
   }
 
   @Test

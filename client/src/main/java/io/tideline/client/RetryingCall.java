@@ -50,6 +50,9 @@ final class RetryingCall<Q, R> implements UnaryAttempt.Outcome<R>, Caller.Call {
   /** The attempt of a read that was left alone and goes on; set once at most. */
   private volatile @Nullable UnaryAttempt<Q, R> overtaken;
 
+  /** Whether that attempt and its repetitions both go on. */
+  private boolean isTwofold;
+
   /**
    * @param request asked once for each attempt
    */
@@ -148,6 +151,7 @@ final class RetryingCall<Q, R> implements UnaryAttempt.Outcome<R>, Caller.Call {
     synchronized (this) {
       if (slow == attempt && attempts < policy.maxAttempts() && !done && !caller.isClosed()) {
         overtaken = attempt;
+        isTwofold = true;
         attempt = null;
         leftAlone = true;
         timer = caller.clock().schedule(0, this::attempt);
@@ -177,25 +181,33 @@ final class RetryingCall<Q, R> implements UnaryAttempt.Outcome<R>, Caller.Call {
     synchronized (this) {
       if (ended != overtaken) {
         attempt = null;
-      } else if (failure.isRetryable()) {
-        return; // Its retry has begun already.
       }
       maybeWritten |= failure.isOutcomeUnknown();
       leftAlone |= status.getCode() == Status.Code.DEADLINE_EXCEEDED;
       delay = policy.delayNanos(attempts, failure.retryAfterMillis(), caller.clock().random());
       retry =
-          !done
+          ended != overtaken
+              && !done
               && failure.isRetryable()
               && attempts < policy.maxAttempts()
               && delay < remainingNanos()
               && !caller.isClosed();
       if (retry) {
         timer = caller.clock().schedule(delay, this::attempt);
+      } else if (isTwofold && mayBeOfOneNode(failure)) {
+        isTwofold = false;
+        return; // The other one decides.
       }
     }
     if (!retry) {
       fail(failure);
     }
+  }
+
+  private static boolean mayBeOfOneNode(Failure failure) {
+    return failure.isRetryable()
+        || failure.status() == Status.Code.INTERNAL
+        || failure.status() == Status.Code.DATA_LOSS;
   }
 
   /** What was never sent failed for want of a connection or of a client, whatever gRPC calls it. */

@@ -253,6 +253,15 @@ class RoutesTest {
 
   @Tag("slow")
   @Test
+  void aLongSearchOutlivesARepetitionThatFails() {
+    assertThat(
+            searchedTwice(
+                null, Fault.refuse(Status.Code.DATA_LOSS, ErrorReason.ERROR_REASON_CORRUPTION)))
+        .isCompleted();
+  }
+
+  @Tag("slow")
+  @Test
   void aSearchOnANodeThatHangsEndsWithTheAnswerOfAnother() {
     assertThat(searchedTwice(Fault.hang(), null)).isCompleted();
   }
@@ -269,7 +278,8 @@ class RoutesTest {
           if (attempts.size() > 1) {
             return ofSecond;
           }
-          await().until(() -> attempts.size() > 1);
+          // For long enough that the second one's answer comes first.
+          await().during(Duration.ofMillis(200)).until(() -> attempts.size() > 1);
           return ofFirst;
         };
     any.faults().always("SearchMessages", faults);

@@ -119,8 +119,6 @@
     <!-- The same on every machine, unlike the order of the file system. And the long tests of lsm-engine and tools begin
          early, beside the others. -->
     <tideline.test.order>alphabetical</tideline.test.order>
-    <!-- Test JVMs at a time for the tests of integration-tests that have nodes within them. -->
-    <tideline.test.nodeForks>3</tideline.test.nodeForks>
     <!-- A hung test JVM is killed after this long. -->
     <tideline.test.timeoutSeconds>900</tideline.test.timeoutSeconds>
     <!-- What tests print goes to target/*-reports/*-output.txt; failures are still shown in the build's log. -->
@@ -723,8 +721,6 @@
         <tideline.test.groups>slow</tideline.test.groups>
         <tideline.test.excludedGroups/>
         <tideline.test.timeoutSeconds>3600</tideline.test.timeoutSeconds>
-        <!-- They wait still more. Four with the first compiler take less CPU than three with both. -->
-        <tideline.test.nodeForks>4</tideline.test.nodeForks>
         <mdep.analyze.skip>true</mdep.analyze.skip>
         <spotless.check.skip>true</spotless.check.skip>
       </properties>
@@ -741,7 +737,6 @@
       </activation>
       <properties>
         <tideline.test.jit>-XX:+TieredCompilation</tideline.test.jit>
-        <tideline.test.nodeForks>3</tideline.test.nodeForks>
       </properties>
     </profile>
   </profiles>

@@ -177,7 +177,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <forkCount>${tideline.test.nodeForks}</forkCount>
+          <forkCount>3</forkCount>
         </configuration>
       </plugin>
       <plugin>

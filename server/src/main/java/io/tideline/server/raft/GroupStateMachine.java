@@ -18,6 +18,7 @@ import io.tideline.server.replica.ReplicatedState;
 import io.tideline.server.transfer.UnusableSnapshotException;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -83,6 +84,11 @@ final class GroupStateMachine extends StateMachineAdapter {
   }
 
   private void apply(Iterator entries) throws IOException {
+    if (!entries.getData().hasRemaining()) {
+      // Of JRaftGroup#commitEntry: that it is committed is all it says.
+      Optional.ofNullable(entries.done()).ifPresent(asked -> asked.run(Status.OK()));
+      return;
+    }
     long index = entries.getIndex();
     Map.Entry<Long, byte[]> membership = history.newest(membershipIndex, index);
     Proposal proposal = entries.done() instanceof ProposalClosure c ? c.proposal() : null;

@@ -27,6 +27,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -173,6 +174,29 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
   /** Index of the last entry, durable or not. */
   long lastLogIndex() {
     return Math.max(logGroup.lastIndex(), running.node().getLastLogIndex());
+  }
+
+  /**
+   * Has an entry without content committed, for a member that {@link Rejoin rejoins}. Blocks for as
+   * long as that one waits.
+   *
+   * @return its term; empty if this member does not lead, or finds no majority in time
+   */
+  OptionalLong commitEntry() {
+    MemberNode node = running.node();
+    if (node.getNodeState() != State.STATE_LEADER) {
+      return OptionalLong.empty();
+    }
+    long term = NodeFacts.of(node).term();
+    CompletableFuture<Boolean> committed = new CompletableFuture<>();
+    try {
+      node.apply(
+          new Task(ByteBuffer.allocate(0), status -> committed.complete(status.isOk()), term));
+    } catch (IllegalStateException shutDown) {
+      return OptionalLong.empty();
+    }
+    committed.completeOnTimeout(false, JRaftGroups.QUESTION_MILLIS, TimeUnit.MILLISECONDS);
+    return committed.join() ? OptionalLong.of(term) : OptionalLong.empty();
   }
 
   @Override

@@ -42,6 +42,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -95,7 +96,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
   private static final int CONNECT_TIMEOUT_MILLIS = 300;
 
   /** How long another member may take for an answer from memory. */
-  private static final int QUESTION_MILLIS = 1_000;
+  static final int QUESTION_MILLIS = 1_000;
 
   // Together two seconds; it takes milliseconds.
   private static final int PORT_RELEASE_ATTEMPTS = 400;
@@ -259,6 +260,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
             logGroup,
             meta,
             (other, index) -> ask(groupId, other, index),
+            other -> askToCommit(groupId, other),
             voters.size() > 1 && (meta.isUnasked() || (isEmpty && !isNew)),
             members.isPair());
     // Nobody was promised anything by the first node of a new group.
@@ -289,7 +291,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
       LeaderLoss loss = leaderLoss(partitionId, member, group, rejoin);
       supervised.onLeaderKnown(loss::leaderKnown);
       group.onMemberGone(loss);
-      open.started(groupId, rejoin, group::lastLogIndex);
+      open.started(groupId, rejoin, group::lastLogIndex, group::commitEntry);
       group.rejoin();
       // Where nothing was ever written there is no leader whose heartbeats would have to be waited
       // for; an empty member withholds its vote until it knows that.
@@ -374,6 +376,14 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
       throws IOException, InterruptedException {
     return ask(
         member, MemberProcessors.question(groupId, self.toString(), member.toString(), index));
+  }
+
+  /** As {@link Rejoin.Proof#ask}. */
+  private OptionalLong askToCommit(String groupId, PeerId member)
+      throws IOException, InterruptedException {
+    Rejoin.Answer answer =
+        ask(member, MemberProcessors.commitEntry(groupId, self.toString(), member.toString()));
+    return answer.endsThere() ? OptionalLong.of(answer.term()) : OptionalLong.empty();
   }
 
   /** Whether another member runs the group; false also if it does not answer. */

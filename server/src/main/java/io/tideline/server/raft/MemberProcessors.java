@@ -13,6 +13,7 @@ import com.alipay.sofa.jraft.rpc.impl.core.TimeoutNowRequestProcessor;
 import com.alipay.sofa.jraft.util.RpcFactoryHelper;
 import com.google.protobuf.Message;
 import io.tideline.server.raft.Rejoin.Answer;
+import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 
 /**
@@ -22,7 +23,8 @@ import java.util.concurrent.Executor;
  * <p>The question travels as a pre-vote of term 0, which no candidate ever sends: its last log
  * index is the index asked about, the answer's term the newest one seen, and "granted" says that
  * the log ends there. With last log term 1 it asks whether the group runs here; "granted" says that
- * it does.
+ * it does. With last log term 2 it asks for a {@link Rejoin.Proof}; "granted" says that the entry is
+ * committed, in the answer's term.
  */
 final class MemberProcessors {
 
@@ -54,12 +56,18 @@ final class MemberProcessors {
     /** Whether the group's node has started and takes part. */
     boolean runs(String groupId);
 
+    /** As {@link JRaftGroup#commitEntry}; empty also if the group is not open. */
+    OptionalLong commitEntry(String groupId);
+
     /** Blocks for a moment if the group's node has not started, in case it is about to. */
     void awaitStart(String groupId);
   }
 
   /** Last log term of the question whether a group runs. */
   private static final long WHETHER_IT_RUNS = 1;
+
+  /** Last log term of the request to commit an entry. */
+  private static final long COMMIT_ENTRY = 2;
 
   private MemberProcessors() {}
 
@@ -75,6 +83,10 @@ final class MemberProcessors {
 
   static RequestVoteRequest whetherItRuns(String groupId, String self, String member) {
     return question(groupId, self, member, WHETHER_IT_RUNS, 0);
+  }
+
+  static RequestVoteRequest commitEntry(String groupId, String self, String member) {
+    return question(groupId, self, member, COMMIT_ENTRY, 0);
   }
 
   private static RequestVoteRequest question(
@@ -111,6 +123,13 @@ final class MemberProcessors {
             .newResponse(defaultResp(), RaftError.ENOENT, "this is another member, or cluster");
       }
       if (request.getPreVote() && request.getTerm() == 0) {
+        if (request.getLastLogTerm() == COMMIT_ENTRY) {
+          OptionalLong term = groups.commitEntry(groupId);
+          return RequestVoteResponse.newBuilder()
+              .setTerm(term.orElse(0))
+              .setGranted(term.isPresent())
+              .build();
+        }
         Answer answer =
             request.getLastLogTerm() == WHETHER_IT_RUNS
                 ? new Answer(0, runsSoon(groupId, asked))

@@ -9,10 +9,12 @@ import io.tideline.server.log.LogGroup;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,8 +26,10 @@ final class OpenGroups implements MemberProcessors.Groups {
 
   /**
    * @param lastIndex of the log, durable or not; null until the group's node has started
+   * @param commitEntry as {@link JRaftGroup#commitEntry}
    */
-  private record Open(Rejoin rejoin, @Nullable LongSupplier lastIndex) {}
+  private record Open(
+      Rejoin rejoin, @Nullable LongSupplier lastIndex, Supplier<OptionalLong> commitEntry) {}
 
   /**
    * How long a message waits for a group that is not open. The members of a new group open it
@@ -50,14 +54,16 @@ final class OpenGroups implements MemberProcessors.Groups {
 
   /** Before the group's node is made. */
   void add(String groupId, Rejoin rejoin) {
-    groups.put(groupId, new Open(rejoin, null));
+    groups.put(groupId, new Open(rejoin, null, OptionalLong::empty));
   }
 
   /**
    * @param lastIndex of the group's log, durable or not
+   * @param commitEntry as {@link JRaftGroup#commitEntry}
    */
-  void started(String groupId, Rejoin rejoin, LongSupplier lastIndex) {
-    groups.put(groupId, new Open(rejoin, lastIndex));
+  void started(
+      String groupId, Rejoin rejoin, LongSupplier lastIndex, Supplier<OptionalLong> commitEntry) {
+    groups.put(groupId, new Open(rejoin, lastIndex, commitEntry));
     List<CompletableFuture<Void>> woken;
     synchronized (awaited) {
       woken = List.copyOf(awaited.get(groupId));
@@ -127,6 +133,12 @@ final class OpenGroups implements MemberProcessors.Groups {
   @Override
   public boolean runs(String groupId) {
     return hasStarted(groupId) && !withholdsVotes(groupId);
+  }
+
+  @Override
+  public OptionalLong commitEntry(String groupId) {
+    Open open = groups.get(groupId);
+    return open == null ? OptionalLong.empty() : open.commitEntry().get();
   }
 
   @Override

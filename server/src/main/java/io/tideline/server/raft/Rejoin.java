@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -31,7 +32,9 @@ import org.slf4j.LoggerFactory;
  *   <li>ASKING. It takes no part at all until every other member has told its term. Whatever this
  *       member promised in its earlier life was for a term that one of them has seen. It makes the
  *       highest its own and its vote in it spent: now nothing older than its promises reaches it,
- *       and no vote can be the second one.
+ *       and no vote can be the second one. If some do not answer, the word of a leader is enough
+ *       that has committed a new entry without this member. Every leader of a later term has that
+ *       entry. No candidate had it that got a vote of the earlier life, so none of them can win.
  *   <li>WITHHELD. It takes entries and snapshots, but neither votes nor stands for election, until
  *       its log reaches as far as that of a leader it follows did after it had joined. Such a
  *       leader was elected without this member's new vote, or with its old and honest one, so its
@@ -69,6 +72,16 @@ final class Rejoin {
      * @throws IOException if it does not answer
      */
     Answer ask(PeerId member, long index) throws IOException, InterruptedException;
+  }
+
+  /** Asks another member to commit a new entry. */
+  interface Proof {
+
+    /**
+     * @return the term in which it has done so; empty if it does not lead, or finds no majority
+     * @throws IOException if it does not answer
+     */
+    OptionalLong ask(PeerId member) throws IOException, InterruptedException;
   }
 
   /** Replaces the group's node by one that reads term and vote anew. */
@@ -110,6 +123,7 @@ final class Rejoin {
   private final LogGroup log;
   private final GroupMetaStorage meta;
   private final Question question;
+  private final Proof proof;
   private volatile Stage stage;
 
   /** As {@link GroupMembers#isPair}. */
@@ -132,6 +146,7 @@ final class Rejoin {
       LogGroup log,
       GroupMetaStorage meta,
       Question question,
+      Proof proof,
       boolean mayHavePast,
       boolean isPair) {
     this.isPair = isPair;
@@ -139,6 +154,7 @@ final class Rejoin {
     this.log = log;
     this.meta = meta;
     this.question = question;
+    this.proof = proof;
     if (meta.isRejoining()) {
       stage = Stage.WITHHELD;
     } else {
@@ -228,7 +244,7 @@ final class Rejoin {
         }
       }
     }
-    if (!answers.keySet().containsAll(others)) {
+    if (!answers.keySet().containsAll(others) && !hasLeadersWord()) {
       tellWaiting(others);
       return;
     }
@@ -254,12 +270,29 @@ final class Rejoin {
         });
   }
 
+  /** Whether a member has committed an entry just now, which is its answer then. */
+  private boolean hasLeadersWord() throws InterruptedException {
+    for (PeerId other : List.copyOf(answers.keySet())) {
+      try {
+        OptionalLong term = proof.ask(other);
+        if (term.isPresent()) {
+          answers.put(other, new Answer(term.getAsLong(), false));
+          return true;
+        }
+      } catch (IOException e) {
+        LOG.debug("group {}: {} does not say whether it leads", log.id(), other, e);
+      }
+    }
+    return false;
+  }
+
   private void tellWaiting(List<PeerId> others) {
     long now = MonotonicClock.MILLIS.getAsLong();
     if (now - toldAtMillis >= TimeUnit.SECONDS.toMillis(TOLD_SECONDS)) {
       toldAtMillis = now;
       LOG.warn(
-          "group {}: this member is empty and needs an answer from all others; missing: {}",
+          "group {}: this member is empty and needs a leader, or an answer from all others;"
+              + " missing: {}",
           log.id(),
           others.stream().filter(other -> !answers.containsKey(other)).toList());
     }

@@ -12,6 +12,7 @@ import io.tideline.server.log.LogGroup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -48,7 +49,7 @@ final class OpenGroupsTest {
     Rejoin rejoin = rejoin(false);
     open.add(GROUP, rejoin);
     assertThat(open.answer(GROUP, 0)).isEqualTo(new Rejoin.Answer(3, true));
-    open.started(GROUP, rejoin, () -> 7);
+    open.started(GROUP, rejoin, () -> 7, OptionalLong::empty);
     assertThat(open.answer(GROUP, 6)).isEqualTo(new Rejoin.Answer(3, false));
     assertThat(open.remove(GROUP, rejoin)).isTrue();
     assertThat(open.answer(GROUP, 6)).isEqualTo(new Rejoin.Answer(3, true));
@@ -98,6 +99,7 @@ final class OpenGroupsTest {
         (member, index) -> {
           throw new IOException("not there");
         },
+        member -> OptionalLong.empty(),
         mayHavePast,
         false);
   }

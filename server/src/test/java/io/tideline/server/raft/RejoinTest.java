@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,6 +40,9 @@ class RejoinTest {
   private Rejoin rejoin;
   private final Map<PeerId, Other> others = new HashMap<>();
   private int remakes;
+
+  /** The term in which a member commits an entry if it is asked to. */
+  private final Map<PeerId, Long> commits = new HashMap<>();
 
   @BeforeEach
   void open() throws Exception {
@@ -64,7 +68,7 @@ class RejoinTest {
             e -> {
               throw new AssertionError(e);
             });
-    rejoin = new Rejoin(SELF, group, meta, this::answer, mayHavePast, false);
+    rejoin = new Rejoin(SELF, group, meta, this::answer, this::commit, mayHavePast, false);
   }
 
   private Answer answer(PeerId member, long index) throws IOException {
@@ -73,6 +77,11 @@ class RejoinTest {
       throw new IOException("not there");
     }
     return new Answer(other.term(), index >= other.last());
+  }
+
+  private OptionalLong commit(PeerId member) {
+    Long term = commits.get(member);
+    return term == null ? OptionalLong.empty() : OptionalLong.of(term);
   }
 
   private void step(PeerId leader) throws Exception {
@@ -130,6 +139,19 @@ class RejoinTest {
     assertThat(rejoin.withholdsVotes()).isTrue();
     assertThat(remakes).isEqualTo(1);
     assertThat(meta.getTerm()).isEqualTo(9);
+    assertThat(meta.getVotedFor()).isEqualTo(SELF);
+  }
+
+  @Test
+  void aLeaderThatCommitsWithoutItSpeaksForThoseThatAreSilent() throws Exception {
+    others.put(A, new Other(0, 0));
+    step(PeerId.emptyPeer());
+    assertThat(rejoin.mute()).isTrue();
+    commits.put(A, 8L);
+    step(PeerId.emptyPeer());
+    assertThat(rejoin.mute()).isFalse();
+    assertThat(rejoin.withholdsVotes()).as("whatever the first answer was").isTrue();
+    assertThat(meta.getTerm()).isEqualTo(8);
     assertThat(meta.getVotedFor()).isEqualTo(SELF);
   }
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A group of three, one of which comes back without its disk at the worst moment. */
+/** A group, one member of which comes back without its disk at the worst moment. */
 @Tag("slow")
 class WipedMemberTest {
 
@@ -77,6 +77,36 @@ class WipedMemberTest {
       await().atMost(LONG).until(() -> wipedAgain.groups.get(1L).role() != Role.LEARNER);
       keepsAgain.close();
       hosts.write(1, "with the vote of the one that was wiped", LONG);
+    }
+  }
+
+  @Test
+  void ofFiveOneRejoinsWhileAnotherIsDownButOnlyUnderALeaderWithAMajority() throws Exception {
+    try (RaftHosts hosts = new RaftHosts(directory, 5, 1, ELECTION_TIMEOUT)) {
+      hosts.write(1, "before", LONG);
+      Host leads = hosts.leader(1, LONG);
+      List<Host> followers = hosts.hosts.stream().filter(host -> host != leads).toList();
+      List<String> members = hosts.hosts.stream().map(Host::name).toList();
+      for (Host host : followers.subList(0, 3)) {
+        host.close();
+      }
+      delete(followers.getFirst().directory);
+
+      // The leader does not know yet that it has lost its majority.
+      Host wiped = reopen(hosts, followers.getFirst(), members, false);
+      await().atMost(LONG).until(() -> leads.groups.get(1L).role() != Role.LEADER);
+      assertThat(wiped.log.group(1).meta().term()).isZero();
+
+      reopen(hosts, followers.get(1), members, false);
+      await().atMost(LONG).until(() -> wiped.groups.get(1L).role() == Role.FOLLOWER);
+      hosts.leader(1, LONG).close();
+      hosts.write(1, "with its vote", LONG);
+      await()
+          .atMost(LONG)
+          .untilAsserted(
+              () ->
+                  assertThat(RaftHosts.applied(wiped, 1).stream().distinct())
+                      .containsExactly("before", "with its vote"));
     }
   }
 

@@ -37,6 +37,8 @@ public record Operator(
     MERGE,
     /** A copy goes to another node; or a partition gets one more, or one less. */
     MOVE,
+    /** A copy that was lost with its node's disk is made anew there. */
+    RENEW,
     /** A copy that was moved away is deleted. */
     DELETE,
     /** All copies leave a node. */

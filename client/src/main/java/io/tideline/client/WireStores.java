@@ -157,6 +157,7 @@ final class WireStores {
           case KIND_SPLIT -> Operator.Kind.SPLIT;
           case KIND_MERGE -> Operator.Kind.MERGE;
           case KIND_MOVE -> Operator.Kind.MOVE;
+          case KIND_RENEW -> Operator.Kind.RENEW;
           case KIND_DELETE -> Operator.Kind.DELETE;
           case KIND_DRAIN -> Operator.Kind.DRAIN;
           case KIND_LEAVE -> Operator.Kind.LEAVE;

@@ -161,6 +161,11 @@ public final class CatalogImage {
     return nodes;
   }
 
+  /** The data id of the newest disk that a node has told of; empty if it has told of none. */
+  public String diskOf(String nodeId) {
+    return DiskChanges.dataId(nodes, nodeId);
+  }
+
   /** Whether copies and leaders are spread over the nodes by themselves. */
   public boolean isBalanced() {
     return !nodes.getBalanceOff();
@@ -220,7 +225,7 @@ public final class CatalogImage {
 
   /**
    * Partitions of live stores that are being split, merged or moved, or that others have taken the
-   * place of, or of which a node has yet to delete a copy. By id.
+   * place of, or of which a node has yet to delete a copy or to renew one. By id.
    */
   public List<PartitionDescriptor> changing() {
     return partitions(index.changing())
@@ -269,6 +274,8 @@ public final class CatalogImage {
           case LABEL_NODE -> members.label(change.getLabelNode());
           case REMOVE_NODE -> members.remove(change.getRemoveNode());
           case FORGET_NODE -> members.forget(change.getForgetNode());
+          case NEW_DISK -> new DiskChanges(edit).newDisk(change.getNewDisk());
+          case COPY_RENEWED -> new DiskChanges(edit).renewed(change.getCopyRenewed());
           case BALANCE -> members.balance(change.getBalance());
           case PAUSE_BALANCE_MS -> members.pauseBalance(timeMillis + change.getPauseBalanceMs());
           case END_BALANCE_PAUSE -> members.endBalancePause(change.getEndBalancePause());

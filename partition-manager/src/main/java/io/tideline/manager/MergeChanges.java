@@ -102,6 +102,9 @@ final class MergeChanges {
     if (partition.members().move() != null) {
       return Outcomes.invalid(field, "has a copy on its way to another node; merge it afterwards");
     }
+    if (!partition.members().renewing().isEmpty()) {
+      return DiskChanges.notYet(field, partition, "merge it");
+    }
     return store.isYetToBeMade(partition.partitionId())
         ? Outcomes.invalid(
             field,

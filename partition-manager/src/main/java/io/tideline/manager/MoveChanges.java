@@ -102,6 +102,10 @@ final class MoveChanges {
     if (to.isEmpty() && members.nodes().size() == 1) {
       return Outcomes.invalid("partition_id", "has a single copy, which stays");
     }
+    if (to.isEmpty() && !members.renewing().stream().allMatch(from::equals)) {
+      // Of two copies none can be renewed.
+      return DiskChanges.notYet("partition_id", partition, "take a copy away");
+    }
     if (members.isOn(to)) {
       return Outcomes.invalid("to_node_id", to + " has a copy of it already");
     }

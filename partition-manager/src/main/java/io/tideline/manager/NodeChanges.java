@@ -124,7 +124,7 @@ final class NodeChanges {
   CatalogOutcome forget(String nodeId) {
     if (!NodeList.mayHave(edit.nodes(), nodeId)) { // Else it has come back since.
       undrain(nodeId);
-      edit.setNodes(NodeList.without(edit.nodes(), nodeId));
+      edit.setNodes(DiskChanges.without(NodeList.without(edit.nodes(), nodeId), nodeId));
       // What it should have deleted goes with it.
       CatalogImage image = edit.image();
       for (PartitionDescriptor partition : image.changing()) {

@@ -148,10 +148,15 @@ public record PartitionDescriptor(
   }
 
   /**
-   * Whether a copy is on its way, it is being split or merged, or a node has yet to delete a copy.
+   * Whether a copy is on its way or renewed, it is being split or merged, or a node has yet to
+   * delete a copy.
    */
   boolean isChanging() {
-    return split != null || merge != null || members.move() != null || !members.left().isEmpty();
+    return split != null
+        || merge != null
+        || members.move() != null
+        || !members.left().isEmpty()
+        || !members.renewing().isEmpty();
   }
 
   /** The same partition with a plan to split it. */

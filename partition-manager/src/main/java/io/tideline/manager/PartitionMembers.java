@@ -18,18 +18,21 @@ import org.jspecify.annotations.Nullable;
  *
  * @param nodes ids of the nodes that serve a copy, the one that should lead first; empty for every
  *     node of the cluster
- * @param incarnations by node, where it is not the first: a copy that comes to a node by a move is
- *     another member of the replication group than one that the node had before
+ * @param incarnations by node, where it is not the first: a copy that comes to a node by a move, or
+ *     to a new disk, is another member of the replication group than one that the node had before
  * @param version rises with every change, from 1
  * @param move null unless a copy is being moved
  * @param left nodes whose copy was moved away and may not be deleted yet
+ * @param renewing nodes that have lost their disk, and whose new member is not known to vote yet:
+ *     the group may still count an earlier incarnation
  */
 public record PartitionMembers(
     List<String> nodes,
     SortedMap<String, Integer> incarnations,
     long version,
     @Nullable ReplicaMove move,
-    List<String> left) {
+    List<String> left,
+    List<String> renewing) {
 
   /** Of a copy that has been on its node since the partition began. */
   public static final int FIRST_INCARNATION = 1;
@@ -42,6 +45,7 @@ public record PartitionMembers(
     // Nearly all are empty, and there may be a million of them.
     incarnations = incarnations.isEmpty() ? NEVER_MOVED : new TreeMap<>(incarnations);
     left = List.copyOf(left);
+    renewing = List.copyOf(renewing);
     if (version < 1) {
       throw new IllegalArgumentException("membership versions start at 1, not at " + version);
     }
@@ -49,7 +53,7 @@ public record PartitionMembers(
 
   /** Copies that were never moved. */
   static PartitionMembers of(List<String> nodes, long version) {
-    return new PartitionMembers(nodes, NEVER_MOVED, version, null, List.of());
+    return new PartitionMembers(nodes, NEVER_MOVED, version, null, List.of(), List.of());
   }
 
   static PartitionMembers of(PartitionRecord record) {
@@ -65,11 +69,13 @@ public record PartitionMembers(
             ? new ReplicaMove(
                 record.getMove().getFrom(), record.getMove().getTo(), record.getMove().getStage())
             : null,
-        record.getLeftNodesList());
+        record.getLeftNodesList(),
+        record.getRenewingNodesList());
   }
 
   void writeTo(PartitionRecord.Builder record) {
     record.addAllReplicas(nodes).setMembershipVersion(version).addAllLeftNodes(left);
+    record.addAllRenewingNodes(renewing);
     incarnations.forEach(
         (node, incarnation) ->
             record.addIncarnations(
@@ -154,7 +160,7 @@ public record PartitionMembers(
   public PartitionMembers ofSuccessor(int place) {
     List<String> rotated = new ArrayList<>(nodes);
     Collections.rotate(rotated, -place);
-    return new PartitionMembers(rotated, incarnations, version, null, List.of());
+    return new PartitionMembers(rotated, incarnations, version, null, List.of(), List.of());
   }
 
   /**
@@ -168,7 +174,8 @@ public record PartitionMembers(
       changed.put(to, Math.toIntExact(version + 1));
     }
     ReplicaMove begun = new ReplicaMove(from, to, MoveStage.COPYING);
-    PartitionMembers members = new PartitionMembers(nodes, changed, version + 1, begun, left);
+    PartitionMembers members =
+        new PartitionMembers(nodes, changed, version + 1, begun, left, renewing);
     return to.isEmpty() ? members.serving(begun) : members;
   }
 
@@ -179,7 +186,8 @@ public record PartitionMembers(
         incarnations,
         version + 1,
         present.at(MoveStage.SERVING),
-        left);
+        left,
+        renewing);
   }
 
   /** The old copy serves again, and the new one is to be given up. */
@@ -189,7 +197,8 @@ public record PartitionMembers(
         incarnations,
         version + 1,
         present.at(MoveStage.CANCELLED),
-        left);
+        left,
+        renewing);
   }
 
   /** One node in the place of another; without one of them, a node more or less. */
@@ -212,7 +221,8 @@ public record PartitionMembers(
     if (!unneeded.isEmpty()) {
       toDelete.add(unneeded);
     }
-    return new PartitionMembers(nodes, changed, version + 1, null, toDelete);
+    return new PartitionMembers(
+        nodes, changed, version + 1, null, toDelete, without(renewing, unneeded));
   }
 
   /** The same copies, of which another one should lead. */
@@ -220,7 +230,7 @@ public record PartitionMembers(
     List<String> order = new ArrayList<>(nodes);
     order.remove(node);
     order.addFirst(node);
-    return new PartitionMembers(order, incarnations, version + 1, move, left);
+    return new PartitionMembers(order, incarnations, version + 1, move, left, renewing);
   }
 
   /** Ids of the nodes that will serve a copy when a move under way is over, as {@link #nodes}. */
@@ -233,10 +243,24 @@ public record PartitionMembers(
 
   PartitionMembers deletedOn(String nodeId) {
     return new PartitionMembers(
-        nodes,
-        incarnations,
-        version,
-        move,
-        left.stream().filter(node -> !node.equals(nodeId)).toList());
+        nodes, incarnations, version, move, without(left, nodeId), renewing);
+  }
+
+  /** A node's copy is another member from now on, which has yet to get the vote of the lost one. */
+  PartitionMembers beginRenewal(String nodeId) {
+    SortedMap<String, Integer> changed = new TreeMap<>(incarnations);
+    changed.put(nodeId, Math.toIntExact(version + 1));
+    List<String> all = Stream.concat(renewing.stream(), Stream.of(nodeId)).distinct().toList();
+    return new PartitionMembers(nodes, changed, version + 1, move, left, all);
+  }
+
+  /** A node's new member votes. The version stays: it tells the steps of a move. */
+  PartitionMembers renewed(String nodeId) {
+    return new PartitionMembers(
+        nodes, incarnations, version, move, left, without(renewing, nodeId));
+  }
+
+  private static List<String> without(List<String> nodeIds, String nodeId) {
+    return nodeIds.stream().filter(node -> !node.equals(nodeId)).toList();
   }
 }

@@ -43,6 +43,9 @@ final class SplitChanges {
       return Outcomes.invalid(
           "partition_id", "has a copy on its way to another node; split it afterwards");
     }
+    if (!partition.members().renewing().isEmpty()) {
+      return DiskChanges.notYet("partition_id", partition, "split it");
+    }
     CatalogOutcome problem = problem(partition, points);
     if (problem != null) {
       return problem;

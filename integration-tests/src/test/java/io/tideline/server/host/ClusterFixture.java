@@ -28,6 +28,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -55,6 +58,10 @@ final class ClusterFixture implements AutoCloseable {
   private final List<Member> members = new ArrayList<>();
   private final List<InetSocketAddress> raftAddresses = new ArrayList<>();
   private final Node[] nodes;
+
+  /** The name of each node's data, from its first start on it. */
+  final Map<Integer, String> dataIds = new ConcurrentHashMap<>();
+
   final List<Throwable> fatal = Collections.synchronizedList(new ArrayList<>());
 
   private record Node(ReplicaHost host, EngineResources resources, Server server) {}
@@ -156,6 +163,7 @@ final class ClusterFixture implements AutoCloseable {
 
   /** Deletes all data of a node that is stopped. */
   void wipe(int node) throws IOException {
+    dataIds.remove(node);
     List<Path> files;
     try (Stream<Path> walk = Files.walk(data(node))) {
       files = walk.sorted(Comparator.reverseOrder()).toList();
@@ -213,7 +221,7 @@ final class ClusterFixture implements AutoCloseable {
             0,
             REPLACE_AFTER,
             Duration.ZERO,
-            "",
+            dataIds.computeIfAbsent(i, node -> UUID.randomUUID().toString()),
             List.of());
     if (hasHdds) {
       files.createDirectories(hdd(i));

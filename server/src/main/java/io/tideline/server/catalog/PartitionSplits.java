@@ -248,15 +248,17 @@ final class PartitionSplits {
   }
 
   /**
-   * Whether a copy is moving, for the catalog refuses then, or a node with a copy is silent: copies
-   * of the parts can be made elsewhere only when all nodes have split the partition.
+   * Whether a copy is on its way, for the catalog refuses then, or a node with a copy is silent:
+   * copies of the parts can be made elsewhere only when all nodes have split the partition.
    */
   private boolean isWaiting(PartitionReplica replica) {
     return catalog
         .membersOf(replica.partitionId())
         .filter(
             members ->
-                members.move() != null || !replica.aliveMembers().containsAll(members.nodes()))
+                members.move() != null
+                    || !members.renewing().isEmpty()
+                    || !replica.aliveMembers().containsAll(members.nodes()))
         .isPresent();
   }
 

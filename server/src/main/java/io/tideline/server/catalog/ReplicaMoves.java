@@ -44,12 +44,17 @@ import org.slf4j.LoggerFactory;
  *   <li>The catalog ends the move, and the old node deletes its files.
  * </ol>
  *
+ * <p>{@link CopyRenewals} take their steps in between.
+ *
  * <p>Threading: safe for many threads, which it blocks.
  */
 final class ReplicaMoves {
 
   /** How often a copy is looked at that is under way. */
   private static final long LOOK_MILLIS = 100;
+
+  /** The same of one that is renewed: all copies of a node are at once. */
+  private static final long RENEWAL_LOOK_MILLIS = 250;
 
   /** How long a hand-over is watched for, and how often; it takes some tens of milliseconds. */
   private static final long HAND_OVER_MILLIS = 1_000;
@@ -65,6 +70,7 @@ final class ReplicaMoves {
   private final PartitionHost partitions;
   private final Peers peers;
   private final String nodeId;
+  private final CopyRenewals renewals;
 
   /** By partition; each is used by the thread that is at work on it. */
   private final Map<Long, CopyProgress> copies = new ConcurrentHashMap<>();
@@ -77,6 +83,7 @@ final class ReplicaMoves {
     this.partitions = partitions;
     this.peers = peers;
     this.nodeId = peers.members().self().nodeId();
+    this.renewals = new CopyRenewals(catalog);
   }
 
   /** Whether there is something to do here for a partition. Cheap. */
@@ -85,8 +92,12 @@ final class ReplicaMoves {
     long id = partition.partitionId();
     return !busy.contains(id)
         && (members.left().contains(nodeId)
-            || (members.move() != null && leads(id))
+            || (isChanging(members) && leads(id))
             || mayGetLeadership(id, members));
+  }
+
+  private static boolean isChanging(PartitionMembers members) {
+    return members.move() != null || !members.renewing().isEmpty();
   }
 
   private boolean leads(long id) {
@@ -159,11 +170,19 @@ final class ReplicaMoves {
     while (true) {
       requireCurrent();
       Optional<PartitionMembers> present = catalog.membersOf(id);
-      ReplicaMove move = present.map(PartitionMembers::move).orElse(null);
       Optional<PartitionReplica> here = partitions.find(id).filter(PartitionReplica::leads);
-      if (move == null || here.isEmpty()) {
+      if (present.filter(ReplicaMoves::isChanging).isEmpty() || here.isEmpty()) {
         copies.remove(id);
         return;
+      }
+      renewals.step(present.get(), here.get());
+      if (!present.equals(catalog.membersOf(id))) {
+        continue; // That may have taken seconds.
+      }
+      ReplicaMove move = present.get().move();
+      if (move == null) {
+        TimeUnit.MILLISECONDS.sleep(RENEWAL_LOOK_MILLIS);
+        continue;
       }
       GroupMembers.@Nullable Name from = name(present.get(), move.from());
       GroupMembers.@Nullable Name to = name(present.get(), move.to());

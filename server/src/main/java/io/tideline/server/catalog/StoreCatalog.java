@@ -129,6 +129,7 @@ public final class StoreCatalog implements Catalog, SplitWatch {
   private final ColdMerges coldMerges;
   private final ReplicaMoves moves;
   private final DiskMoves diskMoves;
+  private final OwnDisk disk;
 
   /** Where this node stands; null until somebody has said. */
   private volatile @Nullable NodePlace place;
@@ -169,6 +170,7 @@ public final class StoreCatalog implements Catalog, SplitWatch {
       Executors.newSingleThreadExecutor(Thread.ofPlatform().name("catalog").daemon().factory());
 
   /**
+   * @param dataId names this node's data; empty if it has no name
    * @param splitBytes size of files above which a partition is split; 0 for never
    * @param splitLoad load above which one is; 0 for never
    * @param replaceAfter how long a node is silent before its copies are made elsewhere; 0 for ever
@@ -181,6 +183,7 @@ public final class StoreCatalog implements Catalog, SplitWatch {
       CatalogFollower follower,
       Peers peers,
       Admission admission,
+      String dataId,
       Duration dropGrace,
       long splitBytes,
       long splitLoad,
@@ -204,6 +207,7 @@ public final class StoreCatalog implements Catalog, SplitWatch {
         new ColdMerges(this, merges, splitBytes, splitLoad, mergeAfter, MonotonicClock.MILLIS);
     this.moves = new ReplicaMoves(this, partitions, peers);
     this.diskMoves = new DiskMoves(partitions, peers.members().self().nodeId(), clock);
+    this.disk = new OwnDisk(this, partitions, peers.members().self().nodeId(), dataId);
     this.joins = new NodeJoins(this, catalog, peers);
     this.reports = new LoadReports(catalog, partitions, peers, MonotonicClock.MILLIS);
     this.scheduler = new MoveScheduler(this, reports.load(), replaceAfter, MonotonicClock.MILLIS);
@@ -621,6 +625,17 @@ public final class StoreCatalog implements Catalog, SplitWatch {
         .map(PartitionDescriptor::members);
   }
 
+  /**
+   * Tells the catalog if this node runs on another disk than before. Called when the catalog is
+   * current here, before {@link #resume}.
+   *
+   * @return false if that is to be tried again
+   * @throws IOException if the disk is an older one
+   */
+  public boolean tellOfNewDisk() throws IOException, InterruptedException {
+    return disk.tellIfNew();
+  }
+
   /** Makes this node's partitions what the catalog says. Called once, before anything is served. */
   public void resume() throws IOException, InterruptedException {
     CatalogImage image = catalog.image();
@@ -724,6 +739,9 @@ public final class StoreCatalog implements Catalog, SplitWatch {
     work.execute(() -> quietly(() -> diskMoves.look(image)));
     if (!peers.members().isAlone()) {
       labelIfDue(image);
+      if (disk.isUntold()) {
+        work.execute(() -> quietly(disk::tellOfFirst));
+      }
       carryOnMoves(image);
     }
     merges

@@ -115,6 +115,9 @@ public final class ReplicaHost implements AutoCloseable {
 
   private static final long CATALOG_RETRY_MILLIS = 5;
 
+  /** Between attempts to tell of a new disk: an election is over, or a connection made. */
+  private static final long DISK_RETRY_MILLIS = 100;
+
   /** A hand-over takes some tens of milliseconds; a stop must not wait for members that hang. */
   private static final long HAND_OVER_MILLIS = 3_000;
 
@@ -254,6 +257,7 @@ public final class ReplicaHost implements AutoCloseable {
                 follower,
                 peers,
                 admission,
+                settings.dataId(),
                 settings.dropGrace(),
                 settings.splitBytes(),
                 settings.splitLoad(),
@@ -291,6 +295,10 @@ public final class ReplicaHost implements AutoCloseable {
     // When all start at once, nobody could tell before.
     clocks.awaitAnswer();
     requireNewestData();
+    while (!stores.tellOfNewDisk()) {
+      TimeUnit.MILLISECONDS.sleep(DISK_RETRY_MILLIS);
+      awaitCatalog();
+    }
     stores.resume();
     catalog.set(stores);
     var _ =

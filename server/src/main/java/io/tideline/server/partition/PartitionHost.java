@@ -819,8 +819,15 @@ public final class PartitionHost {
             && (move == null || placed.isNewCopyWithoutVote());
     return new GroupMembers(
         name(placed, members.self()),
-        voters.stream().map(voter -> name(placed, voter)).toList(),
+        voters.stream().map(voter -> voter(placed, voter)).toList(),
         isPair);
+  }
+
+  /** Only the group's log may give a renewed copy a vote: empty, it would vote for anybody. */
+  private static GroupMembers.Name voter(PartitionMembers placed, Member member) {
+    return placed.renewing().contains(member.nodeId())
+        ? new GroupMembers.Name(member.nodeId(), GroupMembers.LOST_INCARNATION)
+        : name(placed, member);
   }
 
   private static GroupMembers.Name name(PartitionMembers placed, Member member) {

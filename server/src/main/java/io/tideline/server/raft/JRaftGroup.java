@@ -331,12 +331,19 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
       case STATE_LEADER, STATE_TRANSFERRING -> Role.LEADER;
       case STATE_CANDIDATE -> Role.CANDIDATE;
       // One that lost its disk has no vote until it has caught up.
-      case STATE_FOLLOWER ->
-          rejoin.withholdsVotes() || !votingPeers().contains(self) ? Role.LEARNER : Role.FOLLOWER;
+      case STATE_FOLLOWER -> rejoin.withholdsVotes() || !hasVote() ? Role.LEARNER : Role.FOLLOWER;
       case STATE_ERROR -> Role.FAILED;
       case STATE_UNINITIALIZED -> Role.STARTING;
       case STATE_SHUTTING, STATE_SHUTDOWN, STATE_END -> Role.STOPPED;
     };
+  }
+
+  /** Not while the group still counts a lost member of this node: it bears no further loss yet. */
+  private boolean hasVote() {
+    ConfigurationEntry present = running.node().membership();
+    return present.getConf().contains(self)
+        && present.getOldConf().getPeers().stream()
+            .noneMatch(old -> old.getIp().equals(self.getIp()) && !old.equals(self));
   }
 
   @Override
@@ -436,10 +443,11 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
     if (!present.isStable()) {
       return Replacement.COPYING;
     }
-    PeerId out = leaving == null ? null : Membership.peer(leaving);
-    if (out != null && !members.contains(out)) {
-      out = null;
-    }
+    // A node has one vote at most.
+    PeerId out =
+        leaving == null
+            ? null
+            : Membership.upTo(leaving, members.getPeers()).stream().findAny().orElse(null);
     PeerId in = coming == null ? null : Membership.peer(coming);
     if (in != null && members.contains(in)) {
       in = null;
@@ -464,6 +472,9 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
       return hasAll(node, in) ? Replacement.COPIED : Replacement.COPYING;
     }
     Configuration next = new Configuration(members);
+    if (leaving != null) {
+      Membership.upTo(leaving, members.getLearners()).forEach(next::removeLearner);
+    }
     if (self.equals(out)) {
       // The new copy gets its vote first, so that writers wait for one hand-over and not for two.
       // Not beside two: if it stopped then, neither it nor this one could be taken out again.
@@ -637,7 +648,7 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
       throw new IOException(name() + " is changing its members");
     }
     requireLeads(node, before.term());
-    return present.getConf().contains(Membership.peer(leaving));
+    return !Membership.upTo(leaving, present.getConf().getPeers()).isEmpty();
   }
 
   /** JRaft asks nobody when nothing differs: a leader that was replaced would not notice. */

@@ -69,6 +69,13 @@ record Membership(
     return new PeerId(member.nodeId(), 0, member.incarnation());
   }
 
+  /** Those among some members that have a name, or are earlier incarnations of its node. */
+  static List<PeerId> upTo(GroupMembers.Name name, Collection<PeerId> members) {
+    return members.stream()
+        .filter(one -> one.getIp().equals(name.nodeId()) && one.getIdx() <= name.incarnation())
+        .toList();
+  }
+
   static Membership decode(byte[] bytes) throws FormatException {
     BinaryReader in = new BinaryReader(bytes);
     int version = in.readByte();

@@ -16,6 +16,9 @@ public record GroupMembers(Name self, List<Name> voters, boolean isPair) {
   /** Of a node that has not been in the group before. */
   public static final int FIRST_INCARNATION = 1;
 
+  /** Stands for a voter that was lost with its disk: it counts, and nobody answers for it. */
+  public static final int LOST_INCARNATION = 0;
+
   /**
    * A member's name.
    *

@@ -132,7 +132,7 @@ public interface RaftGroup extends AutoCloseable {
    * Takes the next step to have a member in the place of another one. To be called again and again,
    * by whoever leads: what was done is in the group's own log. Blocks.
    *
-   * @param leaving null for a member more
+   * @param leaving null for a member more; earlier incarnations of its node leave with it
    * @param coming null for a member less
    * @param finish whether it may take the place; before, it only copies
    * @throws IOException if the step was not taken; it can be tried again
@@ -150,7 +150,8 @@ public interface RaftGroup extends AutoCloseable {
   boolean giveUp(GroupMembers.Name coming) throws IOException, InterruptedException;
 
   /**
-   * Whether a member that was to leave votes still, and no change under way takes it out. Blocks.
+   * Whether a member that was to leave, or an earlier one of its node, votes still, and no change
+   * under way takes it out. Blocks.
    *
    * @throws IOException as {@link #replace}
    */

@@ -52,6 +52,9 @@ final class OperatorCalls {
       if (move != null) {
         reply.addOperators(move(image, partition, move));
       }
+      for (String node : partition.members().renewing()) {
+        reply.addOperators(renewal(image, partition, node));
+      }
       if (!partition.members().left().isEmpty()) {
         reply.addOperators(deletion(image, partition));
       }
@@ -157,6 +160,18 @@ final class OperatorCalls {
               .build();
       case GIVEN_UP, REPLACED, UNRECOGNIZED -> throw new IllegalStateException("ended: " + move);
     };
+  }
+
+  private static Operator renewal(CatalogImage image, PartitionDescriptor partition, String node) {
+    Operator.Builder operator = about(image, partition, Kind.KIND_RENEW, "renew");
+    return operator
+        .setId(operator.getId() + "-" + node)
+        .setToNodeId(node)
+        .setStage(
+            "%s has a new disk: its copy is made anew, and then votes as incarnation %d"
+                .formatted(node, partition.members().incarnation(node)))
+        .setCancel(ONLY_FORWARD + "the old copy is lost")
+        .build();
   }
 
   private static Operator deletion(CatalogImage image, PartitionDescriptor partition) {

@@ -13,6 +13,8 @@ import io.tideline.proto.internal.v1.CreateStore;
 import io.tideline.proto.internal.v1.DrainNode;
 import io.tideline.proto.internal.v1.MoveStage;
 import io.tideline.proto.internal.v1.MoveStep;
+import io.tideline.proto.internal.v1.NewDisk;
+import io.tideline.proto.internal.v1.NodeDisk;
 import io.tideline.proto.internal.v1.PlannedMerge;
 import io.tideline.proto.v1.Operator;
 import io.tideline.proto.v1.Operator.Kind;
@@ -115,6 +117,23 @@ class OperatorCallsTest {
     assertThat(only().getId()).isEqualTo("drain-n2");
     assertThat(only().getStage()).contains("1 copies");
     assertThat(only().getCancellable()).isTrue();
+  }
+
+  @Test
+  void aCopyOnANewDiskIsShownWithItsIncarnation() {
+    for (List<String> disks : List.of(List.of("", "first"), List.of("first", "second"))) {
+      apply(
+          CatalogChange.newBuilder()
+              .setNewDisk(
+                  NewDisk.newBuilder()
+                      .setReplaces(disks.getFirst())
+                      .setDisk(NodeDisk.newBuilder().setNodeId("n2").setDataId(disks.getLast()))));
+    }
+    assertThat(only().getId()).isEqualTo("renew-1-n2");
+    assertThat(only().getKind()).isEqualTo(Kind.KIND_RENEW);
+    assertThat(only().getToNodeId()).isEqualTo("n2");
+    assertThat(only().getStage()).contains("new disk", "incarnation 2");
+    assertThat(only().getCancellable()).isFalse();
   }
 
   private Operator only() {

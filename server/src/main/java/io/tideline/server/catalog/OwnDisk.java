@@ -1,0 +1,92 @@
+package io.tideline.server.catalog;
+
+import io.tideline.proto.internal.v1.CatalogChange;
+import io.tideline.proto.internal.v1.NewDisk;
+import io.tideline.proto.internal.v1.NodeDisk;
+import io.tideline.server.partition.PartitionHost;
+import java.io.IOException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Has the catalog know on which disk this node runs. It tells of a new one before it opens a
+ * partition there. So if it has partitions and the catalog names another disk, they are old.
+ *
+ * <p>Threading: safe for many threads, which it blocks.
+ */
+final class OwnDisk {
+
+  private static final Logger LOG = LoggerFactory.getLogger(OwnDisk.class);
+
+  private final StoreCatalog catalog;
+  private final PartitionHost partitions;
+  private final String nodeId;
+  private final String dataId;
+  private final AtomicBoolean telling = new AtomicBoolean();
+
+  /**
+   * @param dataId names this node's data; empty if it has no name, and nothing is told
+   */
+  OwnDisk(StoreCatalog catalog, PartitionHost partitions, String nodeId, String dataId) {
+    this.catalog = catalog;
+    this.partitions = partitions;
+    this.nodeId = nodeId;
+    this.dataId = dataId;
+  }
+
+  /** As {@link StoreCatalog#tellOfNewDisk}. */
+  boolean tellIfNew() throws IOException, InterruptedException {
+    String known = catalog.stored().diskOf(nodeId);
+    if (dataId.isEmpty() || known.isEmpty() || known.equals(dataId)) {
+      return true;
+    }
+    // On its own a node gives what is left after a loss a new name.
+    if (!catalog.members().isAlone() && !partitions.stored().isEmpty()) {
+      throw new IOException(
+          "the data of node %s is an old copy: it has run on another disk since (data id %s, here %s)."
+                  .formatted(nodeId, known, dataId)
+              + " Start it on that disk, or in an empty data directory");
+    }
+    tell(known);
+    if (!catalog.stored().diskOf(nodeId).equals(dataId)) {
+      return false;
+    }
+    long renewing =
+        catalog.stored().changing().stream()
+            .filter(partition -> partition.members().renewing().contains(nodeId))
+            .count();
+    LOG.warn(
+        "this node has a new disk: {} of its {} copies become new members of their groups",
+        renewing,
+        catalog.stored().on(nodeId).size());
+    return true;
+  }
+
+  /** Whether the catalog knows of no disk of this node yet. Cheap. */
+  boolean isUntold() {
+    return !dataId.isEmpty() && catalog.stored().diskOf(nodeId).isEmpty();
+  }
+
+  /** No start waits for this: copies on a disk that was lost before rejoin their groups. */
+  void tellOfFirst() throws InterruptedException {
+    if (telling.compareAndSet(false, true)) {
+      try {
+        tell("");
+      } finally {
+        telling.set(false);
+      }
+    }
+  }
+
+  private void tell(String replaces) throws InterruptedException {
+    // Whatever the answer is, the image shows whether to try again.
+    var _ =
+        catalog.change(
+            CatalogChange.newBuilder()
+                .setNewDisk(
+                    NewDisk.newBuilder()
+                        .setDisk(NodeDisk.newBuilder().setNodeId(nodeId).setDataId(dataId))
+                        .setReplaces(replaces)));
+  }
+}

@@ -1,13 +1,10 @@
 package io.tideline.server.catalog;
 
-import io.grpc.Deadline;
 import io.tideline.manager.CatalogImage;
 import io.tideline.manager.Media;
 import io.tideline.manager.NodePlace;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.PartitionMembers;
-import io.tideline.manager.PartitionMerge;
-import io.tideline.manager.PartitionSplit;
 import io.tideline.manager.ReplicaMove;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.manager.balance.ClusterLoad;
@@ -17,7 +14,6 @@ import io.tideline.proto.internal.v1.BeginMerge;
 import io.tideline.proto.internal.v1.BeginMove;
 import io.tideline.proto.internal.v1.BeginSplit;
 import io.tideline.proto.internal.v1.CatalogChange;
-import io.tideline.proto.internal.v1.CatalogOutcome;
 import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.CreateStore;
 import io.tideline.proto.internal.v1.DrainNode;
@@ -32,10 +28,6 @@ import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.Peers;
 import io.tideline.server.cluster.RoutedPartition;
 import io.tideline.server.cluster.SplitWatch;
-import io.tideline.server.command.Command;
-import io.tideline.server.command.CommandResult;
-import io.tideline.server.command.FormatException;
-import io.tideline.server.command.ProtoFormat;
 import io.tideline.server.log.MonotonicClock;
 import io.tideline.server.partition.CatalogFollower;
 import io.tideline.server.partition.DiskMoves;
@@ -43,10 +35,8 @@ import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.partition.PartitionFailure;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.Admission;
-import io.tideline.server.replica.Freshness;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.PartitionReplica;
-import io.tideline.server.replica.ReadOutcome;
 import io.tideline.server.replica.Refusal;
 import io.tideline.server.replica.Replica;
 import io.tideline.server.replica.WriteOutcome;
@@ -55,7 +45,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -65,14 +54,10 @@ import java.util.SortedMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -81,14 +66,9 @@ import org.slf4j.LoggerFactory;
  * The catalog of this node: looks up in the image of partition 0, changes it through partition 0's
  * log, and makes this node's partitions follow it.
  *
- * <p>Creating a store is three steps: it is registered as CREATING, its partitions are opened, it
- * becomes LIVE. A crash between them is made good at the next start, by going on from where it
- * stood. Dropping hides the store; after the grace period its data is deleted and then it is
- * forgotten, each step again resumed after a crash.
- *
- * <p>Partitions are split by {@link PartitionSplits} and merged by {@link PartitionMerges}, and
- * their copies moved by {@link ReplicaMoves}. As soon as this node knows that one was split or
- * merged, it shows the successors in its place, without waiting for the catalog.
+ * <p>Stores are made and dropped by {@link StoreLifecycle}. Partitions are split by {@link
+ * PartitionSplits} and merged by {@link PartitionMerges}, and their copies moved by {@link
+ * ReplicaMoves}. Look-ups are in the {@link ShownCatalog}.
  *
  * <p>Threading: look-ups by any thread; changes of stores one after the other on a thread of their
  * own, each split on its own.
@@ -103,28 +83,21 @@ public final class StoreCatalog implements Catalog, SplitWatch {
   /** How often a partition that cannot take its options yet is asked again. */
   static final long READY_RETRY_MILLIS = 50;
 
-  /** A store that is in the making for so long was left by a node that stopped. */
-  private static final long ABANDONED_MILLIS = 2 * READY_SECONDS * 1_000;
-
-  /**
-   * The same of a split, which takes a second as a rule. One that only waits for its flushes comes
-   * to no harm if two nodes carry it out.
-   */
-  private static final long SPLIT_ABANDONED_MILLIS = 10_000;
-
   private static final Logger LOG = LoggerFactory.getLogger(StoreCatalog.class);
 
   private final CatalogReplica catalog;
   private final PartitionHost partitions;
   private final CatalogFollower follower;
   private final Peers peers;
-  private final RoutedPartition everywhere;
+  private final CatalogLog log;
+  private final ShownCatalog shown;
   private final Map<Long, RoutedPartition> routes = new ConcurrentHashMap<>();
   private final Admission admission;
-  private final Duration dropGrace;
   private final InstantSource clock;
   private final OptionsDelivery options;
+  private final StoreLifecycle stores;
   private final PartitionSplits splits;
+  private final SplitUpkeep splitUpkeep;
   private final PartitionMerges merges;
   private final ColdMerges coldMerges;
   private final ReplicaMoves moves;
@@ -142,29 +115,6 @@ public final class StoreCatalog implements Catalog, SplitWatch {
   /** Threads of splits, merges and moves. */
   private final ExecutorService work =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("partition-work-", 0).factory());
-
-  /**
-   * What this node shows.
-   *
-   * @param stored the catalog's image
-   * @param split partitions that others have taken the place of, and are still in use in that image
-   * @param image the stored one with their successors, as far as they are known
-   */
-  private record Shown(CatalogImage stored, Set<Long> split, CatalogImage image) {
-
-    static Shown of(CatalogImage stored, Set<Long> known) {
-      Set<Long> split = new HashSet<>(known);
-      split.removeIf(id -> stored.storeOf(id).flatMap(store -> store.partition(id)).isEmpty());
-      CatalogImage image = stored;
-      for (long partitionId : split) {
-        image = image.withSuccessors(partitionId);
-      }
-      return new Shown(stored, Set.copyOf(split), image);
-    }
-  }
-
-  private final AtomicReference<Shown> shown =
-      new AtomicReference<>(Shown.of(CatalogImage.EMPTY, Set.of()));
 
   private final ExecutorService changes =
       Executors.newSingleThreadExecutor(Thread.ofPlatform().name("catalog").daemon().factory());
@@ -194,13 +144,16 @@ public final class StoreCatalog implements Catalog, SplitWatch {
     this.partitions = partitions;
     this.follower = follower;
     this.peers = peers;
-    this.everywhere =
+    RoutedPartition everywhere =
         peers.route(
             PartitionHost.CATALOG_PARTITION, List.of(), id -> catalog.replica(), SplitWatch.NONE);
+    this.log = new CatalogLog(catalog, everywhere);
+    this.shown = new ShownCatalog(catalog, log);
     this.admission = admission;
-    this.dropGrace = dropGrace;
     this.clock = clock;
     this.options = new OptionsDelivery(this, partitions, peers.members());
+    this.stores =
+        new StoreLifecycle(log, partitions, follower, options, admission, dropGrace, clock);
     this.splits = new PartitionSplits(this, partitions, peers, splitBytes, splitLoad);
     this.merges = new PartitionMerges(this, splits, partitions, peers, MonotonicClock.MILLIS);
     this.coldMerges =
@@ -211,8 +164,9 @@ public final class StoreCatalog implements Catalog, SplitWatch {
     this.joins = new NodeJoins(this, catalog, peers);
     this.reports = new LoadReports(catalog, partitions, peers, MonotonicClock.MILLIS);
     this.scheduler = new MoveScheduler(this, reports.load(), replaceAfter, MonotonicClock.MILLIS);
+    this.splitUpkeep = new SplitUpkeep(splits, merges, scheduler, this::decideMoves, work, clock);
     partitions.onSplit(this::noteSplit);
-    partitions.onSealedRead(this::refusesSealed);
+    partitions.onSealedRead(shown::refusesSealed);
   }
 
   @Override
@@ -255,15 +209,7 @@ public final class StoreCatalog implements Catalog, SplitWatch {
   /** The newest image this node knows, with what was split since. */
   @Override
   public CatalogImage image() {
-    CatalogImage stored = catalog.image();
-    Shown last = Objects.requireNonNull(shown.get());
-    if (last.stored() == stored) {
-      return last.image();
-    }
-    return Objects.requireNonNull(
-            shown.updateAndGet(
-                known -> known.stored() == stored ? known : Shown.of(stored, known.split())))
-        .image();
+    return shown.image();
   }
 
   OptionsDelivery options() {
@@ -275,36 +221,6 @@ public final class StoreCatalog implements Catalog, SplitWatch {
     return catalog.image();
   }
 
-  /** As {@link io.tideline.server.replica.Successors#refusesSealed}. */
-  private CompletableFuture<Optional<Refusal>> refusesSealed(long partitionId) {
-    return current()
-        .thenApply(
-            isCurrent -> {
-              if (!isCurrent) {
-                return Optional.of(
-                    Refusal.of(
-                        Refusal.Reason.UNAVAILABLE,
-                        "partition "
-                            + partitionId
-                            + " is being merged, and the catalog cannot be reached to check the result",
-                        READY_RETRY_MILLIS));
-              }
-              boolean isInUse =
-                  catalog
-                      .image()
-                      .storeOf(partitionId)
-                      .flatMap(store -> store.partition(partitionId))
-                      .isPresent();
-              return isInUse
-                  ? Optional.empty()
-                  : Optional.of(
-                      Refusal.of(
-                          Refusal.Reason.SPLIT,
-                          "partition " + partitionId + " was merged; retry",
-                          READY_RETRY_MILLIS));
-            });
-  }
-
   @Override
   public CompletableFuture<Void> whenLed(long partitionId) {
     return partitions.young().whenLed(partitionId);
@@ -312,41 +228,12 @@ public final class StoreCatalog implements Catalog, SplitWatch {
 
   @Override
   public void noteSplit(long partitionId) {
-    CatalogImage stored = catalog.image();
-    // A merge may have been given up, and another one planned since.
-    boolean isPlanned =
-        stored
-            .storeOf(partitionId)
-            .flatMap(store -> store.partition(partitionId))
-            .filter(partition -> partition.split() != null)
-            .isPresent();
-    shown.updateAndGet(
-        known ->
-            known.split().contains(partitionId) && known.stored() == stored
-                ? known
-                : Shown.of(
-                    stored,
-                    Stream.concat(known.split().stream(), Stream.of(partitionId))
-                        .collect(Collectors.toSet())));
-    if (!isPlanned) {
-      // This node may not have heard of the plan yet: asking brings it here.
-      var _ = current();
-    }
+    shown.noteSplit(partitionId);
   }
 
   @Override
   public boolean isAhead(SortedMap<Long, Long> seen, long partitionId) {
-    if (seen.isEmpty() || seen.lastKey() <= partitionId) {
-      return false;
-    }
-    CatalogImage stored = catalog.image();
-    Optional<PartitionDescriptor> inUse =
-        stored.storeOf(partitionId).flatMap(store -> store.partition(partitionId));
-    // One that is no longer in use was when the call began, and may not have split here yet.
-    return inUse.isEmpty()
-        || seen.lastKey() >= stored.nextPartitionId()
-        || inUse.get().successors().stream()
-            .anyMatch(successor -> seen.containsKey(successor.partitionId()));
+    return shown.isAhead(seen, partitionId);
   }
 
   @Override
@@ -421,19 +308,9 @@ public final class StoreCatalog implements Catalog, SplitWatch {
     return peers.members();
   }
 
-  /** By a read of the catalog's own partition: what it shows is applied here by then. */
   @Override
   public CompletableFuture<Boolean> current() {
-    return everywhere
-        .read(Freshness.LINEARIZABLE)
-        .thenApply(
-            outcome -> {
-              if (outcome instanceof ReadOutcome.Ready(var view)) {
-                view.close();
-                return true;
-              }
-              return false;
-            });
+    return log.current();
   }
 
   @Override
@@ -453,7 +330,7 @@ public final class StoreCatalog implements Catalog, SplitWatch {
 
   @Override
   public long recoverableUntilMillis(StoreDescriptor dropped) {
-    return dropped.dropTimeMillis() + dropGrace.toMillis();
+    return stores.recoverableUntilMillis(dropped);
   }
 
   @Override
@@ -464,25 +341,7 @@ public final class StoreCatalog implements Catalog, SplitWatch {
                 .addAllNodes(placeable(request.getOptions().getStorageType()))
                 .build()
             : request;
-    return submit(
-        () -> {
-          Refusal refusal = admission.nodeRefusal();
-          if (refusal != null) {
-            return new WriteOutcome.Refused<>(refusal);
-          }
-          if (placed.getNodesCount() == 0) {
-            return new WriteOutcome.Refused<>(
-                Refusal.of(
-                    Refusal.Reason.UNAVAILABLE,
-                    "no node has the disks that the store asks for",
-                    0));
-          }
-          WriteOutcome<Changed> registered =
-              change(CatalogChange.newBuilder().setCreateStore(placed));
-          Optional<StoreDescriptor> creating =
-              done(registered).filter(store -> store.state() == StoreState.CREATING);
-          return creating.isPresent() ? makeLive(creating.get()) : registered;
-        });
+    return submit(() -> stores.create(placed));
   }
 
   @Override
@@ -506,32 +365,12 @@ public final class StoreCatalog implements Catalog, SplitWatch {
 
   @Override
   public CompletableFuture<WriteOutcome<Changed>> alterStore(AlterStore request) {
-    return submit(
-        () -> {
-          WriteOutcome<Changed> outcome = change(CatalogChange.newBuilder().setAlterStore(request));
-          if (done(outcome).isPresent()) {
-            StoreDescriptor store = done(outcome).get();
-            try {
-              follower.open(List.of(store), partitions::openUnlessFailed);
-              options.await(store);
-            } catch (IOException e) {
-              LOG.warn("store {} has partitions with old options", store.name(), e);
-              return new WriteOutcome.Unknown<>(
-                  "the options are stored, but not all partitions use them: " + e.getMessage());
-            }
-          }
-          return outcome;
-        });
+    return submit(() -> stores.alter(request));
   }
 
   @Override
   public CompletableFuture<WriteOutcome<Changed>> dropStore(DropStore request) {
-    return submit(
-        () -> {
-          WriteOutcome<Changed> outcome = change(CatalogChange.newBuilder().setDropStore(request));
-          done(outcome).ifPresent(follower::close);
-          return outcome;
-        });
+    return submit(() -> stores.drop(request));
   }
 
   @Override
@@ -640,9 +479,9 @@ public final class StoreCatalog implements Catalog, SplitWatch {
   public void resume() throws IOException, InterruptedException {
     CatalogImage image = catalog.image();
     follower.startWith(image);
-    Collection<StoreDescriptor> stores = image.stores();
+    Collection<StoreDescriptor> all = image.stores();
     follower.open(
-        stores.stream().filter(store -> store.state() == StoreState.LIVE).toList(),
+        all.stream().filter(store -> store.state() == StoreState.LIVE).toList(),
         (partition, options, isNew) -> {
           // One that is still being made keeps no node from starting: lookAfter() opens it.
           if (!partition.members().isArrivingOn(peers.members().self().nodeId())) {
@@ -652,9 +491,9 @@ public final class StoreCatalog implements Catalog, SplitWatch {
     if (peers.members().isAlone()) {
       // Other nodes may not take calls yet, so in their company lookAfter() sees to it. Those that
       // were dropped stay closed; lookAfter() deletes them when it is time.
-      for (StoreDescriptor store : stores) {
+      for (StoreDescriptor store : all) {
         if (store.state() == StoreState.CREATING) {
-          goOn(store);
+          stores.goOn(store);
         }
       }
       for (Step due : merges.lookAfter(catalog.image(), partitions.replicas(), false, List::of)) {
@@ -662,14 +501,6 @@ public final class StoreCatalog implements Catalog, SplitWatch {
       }
       // Deletes what a crash has left of partitions that were split or merged.
       follower.follow(catalog.image());
-    }
-  }
-
-  private void goOn(StoreDescriptor creating) throws InterruptedException {
-    LOG.info("resuming the creation of store {} after a node stopped", creating.name());
-    WriteOutcome<Changed> outcome = makeLive(creating);
-    if (done(outcome).isEmpty()) {
-      LOG.warn("store {} was not created: {}", creating.name(), outcome);
     }
   }
 
@@ -688,7 +519,7 @@ public final class StoreCatalog implements Catalog, SplitWatch {
         carryOnMoves(image);
       }
       if (catalog.leads()) {
-        lookAfterSplits(image);
+        splitUpkeep.look(image);
       }
     }
   }
@@ -764,18 +595,12 @@ public final class StoreCatalog implements Catalog, SplitWatch {
     }
     work.execute(() -> quietly(this::decideMoves));
     endBalancePauseIfDue(image);
-    lookAfterSplits(image);
-    if (image.stores().stream().anyMatch(store -> isReapable(store) || isAbandoned(store))) {
+    splitUpkeep.look(image);
+    if (stores.isDue(image)) {
       var _ =
           submit(
               () -> {
-                for (StoreDescriptor store : catalog.image().stores()) {
-                  if (isReapable(store)) {
-                    delete(store);
-                  } else if (isAbandoned(store)) {
-                    goOn(store);
-                  }
-                }
+                stores.lookAfter(catalog.image());
                 return new WriteOutcome.Unknown<>("no caller");
               });
     }
@@ -806,43 +631,6 @@ public final class StoreCatalog implements Catalog, SplitWatch {
             });
   }
 
-  private void lookAfterSplits(CatalogImage image) {
-    List<PartitionDescriptor> changing = image.changing();
-    // The oldest first: once a successor is forgotten nobody can say that it is there.
-    Set<Long> later =
-        changing.stream()
-            .filter(image::isFormer)
-            .flatMap(former -> former.successors().stream())
-            .map(PartitionDescriptor::partitionId)
-            .collect(Collectors.toSet());
-    for (PartitionDescriptor partition : changing) {
-      long id = partition.partitionId();
-      PartitionSplit split = partition.split();
-      PartitionMerge merge = partition.merge();
-      boolean isFormer = image.isFormer(partition);
-      if (splits.isBusy(id) || (isFormer && later.contains(id))) {
-        continue;
-      }
-      // Those that were merged go together.
-      if (isFormer
-          && (merge == null || (merge.leftPartitionId() == id && merges.mayForget(merge)))) {
-        work.execute(
-            () ->
-                quietly(
-                    () -> {
-                      if (splits.forget(partition, scheduler.lost())) {
-                        decideMoves(); // From now on the parts can go to other nodes.
-                      }
-                    }));
-      } else if (!isFormer
-          && split != null
-          && clock.millis() >= split.beginTimeMillis() + SPLIT_ABANDONED_MILLIS) {
-        LOG.info("partition {} is not split yet, maybe because a node has stopped: goes on", id);
-        work.execute(() -> quietly(() -> splits.carryOut(partition)));
-      }
-    }
-  }
-
   /** A part of a change that is made in the background. */
   interface Step {
     void run() throws InterruptedException;
@@ -858,108 +646,9 @@ public final class StoreCatalog implements Catalog, SplitWatch {
     }
   }
 
-  private boolean isAbandoned(StoreDescriptor store) {
-    return store.state() == StoreState.CREATING
-        && clock.millis() >= store.createTimeMillis() + ABANDONED_MILLIS;
-  }
-
-  private boolean isReapable(StoreDescriptor store) {
-    return switch (store.state()) {
-      case PURGING -> true;
-      case DROPPED -> clock.millis() >= recoverableUntilMillis(store);
-      case CREATING, LIVE, UNRECOGNIZED -> false;
-    };
-  }
-
-  private void delete(StoreDescriptor store) throws InterruptedException {
-    if (store.state() == StoreState.DROPPED
-        && done(change(CatalogChange.newBuilder().setPurgeStore(store.storeId()))).isEmpty()) {
-      return;
-    }
-    try {
-      follower.destroy(store);
-      change(CatalogChange.newBuilder().setForgetStore(store.storeId()));
-      LOG.info("store {} (id {}) is deleted", store.name(), store.storeId());
-    } catch (IOException e) {
-      LOG.warn("store {} is not deleted yet and will be tried again", store.name(), e);
-    }
-  }
-
-  /** Several nodes may be at it, if the request was repeated: the first to get there counts. */
-  private WriteOutcome<Changed> makeLive(StoreDescriptor creating) throws InterruptedException {
-    WriteOutcome<Changed> ended;
-    String problem;
-    try {
-      follower.open(List.of(creating), partitions::open);
-      options.await(creating);
-      ended = change(CatalogChange.newBuilder().setStoreReady(creating.storeId()));
-      problem = "was rolled back by another node while it was created";
-    } catch (IOException e) {
-      LOG.warn("store {} cannot be created and is rolled back", creating.name(), e);
-      ended = change(CatalogChange.newBuilder().setPurgeStore(creating.storeId()));
-      problem = "could not be made: " + e.getMessage();
-    }
-    boolean live = done(ended).filter(store -> store.state() == StoreState.LIVE).isPresent();
-    return ended instanceof WriteOutcome.Applied && !live
-        ? new WriteOutcome.Refused<>(
-            Refusal.of(Refusal.Reason.UNAVAILABLE, "store " + creating.name() + " " + problem, 0))
-        : ended;
-  }
-
-  /**
-   * One change through partition 0's log, wherever it is led; this node's image shows it
-   * afterwards. Blocks.
-   */
+  /** As {@link CatalogLog#change}. */
   WriteOutcome<Changed> change(CatalogChange.Builder change) throws InterruptedException {
-    try {
-      WriteOutcome<CommandResult> outcome =
-          everywhere.execute(new Command.ChangeCatalog(change.build().toByteArray())).get();
-      if (outcome instanceof WriteOutcome.Applied && catalog.leads()) {
-        // The others hear of it with the next message, up to a second later. This is one.
-        var _ = current();
-      } else if (outcome instanceof WriteOutcome.Applied && !isHere()) {
-        return new WriteOutcome.Unknown<>(
-            "the change was made, but this node has not applied it yet");
-      }
-      return switch (outcome) {
-        case WriteOutcome.Applied<CommandResult> applied ->
-            new WriteOutcome.Applied<>(
-                changed(((CommandResult.CatalogChanged) applied.result()).outcome()),
-                applied.position());
-        case WriteOutcome.Refused<CommandResult> refused ->
-            new WriteOutcome.Refused<>(refused.refusal());
-        case WriteOutcome.Unknown<CommandResult> unknown ->
-            new WriteOutcome.Unknown<>(unknown.why());
-      };
-    } catch (ExecutionException e) {
-      throw new IllegalStateException("a defect while changing the catalog", e.getCause());
-    } catch (FormatException e) {
-      return new WriteOutcome.Unknown<>("the catalog's answer is unreadable: " + e.getMessage());
-    }
-  }
-
-  private Changed changed(byte[] encoded) throws FormatException {
-    CatalogOutcome outcome = ProtoFormat.parse(CatalogOutcome.parser(), encoded, "the answer");
-    return new Changed(
-        outcome,
-        outcome.hasDone()
-            ? catalog
-                .image()
-                .find(outcome.getDone().getStoreId())
-                .map(store -> store.with(outcome.getDone()))
-            : Optional.empty());
-  }
-
-  /** Waits until this node's image shows what was changed so far. */
-  private boolean isHere() throws InterruptedException, ExecutionException {
-    Deadline deadline = Deadline.after(READY_SECONDS, TimeUnit.SECONDS);
-    while (!catalog.leads() && !current().get()) {
-      if (deadline.isExpired()) {
-        return false;
-      }
-      TimeUnit.MILLISECONDS.sleep(READY_RETRY_MILLIS);
-    }
-    return true;
+    return log.change(change);
   }
 
   /** The store that an accepted change was about. */

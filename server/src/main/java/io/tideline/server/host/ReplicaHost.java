@@ -6,14 +6,10 @@ import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.manager.CatalogImage;
-import io.tideline.proto.internal.v1.ClusterNodes;
-import io.tideline.proto.internal.v1.JoinRequest;
-import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.CatalogReplica;
 import io.tideline.server.catalog.StoreCatalog;
 import io.tideline.server.cluster.ClusterClock;
-import io.tideline.server.cluster.JoinCall;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerAdmin;
@@ -37,7 +33,6 @@ import io.tideline.server.partition.ReplicaRepair;
 import io.tideline.server.raft.JRaftGroups;
 import io.tideline.server.replica.Admission;
 import io.tideline.server.replica.PartitionReplica;
-import io.tideline.server.replica.PartitionStatus;
 import io.tideline.server.replica.Replica;
 import io.tideline.server.replica.ReplicaContext;
 import io.tideline.server.replica.TimelineWatchers;
@@ -48,24 +43,17 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -95,15 +83,6 @@ public final class ReplicaHost implements AutoCloseable {
   /** How often disk space is sampled and partitions are looked after. */
   private static final long MAINTENANCE_MILLIS = 1_000;
 
-  /** One look in so many is at all partitions, the others are at those in use. */
-  private static final int LOOKS_PER_ROUND = 10;
-
-  /**
-   * All are looked at when the log has grown by such a part of what one partition may hold back of
-   * it.
-   */
-  private static final int HELD_LOG_PARTS = 8;
-
   /**
    * From a change of the catalog until this node does what it asks for. Changes come in groups, and
    * each time all partitions are looked at.
@@ -118,25 +97,13 @@ public final class ReplicaHost implements AutoCloseable {
   /** Between attempts to tell of a new disk: an election is over, or a connection made. */
   private static final long DISK_RETRY_MILLIS = 100;
 
-  /** A hand-over takes some tens of milliseconds; a stop must not wait for members that hang. */
-  private static final long HAND_OVER_MILLIS = 3_000;
-
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaHost.class);
 
   private final HostSettings settings;
-  private final EngineResources resources;
   private final Consumer<Throwable> fatal;
 
   /** After what the node must not go on; null while it may. */
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-
-  /** How often in turn the others have said that this node is not in the cluster. */
-  private int goneTold;
-
-  // As of the last look at all partitions. The maintenance thread's.
-  private int looks;
-  private long writtenLogBytes;
-  private @Nullable CatalogImage image;
 
   private final AtomicBoolean closed = new AtomicBoolean();
   private final AtomicBoolean logSpaceLow = new AtomicBoolean();
@@ -150,7 +117,6 @@ public final class ReplicaHost implements AutoCloseable {
   /** Set once it serves: the log's threads may ask before. */
   private final AtomicReference<@Nullable StoreCatalog> catalog = new AtomicReference<>();
 
-  private final Set<Long> flushing = ConcurrentHashMap.newKeySet();
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("replica-timer").daemon().factory());
@@ -168,8 +134,8 @@ public final class ReplicaHost implements AutoCloseable {
   private final PartitionHost partitions;
   private final CatalogReplica catalogReplica;
   private final StoreCatalog stores;
-  private final DamageLog damage;
-  private final HandOver handOver;
+  private final ReplicaUpkeep upkeep;
+  private final NodeListInquiry inquiry;
   private final ReplicaRepair repair;
   private final HostWarnings warnings;
 
@@ -181,7 +147,6 @@ public final class ReplicaHost implements AutoCloseable {
       Consumer<Throwable> fatal)
       throws IOException {
     this.settings = settings;
-    this.resources = resources;
     this.fatal = fatal;
     this.indexes =
         new NodeIndexes(
@@ -192,8 +157,7 @@ public final class ReplicaHost implements AutoCloseable {
     this.clocks = peers.clocks(clock, settings.dataId());
     // Before this node can lead: a wrong clock must not stamp a single entry.
     clocks.ask().join();
-    this.handOver = new HandOver(peers, answers);
-    this.damage = new DamageLog(settings.dataDirectory());
+    HandOver handOver = new HandOver(peers, answers);
     this.admission =
         new Admission(
             settings.inFlightBytesMax(),
@@ -249,7 +213,6 @@ public final class ReplicaHost implements AutoCloseable {
         this.repair = new ReplicaRepair(this::damagedCopies, peers, handOver, transfers, answers);
         CatalogFollower follower =
             new CatalogFollower(settings.members().self().nodeId(), partitions, log::groups);
-        follower.onFollowed(() -> handOverToFirsts(partitions.replicas()));
         this.stores =
             new StoreCatalog(
                 catalogReplica,
@@ -264,6 +227,19 @@ public final class ReplicaHost implements AutoCloseable {
                 settings.replaceAfter(),
                 settings.mergeAfter(),
                 clock::passed);
+        this.upkeep =
+            new ReplicaUpkeep(
+                settings,
+                resources,
+                admission,
+                log,
+                partitions,
+                catalogReplica,
+                stores,
+                handOver,
+                new DamageLog(settings.dataDirectory()));
+        follower.onFollowed(() -> upkeep.handOverToFirsts(partitions.replicas()));
+        this.inquiry = new NodeListInquiry(settings.members(), stores::image, answers);
         this.warnings =
             new HostWarnings(
                 admission, log, settings.logBacklogBytesMax(), partitions, stores, clock);
@@ -289,7 +265,7 @@ public final class ReplicaHost implements AutoCloseable {
    * @throws IOException if files are damaged; {@link #close} is still to be called
    */
   public void serve() throws IOException, InterruptedException {
-    sampleDisk();
+    upkeep.sampleDisk(logSpaceLow.get());
     awaitCatalog();
     clocks.takePart();
     // When all start at once, nobody could tell before.
@@ -329,89 +305,16 @@ public final class ReplicaHost implements AutoCloseable {
         // A member that knows an old address of this one cannot help it before it is told.
         look = Deadline.after(MAINTENANCE_MILLIS, TimeUnit.MILLISECONDS);
         clocks.look();
-        meetStranger();
+        inquiry.meetStranger();
       }
       if (tell.isExpired()) {
         tell = Deadline.after(WAITING_TOLD_SECONDS, TimeUnit.SECONDS);
         LOG.info(
             "waiting for a majority of the members {}; start the others", settings.members().all());
-        requireMember();
+        inquiry.requireMember();
       }
       TimeUnit.MILLISECONDS.sleep(CATALOG_RETRY_MILLIS);
     }
-  }
-
-  /**
-   * A node that was removed is in no group any more, so nobody else tells it.
-   *
-   * @throws IOException if the others say so
-   */
-  private void requireMember() throws IOException {
-    Members members = settings.members();
-    String self = members.self().nodeId();
-    boolean isGone =
-        askForNodes(List.of())
-            .filter(
-                told ->
-                    told.getNodesList().stream().noneMatch(node -> node.getNodeId().equals(self)))
-            .isPresent();
-    goneTold = isGone ? goneTold + 1 : 0;
-    boolean wasLeaving =
-        stores.image().nodes().getNodesList().stream()
-            .anyMatch(node -> node.getNodeId().equals(self) && node.getLeaving());
-    // Whoever answers may itself be behind for a moment.
-    if (isGone && (wasLeaving || goneTold > 1)) {
-      throw new IOException(
-          "node "
-              + self
-              + " was removed from the cluster. Delete its data directory; to add it again, start it"
-              + " with cluster.join and an empty one");
-    }
-  }
-
-  /**
-   * Learns who is in the cluster if a node has called that is not known here. It may have joined
-   * while this one was away, and lead the catalog by now. Then this node hears nothing of the
-   * catalog: it takes files from nodes that it knows, and from no others.
-   */
-  private void meetStranger() {
-    settings
-        .members()
-        .takeStranger()
-        .ifPresent(
-            stranger ->
-                answers.execute(
-                    () -> {
-                      LOG.debug("{} is not known here: asking who is in the cluster", stranger);
-                      // It may be the only one left.
-                      var _ = askForNodes(List.of(stranger));
-                    }));
-  }
-
-  /**
-   * Asks who is in the cluster, and takes note of nodes that have joined.
-   *
-   * @param more nodes to ask if none of those that are known answers
-   */
-  private Optional<JoinResponse> askForNodes(List<Member> more) {
-    Members members = settings.members();
-    ClusterNodes before = stores.image().nodes();
-    Optional<JoinResponse> answer =
-        JoinCall.askOnce(
-                Stream.concat(members.others().stream(), more.stream())
-                    .map(Member::grpcAddress)
-                    .toList(),
-                JoinRequest.getDefaultInstance())
-            .filter(told -> told.getClusterId().equals(members.clusterId()));
-    boolean isIn =
-        answer.stream()
-            .flatMap(told -> told.getNodesList().stream())
-            .anyMatch(node -> node.getNodeId().equals(members.self().nodeId()));
-    // Once the catalog tells of changes here, it knows better.
-    if (isIn && stores.image().nodes().equals(before)) {
-      members.recall(ClusterNodes.newBuilder().addAllNodes(answer.get().getNodesList()).build());
-    }
-    return answer;
   }
 
   private boolean isCurrent() throws InterruptedException {
@@ -540,41 +443,7 @@ public final class ReplicaHost implements AutoCloseable {
    * not be handed over is elected anew.
    */
   public void handOver() throws InterruptedException {
-    List<Replica> led = new ArrayList<>();
-    for (Replica replica : catalog().partitions()) {
-      boolean shared =
-          replica.partitionId() == PartitionHost.CATALOG_PARTITION
-              || partitions.isShared(replica.partitionId());
-      if (shared
-          && !settings.members().isAlone()
-          && replica.status().role() == PartitionStatus.Role.LEADER) {
-        led.add(replica);
-      }
-    }
-    List<CompletableFuture<Void>> transfers =
-        led.stream()
-            .map(
-                replica ->
-                    replica
-                        .transferLeader(Optional.empty())
-                        .exceptionally(
-                            error -> {
-                              LOG.info(
-                                  "partition {} is not handed over: {}",
-                                  replica.partitionId(),
-                                  error.getMessage());
-                              return null;
-                            }))
-            .toList();
-    try {
-      CompletableFuture.allOf(transfers.toArray(CompletableFuture<?>[]::new))
-          .get(HAND_OVER_MILLIS, TimeUnit.MILLISECONDS);
-    } catch (ExecutionException | TimeoutException e) {
-      LOG.info("not every leadership was handed over before the stop", e);
-    }
-    if (!led.isEmpty()) {
-      LOG.info("{} leaderships were handed over or will be elected", led.size());
-    }
+    upkeep.handOverAll();
   }
 
   /** By which entries are stamped, whatever this machine's shows. */
@@ -710,47 +579,15 @@ public final class ReplicaHost implements AutoCloseable {
 
   private void maintain() {
     try {
-      sampleDisk();
+      upkeep.sampleDisk(logSpaceLow.get());
       clocks.look();
-      meetStranger();
-      boolean isAllDue = isAllDue();
-      List<PartitionReplica> due = partitions.lookAfter(isAllDue);
-      for (PartitionReplica replica : due) {
-        flushIfAdvised(replica);
-        handOver.ifRoomLacks(replica, () -> partitions.otherHolders(replica.partitionId()));
-        damage.tell(replica, partitions.isShared(replica.partitionId()));
-      }
-      handOverToFirsts(due);
-      catalogReplica.replica().ifPresent(this::maintainCatalog);
-      if (isAllDue && !closed.get()) {
-        log.setUnattended(unattended());
-      }
+      inquiry.meetStranger();
+      List<PartitionReplica> due = upkeep.look(closed::get);
       repair.look();
       stores.lookAfter(due);
     } catch (IOException | RuntimeException e) {
       LOG.error("maintenance failed and will be tried again", e);
     }
-  }
-
-  /** Whether to look at partitions that nobody uses, too: now and then, or if it concerns them. */
-  @SuppressWarnings("ReferenceEquality") // The image is another one after each change.
-  private boolean isAllDue() {
-    CatalogImage present = stores.image();
-    long written = log.stats().writtenBytes();
-    boolean isDue =
-        ++looks >= LOOKS_PER_ROUND
-            || present != image
-            || written - writtenLogBytes
-                >= settings.engineOptions().flushLogBytes() / HELD_LOG_PARTS
-            || admission.nodeRefusal() != null
-            || partitions.disks().isAnyFull()
-            || resources.isMemoryShort();
-    if (isDue) {
-      looks = 0;
-      image = present;
-      writtenLogBytes = written;
-    }
-    return isDue;
   }
 
   /** The catalog has changed: what it asks for need not wait for the next maintenance. */
@@ -771,7 +608,7 @@ public final class ReplicaHost implements AutoCloseable {
       Optional<CatalogImage.Changed> changed = present.changedSince(followed);
       followed = present;
       // Before the choice of leaders changes here: only then is it seen as a change.
-      handOverToFirsts(
+      upkeep.handOverToFirsts(
           changed
               .map(known -> known.partitions().stream().flatMap(id -> partitions.find(id).stream()))
               .orElseGet(() -> partitions.replicas().stream())
@@ -780,83 +617,6 @@ public final class ReplicaHost implements AutoCloseable {
     } catch (RuntimeException e) {
       LOG.error("a change of the catalog is followed a little later", e);
     }
-  }
-
-  /** Has partitions led by the nodes that should lead them. */
-  private void handOverToFirsts(Collection<PartitionReplica> replicas) {
-    boolean isBalanced = stores.image().isBalanced();
-    for (PartitionReplica replica : replicas) {
-      long id = replica.partitionId();
-      handOver.toFirst(
-          replica,
-          isBalanced ? partitions.first(id) : Optional.empty(),
-          partitions.young().isYoung(id));
-    }
-  }
-
-  /** Partitions with something in the log of which no flush would relieve it. */
-  private Set<Long> unattended() {
-    Set<Long> ids = new HashSet<>(log.groups());
-    partitions.replicas().stream()
-        .filter(PartitionReplica::attendsLog)
-        .forEach(replica -> ids.remove(replica.partitionId()));
-    catalogReplica
-        .replica()
-        .filter(PartitionReplica::attendsLog)
-        .ifPresent(replica -> ids.remove(replica.partitionId()));
-    return ids;
-  }
-
-  /** Its few changes are flushed at once: without it nobody knows what the other files are. */
-  private void maintainCatalog(PartitionReplica replica) {
-    PartitionStatus status = replica.status();
-    if (replica.isServing()
-        && status.durable().position().index() < status.applied().position().index()) {
-      flush(replica);
-    }
-    flushIfAdvised(replica);
-    handOver.ifRoomLacks(replica, () -> settings.members().others());
-    damage.tell(replica, !settings.members().isAlone());
-  }
-
-  private void flushIfAdvised(PartitionReplica replica) {
-    replica.sample();
-    if (replica.flushAdvised()) {
-      flush(replica);
-    }
-  }
-
-  private void sampleDisk() throws IOException {
-    // The log tells of its own disk when it cannot grow.
-    FileSystem fileSystem = resources.fileSystem();
-    Path data = settings.dataDirectory();
-    long usable =
-        Math.min(fileSystem.usableBytes(data), fileSystem.usableBytes(data.resolve(PARTITIONS)));
-    partitions.disks().sample();
-    long logBytes = log.stats().logBytes();
-    admission.sampled(usable, logBytes, logSpaceLow.get());
-    long mayGrow = Math.max(0, settings.logBacklogBytesMax() - logBytes);
-    log.setDiskShort(
-        fileSystem.usableBytes(data.resolve(LOG_DIRECTORY))
-            < settings.diskReserveBytes() + mayGrow);
-  }
-
-  /** Flushes in the background unless a flush asked for here is still running. */
-  private void flush(Replica partition) {
-    long id = partition.partitionId();
-    if (!flushing.add(id)) {
-      return;
-    }
-    var _ =
-        partition
-            .flush()
-            .whenComplete(
-                (state, error) -> {
-                  flushing.remove(id);
-                  if (error != null) {
-                    LOG.warn("partition {} was not flushed", id, error);
-                  }
-                });
   }
 
   private void replicaFailed(Throwable cause) {
@@ -928,7 +688,7 @@ public final class ReplicaHost implements AutoCloseable {
       }
       List<Replica> toFlush = new ArrayList<>();
       pinning.forEach(id -> serving.partition(id).ifPresent(toFlush::add));
-      answers.execute(() -> toFlush.forEach(ReplicaHost.this::flush));
+      answers.execute(() -> toFlush.forEach(upkeep::flush));
     }
 
     @Override

@@ -23,8 +23,8 @@ import java.util.concurrent.Executor;
  * <p>The question travels as a pre-vote of term 0, which no candidate ever sends: its last log
  * index is the index asked about, the answer's term the newest one seen, and "granted" says that
  * the log ends there. With last log term 1 it asks whether the group runs here; "granted" says that
- * it does. With last log term 2 it asks for a {@link Rejoin.Proof}; "granted" says that the entry is
- * committed, in the answer's term.
+ * it does. With last log term 2 it asks for a {@link Rejoin.Proof}; "granted" says that the entry
+ * is committed, in the answer's term.
  */
 final class MemberProcessors {
 

@@ -1,0 +1,103 @@
+package io.tideline.server.catalog;
+
+import io.grpc.Deadline;
+import io.tideline.proto.internal.v1.CatalogChange;
+import io.tideline.proto.internal.v1.CatalogOutcome;
+import io.tideline.server.cluster.RoutedPartition;
+import io.tideline.server.command.Command;
+import io.tideline.server.command.CommandResult;
+import io.tideline.server.command.FormatException;
+import io.tideline.server.command.ProtoFormat;
+import io.tideline.server.replica.Freshness;
+import io.tideline.server.replica.ReadOutcome;
+import io.tideline.server.replica.WriteOutcome;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Partition 0's log as this node uses it, wherever it is led.
+ *
+ * <p>Threading: safe for many threads.
+ */
+final class CatalogLog {
+
+  private final CatalogReplica catalog;
+  private final RoutedPartition everywhere;
+
+  CatalogLog(CatalogReplica catalog, RoutedPartition everywhere) {
+    this.catalog = catalog;
+    this.everywhere = everywhere;
+  }
+
+  /** By a read of the catalog's own partition: what it shows is applied here by then. */
+  CompletableFuture<Boolean> current() {
+    return everywhere
+        .read(Freshness.LINEARIZABLE)
+        .thenApply(
+            outcome -> {
+              if (outcome instanceof ReadOutcome.Ready(var view)) {
+                view.close();
+                return true;
+              }
+              return false;
+            });
+  }
+
+  /**
+   * One change through partition 0's log, wherever it is led; this node's image shows it
+   * afterwards. Blocks.
+   */
+  WriteOutcome<Changed> change(CatalogChange.Builder change) throws InterruptedException {
+    try {
+      WriteOutcome<CommandResult> outcome =
+          everywhere.execute(new Command.ChangeCatalog(change.build().toByteArray())).get();
+      if (outcome instanceof WriteOutcome.Applied && catalog.leads()) {
+        // The others hear of it with the next message, up to a second later. This is one.
+        var _ = current();
+      } else if (outcome instanceof WriteOutcome.Applied && !isHere()) {
+        return new WriteOutcome.Unknown<>(
+            "the change was made, but this node has not applied it yet");
+      }
+      return switch (outcome) {
+        case WriteOutcome.Applied<CommandResult> applied ->
+            new WriteOutcome.Applied<>(
+                changed(((CommandResult.CatalogChanged) applied.result()).outcome()),
+                applied.position());
+        case WriteOutcome.Refused<CommandResult> refused ->
+            new WriteOutcome.Refused<>(refused.refusal());
+        case WriteOutcome.Unknown<CommandResult> unknown ->
+            new WriteOutcome.Unknown<>(unknown.why());
+      };
+    } catch (ExecutionException e) {
+      throw new IllegalStateException("a defect while changing the catalog", e.getCause());
+    } catch (FormatException e) {
+      return new WriteOutcome.Unknown<>("the catalog's answer is unreadable: " + e.getMessage());
+    }
+  }
+
+  private Changed changed(byte[] encoded) throws FormatException {
+    CatalogOutcome outcome = ProtoFormat.parse(CatalogOutcome.parser(), encoded, "the answer");
+    return new Changed(
+        outcome,
+        outcome.hasDone()
+            ? catalog
+                .image()
+                .find(outcome.getDone().getStoreId())
+                .map(store -> store.with(outcome.getDone()))
+            : Optional.empty());
+  }
+
+  /** Waits until this node's image shows what was changed so far. */
+  private boolean isHere() throws InterruptedException, ExecutionException {
+    Deadline deadline = Deadline.after(StoreCatalog.READY_SECONDS, TimeUnit.SECONDS);
+    while (!catalog.leads() && !current().get()) {
+      if (deadline.isExpired()) {
+        return false;
+      }
+      TimeUnit.MILLISECONDS.sleep(StoreCatalog.READY_RETRY_MILLIS);
+    }
+    return true;
+  }
+}

@@ -1,0 +1,110 @@
+package io.tideline.server.host;
+
+import io.tideline.manager.CatalogImage;
+import io.tideline.proto.internal.v1.ClusterNodes;
+import io.tideline.proto.internal.v1.JoinRequest;
+import io.tideline.proto.internal.v1.JoinResponse;
+import io.tideline.server.cluster.JoinCall;
+import io.tideline.server.cluster.Member;
+import io.tideline.server.cluster.Members;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks other nodes who is in the cluster, for as long as the catalog here cannot tell.
+ *
+ * <p>Threading: {@link #requireMember} by the thread that starts the node; the rest by any.
+ */
+final class NodeListInquiry {
+
+  private static final Logger LOG = LoggerFactory.getLogger(NodeListInquiry.class);
+
+  private final Members members;
+  private final Supplier<CatalogImage> image;
+  private final Executor answers;
+
+  /** How often in turn the others have said that this node is not in the cluster. */
+  private int goneTold;
+
+  NodeListInquiry(Members members, Supplier<CatalogImage> image, Executor answers) {
+    this.members = members;
+    this.image = image;
+    this.answers = answers;
+  }
+
+  /**
+   * A node that was removed is in no group any more, so nobody else tells it.
+   *
+   * @throws IOException if the others say so
+   */
+  void requireMember() throws IOException {
+    String self = members.self().nodeId();
+    boolean isGone =
+        askForNodes(List.of())
+            .filter(
+                told ->
+                    told.getNodesList().stream().noneMatch(node -> node.getNodeId().equals(self)))
+            .isPresent();
+    goneTold = isGone ? goneTold + 1 : 0;
+    boolean wasLeaving =
+        image.get().nodes().getNodesList().stream()
+            .anyMatch(node -> node.getNodeId().equals(self) && node.getLeaving());
+    // Whoever answers may itself be behind for a moment.
+    if (isGone && (wasLeaving || goneTold > 1)) {
+      throw new IOException(
+          "node "
+              + self
+              + " was removed from the cluster. Delete its data directory; to add it again, start it"
+              + " with cluster.join and an empty one");
+    }
+  }
+
+  /**
+   * Learns who is in the cluster if a node has called that is not known here. It may have joined
+   * while this one was away, and lead the catalog by now. Then this node hears nothing of the
+   * catalog: it takes files from nodes that it knows, and from no others.
+   */
+  void meetStranger() {
+    members
+        .takeStranger()
+        .ifPresent(
+            stranger ->
+                answers.execute(
+                    () -> {
+                      LOG.debug("{} is not known here: asking who is in the cluster", stranger);
+                      // It may be the only one left.
+                      var _ = askForNodes(List.of(stranger));
+                    }));
+  }
+
+  /**
+   * Asks who is in the cluster, and takes note of nodes that have joined.
+   *
+   * @param more nodes to ask if none of those that are known answers
+   */
+  private Optional<JoinResponse> askForNodes(List<Member> more) {
+    ClusterNodes before = image.get().nodes();
+    Optional<JoinResponse> answer =
+        JoinCall.askOnce(
+                Stream.concat(members.others().stream(), more.stream())
+                    .map(Member::grpcAddress)
+                    .toList(),
+                JoinRequest.getDefaultInstance())
+            .filter(told -> told.getClusterId().equals(members.clusterId()));
+    boolean isIn =
+        answer.stream()
+            .flatMap(told -> told.getNodesList().stream())
+            .anyMatch(node -> node.getNodeId().equals(members.self().nodeId()));
+    // Once the catalog tells of changes here, it knows better.
+    if (isIn && image.get().nodes().equals(before)) {
+      members.recall(ClusterNodes.newBuilder().addAllNodes(answer.get().getNodesList()).build());
+    }
+    return answer;
+  }
+}

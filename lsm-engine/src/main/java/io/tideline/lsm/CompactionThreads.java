@@ -56,14 +56,18 @@ final class CompactionThreads implements AutoCloseable {
 
   private final AtomicLong numbers = new AtomicLong();
   private final ThreadPoolExecutor executor;
+  private final EngineClock clock;
 
-  /** By {@link System#nanoTime}; written under this object's monitor. */
-  private volatile long pauseEnd = System.nanoTime();
+  /** By {@link EngineClock#nanos}; written under this object's monitor. */
+  private volatile long pauseEnd;
 
   /** No pause begins before. Guarded by this. */
-  private long nextPause = pauseEnd;
+  private long nextPause;
 
-  CompactionThreads(int threads, ThreadFactory factory) {
+  CompactionThreads(int threads, ThreadFactory factory, EngineClock clock) {
+    this.clock = clock;
+    pauseEnd = clock.nanos();
+    nextPause = pauseEnd;
     executor =
         new ThreadPoolExecutor(
             threads, threads, 0, TimeUnit.SECONDS, new PriorityBlockingQueue<>(), factory);
@@ -86,7 +90,7 @@ final class CompactionThreads implements AutoCloseable {
 
   /** As {@link EngineResources#pauseCompactions}. */
   synchronized void pause(long millis) {
-    long now = System.nanoTime();
+    long now = clock.nanos();
     if (now - nextPause >= 0) {
       long nanos = TimeUnit.MILLISECONDS.toNanos(millis);
       pauseEnd = now + nanos;
@@ -96,7 +100,7 @@ final class CompactionThreads implements AutoCloseable {
 
   private void awaitPauseEnd() {
     long end = pauseEnd;
-    for (long left; (left = end - System.nanoTime()) > 0; ) {
+    for (long left; (left = end - clock.nanos()) > 0; ) {
       LockSupport.parkNanos(left);
     }
   }

@@ -104,7 +104,7 @@ public final class EngineResources implements Closeable {
     this.tickMillis = tickMillis;
     flushThreads = Executors.newFixedThreadPool(FLUSH_THREADS, named("tideline-flush-"));
     this.compactionThreads =
-        new CompactionThreads(compactionThreads, named("tideline-compaction-"));
+        new CompactionThreads(compactionThreads, named("tideline-compaction-"), new EngineClock());
     ticker = Executors.newSingleThreadScheduledExecutor(named("tideline-engine-tick-"));
     tick = ticker.scheduleWithFixedDelay(this::tick, tickMillis, tickMillis, TimeUnit.MILLISECONDS);
   }

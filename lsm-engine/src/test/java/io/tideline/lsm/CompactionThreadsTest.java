@@ -11,7 +11,7 @@ class CompactionThreadsTest {
 
   @Test
   void aPauseHoldsJobsBackAndCannotBeMadeLonger() {
-    try (CompactionThreads threads = new CompactionThreads(1, Thread::new)) {
+    try (CompactionThreads threads = new CompactionThreads(1, Thread::new, new EngineClock())) {
       Duration pause = Duration.ofSeconds(1);
       long begun = System.nanoTime();
       threads.pause(pause.toMillis());

@@ -13,6 +13,7 @@ import io.tideline.server.cluster.Members;
 import io.tideline.server.partition.DamagedCopy;
 import io.tideline.server.partition.PartitionFailure;
 import io.tideline.server.partition.PartitionHost;
+import io.tideline.server.partition.ReplicaFailures;
 import io.tideline.server.replica.GroupMembers;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.PatientReads;
@@ -237,7 +238,7 @@ public final class CatalogReplica {
   public boolean isReady() throws IOException, InterruptedException {
     PartitionReplica here = running;
     try {
-      return here != null && PartitionHost.isReady(here);
+      return here != null && ReplicaFailures.isReady(here);
     } catch (IOException e) {
       if (running == here && !partitions.isOfOnePartition(e)) {
         throw e;
@@ -311,7 +312,7 @@ public final class CatalogReplica {
       PartitionReplica here = running;
       if (here != null) {
         running = null;
-        PartitionHost.closeQuietly(here);
+        ReplicaFailures.closeQuietly(here);
       }
     } finally {
       lock.unlock();

@@ -29,6 +29,7 @@ import io.tideline.server.partition.DamagedCopy;
 import io.tideline.server.partition.HandOver;
 import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.partition.PartitionHost;
+import io.tideline.server.partition.ReplicaFailures;
 import io.tideline.server.partition.ReplicaRepair;
 import io.tideline.server.raft.JRaftGroups;
 import io.tideline.server.replica.Admission;
@@ -620,7 +621,7 @@ public final class ReplicaHost implements AutoCloseable {
   }
 
   private void replicaFailed(Throwable cause) {
-    if (!PartitionHost.isOfOnePartition(cause, settings.disks(), settings.members().isAlone())) {
+    if (!ReplicaFailures.isOfOnePartition(cause, settings.disks(), settings.members().isAlone())) {
       fail(cause);
     }
   }

@@ -188,7 +188,7 @@ final class DiskMove {
     Path left = beside(directory, LEFT);
     fileSystem.rename(directory, left);
     Syncs.directory(fileSystem, parent(directory));
-    PartitionHost.deleteTree(fileSystem, left);
+    PartitionDisks.deleteTree(fileSystem, left);
   }
 
   private static Path parent(Path directory) {
@@ -207,7 +207,7 @@ final class DiskMove {
 
   private void delete(Path directory) throws IOException {
     if (fileSystem.exists(directory)) {
-      PartitionHost.deleteTree(fileSystem, directory);
+      PartitionDisks.deleteTree(fileSystem, directory);
     }
   }
 

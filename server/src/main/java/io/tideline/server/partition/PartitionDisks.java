@@ -6,6 +6,7 @@ import io.tideline.proto.internal.v1.Medium;
 import io.tideline.proto.v1.StorageType;
 import io.tideline.server.replica.DiskRoom;
 import java.io.IOException;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -97,7 +98,7 @@ public final class PartitionDisks {
       }
       for (String name : fileSystem.list(disk.directory())) {
         if (DiskMove.isLeftover(name)) {
-          PartitionHost.deleteTree(fileSystem, disk.directory().resolve(name));
+          deleteTree(fileSystem, disk.directory().resolve(name));
         }
       }
       for (long id : stored(disk)) {
@@ -300,5 +301,17 @@ public final class PartitionDisks {
   void forget(long partitionId) {
     places.remove(partitionId);
     shared.remove(partitionId);
+  }
+
+  static void deleteTree(FileSystem fileSystem, Path root) throws IOException {
+    for (String name : fileSystem.list(root)) {
+      Path child = root.resolve(name);
+      try {
+        fileSystem.delete(child);
+      } catch (DirectoryNotEmptyException e) {
+        deleteTree(fileSystem, child);
+      }
+    }
+    fileSystem.delete(root);
   }
 }

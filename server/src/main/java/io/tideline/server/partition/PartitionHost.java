@@ -14,27 +14,22 @@ import io.tideline.manager.ReplicaMove;
 import io.tideline.proto.internal.v1.MoveStage;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
-import io.tideline.server.command.Command;
-import io.tideline.server.command.CommandResult;
 import io.tideline.server.command.PartitionOptions;
 import io.tideline.server.command.TimelineStateMachine;
 import io.tideline.server.failpoint.Failpoint;
 import io.tideline.server.replica.EngineHome;
 import io.tideline.server.replica.ExpiryClock;
 import io.tideline.server.replica.GroupFailedException;
-import io.tideline.server.replica.GroupMembers;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.PatientReads;
 import io.tideline.server.replica.RaftGroup;
 import io.tideline.server.replica.Refusal;
 import io.tideline.server.replica.ReplicaContext;
 import io.tideline.server.replica.Successors;
-import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.search.index.NodeIndexes;
 import io.tideline.server.search.index.PartitionIndexes;
 import io.tideline.server.transfer.ArrivedSnapshot;
 import java.io.IOException;
-import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -70,44 +65,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class PartitionHost {
 
-  private record Running(
-      PartitionReplica replica,
-      TimelineStateMachine machine,
-      ExpiryClock expiry,
-      AtomicReference<PartitionMembers> placement,
-      AtomicReference<PartitionOptions> wanted,
-      AtomicBoolean settingOptions) {
-
-    /** On which nodes the replicas are, as the catalog has told last. */
-    PartitionMembers placed() {
-      return Objects.requireNonNull(placement.get());
-    }
-
-    /** Takes note of what a catalog says that may be older than one seen before. */
-    void place(PartitionMembers told) {
-      if (told.version() > placed().version()) {
-        replica.wake();
-      }
-      placement.accumulateAndGet(
-          told, (known, other) -> known.version() > other.version() ? known : other);
-    }
-
-    /** Takes note of what a catalog says that may be older than one seen before. */
-    void want(PartitionOptions options) {
-      wanted.accumulateAndGet(options, (known, told) -> known.isOutdatedBy(told) ? told : known);
-      replica.indexes().ifPresent(indexes -> indexes.want(options));
-      if (lacksOptions()) {
-        replica.wake();
-      }
-    }
-
-    /** Whether the partition is known to apply commands under other options than its store's. */
-    boolean lacksOptions() {
-      PartitionOptions store = Objects.requireNonNull(wanted.get());
-      return machine.options().map(options -> options.isOutdatedBy(store)).orElse(true);
-    }
-  }
-
   /** A partition whose own files were found damaged when it was to be opened. */
   private record Unopened(
       PartitionFailure failure, PartitionMembers placed, PartitionOptions options) {}
@@ -142,6 +99,7 @@ public final class PartitionHost {
   private final NodeIndexes nodeIndexes;
   private final ReplicaContext context;
   private final Members members;
+  private final Placements placements;
   private final ReentrantLock[] locks = new ReentrantLock[LOCKS];
   private final Map<Long, Running> running = new ConcurrentHashMap<>();
 
@@ -188,6 +146,7 @@ public final class PartitionHost {
     this.nodeIndexes = nodeIndexes;
     this.context = context;
     this.members = members;
+    this.placements = new Placements(members);
     this.young = new YoungPartitions(context.answers());
     Arrays.setAll(locks, i -> new ReentrantLock());
   }
@@ -213,7 +172,9 @@ public final class PartitionHost {
   /** Who has a replica of a partition that runs here, but for this node. */
   public List<Member> otherHolders(long partitionId) {
     Running partition = running.get(partitionId);
-    return partition == null ? List.of() : others(holders(partition.placed()));
+    return partition == null
+        ? List.of()
+        : placements.others(placements.holders(partition.placed()));
   }
 
   /**
@@ -230,27 +191,6 @@ public final class PartitionHost {
   /** The partitions that splits and merges have just made. */
   public YoungPartitions young() {
     return young;
-  }
-
-  /** The nodes that serve a replica. */
-  private List<Member> holders(PartitionMembers placed) {
-    return members.of(placed.nodes());
-  }
-
-  /** The same, and one whose replica leaves but may vote: the others may need it to be repaired. */
-  private List<Member> sources(PartitionMembers placed) {
-    List<Member> sources = new ArrayList<>(holders(placed));
-    ReplicaMove move = placed.move();
-    if (move != null && move.stage() == MoveStage.SERVING) {
-      members.byId(move.from()).ifPresent(sources::add);
-    } else if (move != null && !placed.isNewCopyWithoutVote()) {
-      members.byId(move.to()).ifPresent(sources::add);
-    }
-    return sources;
-  }
-
-  private List<Member> others(List<Member> holders) {
-    return holders.stream().filter(member -> !member.equals(members.self())).toList();
   }
 
   /** Whether a partition that runs here has replicas elsewhere too. */
@@ -300,7 +240,7 @@ public final class PartitionHost {
       }
     }
     due.forEach(partition -> partition.expiry().tick());
-    due.forEach(PartitionHost::keepOptions);
+    due.forEach(Running::keepOptions);
     return replicas(due);
   }
 
@@ -312,7 +252,7 @@ public final class PartitionHost {
   /** As {@link #failure}, of a partition that nobody else has. */
   public Optional<String> lostOnlyCopy(long partitionId) {
     return Optional.ofNullable(damaged.get(partitionId))
-        .filter(unopened -> sources(unopened.placed()).size() == 1)
+        .filter(unopened -> placements.sources(unopened.placed()).size() == 1)
         .map(unopened -> unopened.failure().message());
   }
 
@@ -322,26 +262,6 @@ public final class PartitionHost {
         .map(Unopened::failure)
         .sorted(Comparator.comparingLong(PartitionFailure::partitionId))
         .toList();
-  }
-
-  /**
-   * Gives a partition that this node leads the options its store has by now, if whoever altered
-   * them did not get that far. What this node knows may be out of date: then the partition keeps
-   * what it has.
-   */
-  private static void keepOptions(Running partition) {
-    if (partition.replica().leads()
-        && !partition.replica().isSplit()
-        && partition.lacksOptions()
-        && partition.settingOptions().compareAndSet(false, true)) {
-      PartitionOptions wanted = Objects.requireNonNull(partition.wanted().get());
-      // A refusal or an unknown outcome needs no care: the next round asks again.
-      var _ =
-          partition
-              .replica()
-              .write(List.of(new Command.SetOptions(wanted)), true)
-              .whenComplete((done, error) -> partition.settingOptions().set(false));
-    }
   }
 
   /** Which partition is where. */
@@ -407,7 +327,7 @@ public final class PartitionHost {
         partition.place(placed);
         partition.want(options);
         if (!isShared(partition)) {
-          setOptions(partition);
+          partition.setOptions();
         }
       }
     } finally {
@@ -433,7 +353,7 @@ public final class PartitionHost {
       if (stopping.isDone()) {
         throw new InterruptedException("the node stops");
       }
-      awaitReady(partition.replica());
+      ReplicaFailures.awaitReady(partition.replica());
       if (!isNew && partition.machine().options().isEmpty()) {
         // They come first, before the store lives: whatever it had is gone, and nobody has it.
         throw new CorruptionException(
@@ -442,12 +362,12 @@ public final class PartitionHost {
             "the only copy of the partition",
             "nothing: its files and its log are gone");
       }
-      setOptions(partition);
+      partition.setOptions();
       return partition;
     } catch (ExecutionException e) {
       throw new IllegalStateException("neither of the two fails", e);
     } catch (IOException | RuntimeException | InterruptedException e) {
-      closeQuietly(partition.replica());
+      ReplicaFailures.closeQuietly(partition.replica());
       throw e;
     }
   }
@@ -577,7 +497,7 @@ public final class PartitionHost {
         context.changes().split(ended, List.of(id));
         find(ended).ifPresent(PartitionReplica::endMerged);
       }
-      openSuccessor(id, merged.members(), options, election(merged));
+      openSuccessor(id, merged.members(), options, placements.election(merged));
     } finally {
       locked.forEach(ReentrantLock::unlock);
       succession.readLock().unlock();
@@ -644,7 +564,7 @@ public final class PartitionHost {
   private void awaitTurn(long partitionId) throws InterruptedException {
     List<Member> holders =
         Optional.ofNullable(running.get(partitionId))
-            .map(partition -> holders(partition.placed()))
+            .map(partition -> placements.holders(partition.placed()))
             .orElse(List.of());
     int turn = holders.indexOf(members.self());
     long waits = holders.size() * TURN_MILLIS / TURN_POLL_MILLIS;
@@ -704,16 +624,6 @@ public final class PartitionHost {
         .orElseThrow(() -> new IOException("partition " + partitionId + " does not run here"));
   }
 
-  /** The node that should lead the partition stands first, and the next one if that does not. */
-  private Optional<RaftGroup.FirstElection> election(PartitionDescriptor merged) {
-    String self = members.self().nodeId();
-    return switch (merged.replicas().indexOf(self)) {
-      case 0 -> Optional.of(new RaftGroup.FirstElection(self, 0));
-      case 1 -> Optional.of(new RaftGroup.FirstElection(self, SuccessorsHere.STAND_IN_MILLIS));
-      default -> Optional.empty();
-    };
-  }
-
   private Successors successors(
       long partitionId,
       AtomicReference<PartitionMembers> placement,
@@ -728,7 +638,9 @@ public final class PartitionHost {
         resources,
         id -> disks.beside(id, partitionId),
         () ->
-            holders(Objects.requireNonNull(placement.get())).stream().map(Member::nodeId).toList(),
+            placements.holders(Objects.requireNonNull(placement.get())).stream()
+                .map(Member::nodeId)
+                .toList(),
         id -> splitHere.accept(id),
         id -> refusesSealed.apply(id),
         (id, place, election) ->
@@ -759,7 +671,7 @@ public final class PartitionHost {
     PartitionReplica replica =
         PartitionReplica.open(
             partitionId,
-            groupMembers(placed),
+            placements.groupMembers(placed),
             isNew,
             home(partitionId, options.store().getTtlMs()).with(indexes),
             engine,
@@ -788,7 +700,7 @@ public final class PartitionHost {
     deleteUnfinished(files);
     if (resources.fileSystem().exists(files)) {
       LOG.info("partition {} was never begun here: it is copied from the others", partitionId);
-      deleteTree(resources.fileSystem(), files);
+      PartitionDisks.deleteTree(resources.fileSystem(), files);
     }
   }
 
@@ -796,42 +708,9 @@ public final class PartitionHost {
   private void deleteUnfinished(Path files) throws IOException {
     for (Path unfinished : MergedFiles.unfinished(files)) {
       if (resources.fileSystem().exists(unfinished)) {
-        deleteTree(resources.fileSystem(), unfinished);
+        PartitionDisks.deleteTree(resources.fileSystem(), unfinished);
       }
     }
-  }
-
-  private GroupMembers groupMembers(PartitionMembers placed) {
-    List<Member> voters = new ArrayList<>(holders(placed));
-    ReplicaMove move = placed.move();
-    boolean isComing = move != null && move.to().equals(members.self().nodeId());
-    boolean isOnly = placed.nodes().size() == 1;
-    if (move != null && move.stage() == MoveStage.SERVING && (isOnly || !isComing)) {
-      // The group may still count the copy that leaves. An only copy that lost its disk has to ask
-      // it, and must not elect itself.
-      members.byId(move.from()).ifPresent(voters::add);
-    } else if (move != null && move.stage() == MoveStage.CANCELLED && isOnly && !isComing) {
-      members.byId(move.to()).ifPresent(voters::add); // It may have a vote.
-    }
-    boolean isPair =
-        placed.nodes().size() == 2
-            && placed.isOn(members.self().nodeId())
-            && (move == null || placed.isNewCopyWithoutVote());
-    return new GroupMembers(
-        name(placed, members.self()),
-        voters.stream().map(voter -> voter(placed, voter)).toList(),
-        isPair);
-  }
-
-  /** Only the group's log may give a renewed copy a vote: empty, it would vote for anybody. */
-  private static GroupMembers.Name voter(PartitionMembers placed, Member member) {
-    return placed.renewing().contains(member.nodeId())
-        ? new GroupMembers.Name(member.nodeId(), GroupMembers.LOST_INCARNATION)
-        : name(placed, member);
-  }
-
-  private static GroupMembers.Name name(PartitionMembers placed, Member member) {
-    return new GroupMembers.Name(member.nodeId(), placed.incarnation(member.nodeId()));
   }
 
   /**
@@ -904,7 +783,7 @@ public final class PartitionHost {
                 + partitionId
                 + " cannot be opened: "
                 + e.getMessage()
-                + (sources(placed).size() > 1
+                + (placements.sources(placed).size() > 1
                     ? "; it is repaired from another replica"
                     : wayOut(partitionId, e)));
     damaged.put(partitionId, new Unopened(failure, placed, options));
@@ -929,7 +808,8 @@ public final class PartitionHost {
     running.forEach(
         (id, partition) -> {
           if (!partition.replica().isWell()) {
-            damagedCopy(id, partition.replica(), sources(partition.placed()), this::renew)
+            damagedCopy(
+                    id, partition.replica(), placements.sources(partition.placed()), this::renew)
                 .ifPresent(copies::add);
           }
         });
@@ -939,9 +819,9 @@ public final class PartitionHost {
                 copy(
                     id,
                     null,
-                    sources(unopened.placed()),
+                    placements.sources(unopened.placed()),
                     unopened.failure().place(),
-                    sources(unopened.placed()).size() > 1,
+                    placements.sources(unopened.placed()).size() > 1,
                     this::renew)));
     copies.sort(Comparator.comparingLong(DamagedCopy::partitionId));
     return copies;
@@ -959,41 +839,9 @@ public final class PartitionHost {
             .map(cause -> copy(id, replica, holders, cause.toString(), false, renewal));
   }
 
-  /**
-   * Damage in the files of one partition, a Raft node of it that cannot be mended, or an entry that
-   * cannot be applied stops that partition, which tells why and answers REPLICA_FAILED until {@link
-   * ReplicaRepair} has opened it again; whatever else stops a replica is of the node. So is all
-   * that stops a catalog which no other node has.
-   *
-   * @param root directory of all partitions
-   * @param isAlone whether there are no other nodes
-   */
-  public static boolean isOfOnePartition(Throwable cause, Path root, boolean isAlone) {
-    if (cause instanceof GroupFailedException group) {
-      return group.partitionId() != CATALOG_PARTITION || !isAlone;
-    }
-    Path ofCatalog = root.resolve(Long.toString(CATALOG_PARTITION));
-    return damage(cause)
-        .map(CorruptionException::file)
-        .filter(file -> file.startsWith(root))
-        .filter(file -> !file.startsWith(root.resolve(TRANSFER)))
-        .filter(file -> !file.startsWith(ofCatalog) || !isAlone)
-        .isPresent();
-  }
-
-  /** The same, of this node. */
+  /** As {@link ReplicaFailures#isOfOnePartition(Throwable, Path, boolean)}, of this node. */
   public boolean isOfOnePartition(Throwable cause) {
-    return isOfOnePartition(cause, disks.all(), members.isAlone());
-  }
-
-  /**
-   * The same.
-   *
-   * @param disks of partitions, the first with the catalog
-   */
-  public static boolean isOfOnePartition(
-      Throwable cause, List<PartitionDisks.Disk> disks, boolean isAlone) {
-    return disks.stream().anyMatch(disk -> isOfOnePartition(cause, disk.directory(), isAlone));
+    return ReplicaFailures.isOfOnePartition(cause, disks.all(), members.isAlone());
   }
 
   /** What is damaged in the files of a replica that runs, for people; empty for nothing. */
@@ -1001,7 +849,7 @@ public final class PartitionHost {
     Optional<String> stoppedOf =
         replica
             .failure()
-            .flatMap(PartitionHost::damage)
+            .flatMap(ReplicaFailures::damage)
             .filter(e -> e.file().startsWith(path(replica.partitionId())))
             .map(Throwable::getMessage);
     return stoppedOf.isPresent()
@@ -1020,7 +868,7 @@ public final class PartitionHost {
     String leader =
         Optional.ofNullable(replica).flatMap(PartitionReplica::leader).orElse("unknown");
     List<Member> others =
-        others(holders).stream()
+        placements.others(holders).stream()
             .sorted(Comparator.comparing(member -> !member.nodeId().equals(leader)))
             .toList();
     return new DamagedCopy(id, replica, path(id), others, what, needsFiles, renewal);
@@ -1053,7 +901,7 @@ public final class PartitionHost {
       }
       if (content != null) {
         content.requireUsable();
-      } else if (holders(placed).size() == 1) {
+      } else if (placements.holders(placed).size() == 1) {
         requireSpace(partitionId);
       }
       stop(partitionId);
@@ -1092,7 +940,7 @@ public final class PartitionHost {
     content.install();
     Path quarantine = path(partitionId).resolve(QUARANTINE);
     if (resources.fileSystem().exists(quarantine)) {
-      deleteTree(resources.fileSystem(), quarantine);
+      PartitionDisks.deleteTree(resources.fileSystem(), quarantine);
     }
   }
 
@@ -1105,71 +953,6 @@ public final class PartitionHost {
       // Whatever it is, the next attempt begins with a partition that is not open.
       noteDamaged(partitionId, placed, options, e);
     }
-  }
-
-  /**
-   * Whether a replica has found its place in the group.
-   *
-   * @throws IOException if it never will
-   */
-  public static boolean isReady(PartitionReplica replica) throws IOException, InterruptedException {
-    if (!replica.ready().isDone()) {
-      return false;
-    }
-    awaitReady(replica);
-    return true;
-  }
-
-  static void awaitReady(PartitionReplica replica) throws IOException, InterruptedException {
-    try {
-      replica.ready().get();
-    } catch (ExecutionException e) {
-      Optional<CorruptionException> damage = damage(e);
-      if (damage.isPresent()) {
-        throw damage.get();
-      }
-      if (e.getCause() instanceof GroupFailedException failed) {
-        throw failed;
-      }
-      throw new IOException(
-          "partition " + replica.partitionId() + " did not start: " + e.getCause(), e.getCause());
-    }
-  }
-
-  /** The damage behind a failure, if that is what it is. */
-  static Optional<CorruptionException> damage(Throwable failure) {
-    for (Throwable e = failure; e != null; e = e.getCause()) {
-      if (e instanceof CorruptionException damage) {
-        return Optional.of(damage);
-      }
-    }
-    return Optional.empty();
-  }
-
-  /** One that is sealed for a merge still lacks them on return. */
-  private static void setOptions(Running partition) throws IOException, InterruptedException {
-    if (!partition.lacksOptions() || isPastWrites(partition.replica())) {
-      return;
-    }
-    PartitionOptions options = Objects.requireNonNull(partition.wanted().get());
-    try {
-      WriteOutcome<List<CommandResult>> outcome =
-          partition.replica().write(List.of(new Command.SetOptions(options)), true).get();
-      if (!(outcome instanceof WriteOutcome.Applied) && !isPastWrites(partition.replica())) {
-        throw new IOException(
-            "partition "
-                + partition.replica().partitionId()
-                + " did not take its options: "
-                + outcome);
-      }
-    } catch (ExecutionException e) {
-      throw new IOException("a defect while setting options", e.getCause());
-    }
-  }
-
-  /** Whether others take its place, or will unless their merge is given up. */
-  private static boolean isPastWrites(PartitionReplica replica) {
-    return replica.isSplit() || replica.seal().isInForce();
   }
 
   /** Whether a replica that runs here has not taken the options its store has by now. */
@@ -1193,7 +976,7 @@ public final class PartitionHost {
     young.forget(partitionId);
     Running partition = running.remove(partitionId);
     if (partition != null) {
-      closeQuietly(partition.replica());
+      ReplicaFailures.closeQuietly(partition.replica());
     }
   }
 
@@ -1228,7 +1011,7 @@ public final class PartitionHost {
       }
       PartitionDisks.Disk place = disks.of(partitionId);
       if (fileSystem.exists(place.path(partitionId))) {
-        deleteTree(fileSystem, place.path(partitionId));
+        PartitionDisks.deleteTree(fileSystem, place.path(partitionId));
         fileSystem.syncDirectory(place.directory());
       }
       disks.forget(partitionId);
@@ -1262,29 +1045,8 @@ public final class PartitionHost {
     }
   }
 
-  static void deleteTree(FileSystem fileSystem, Path root) throws IOException {
-    for (String name : fileSystem.list(root)) {
-      Path child = root.resolve(name);
-      try {
-        fileSystem.delete(child);
-      } catch (DirectoryNotEmptyException e) {
-        deleteTree(fileSystem, child);
-      }
-    }
-    fileSystem.delete(root);
-  }
-
   /** Directory of a partition's engine. */
   public Path path(long partitionId) {
     return disks.path(partitionId);
-  }
-
-  public static void closeQuietly(PartitionReplica replica) {
-    try {
-      replica.close();
-    } catch (IOException | RuntimeException e) {
-      // What was acknowledged is in the log; the engine's files are recovered at the next start.
-      LOG.warn("partition {} did not close cleanly", replica.partitionId(), e);
-    }
   }
 }

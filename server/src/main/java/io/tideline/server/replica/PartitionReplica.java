@@ -35,7 +35,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -64,9 +63,6 @@ public final class PartitionReplica implements Replica, AutoCloseable {
 
   /** A full disk is noticed within a second; handing over takes some tens of milliseconds. */
   private static final long HAND_OVER_MILLIS = 500;
-
-  /** How long the group may take to count an entry that is applied; it takes microseconds. */
-  private static final long FLUSH_RETRY_MILLIS = 2;
 
   /** A member that is behind for so long does not just follow a busy leader. */
   private static final long BEHIND_MILLIS = 10_000;
@@ -104,13 +100,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   private final PartitionLoad load;
   private final Wakefulness wakefulness = new Wakefulness();
   private final AppliedWaiters waiters = new AppliedWaiters();
-  private final ReentrantLock flushLock = new ReentrantLock();
-
-  /** Guarded by {@link #flushLock}: the flush that was asked for last. */
-  private CompletableFuture<EngineState> lastFlush;
-
-  /** Guarded by {@link #flushLock}: whether that one has not begun yet. */
-  private boolean flushWaits;
+  private final ReplicaFlushes flushes;
 
   private volatile long term;
   private volatile long replayedEntries;
@@ -151,7 +141,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     this.partitionId = partitionId;
     this.home = home;
     this.engine = new EngineSlot(home, opened);
-    this.lastFlush = CompletableFuture.completedFuture(opened.durableState());
+
     this.stateMachine = stateMachine;
     this.successors = successors;
     this.load =
@@ -176,6 +166,8 @@ public final class PartitionReplica implements Replica, AutoCloseable {
       engine.indexes().ifPresent(PartitionIndexes::detach);
       throw e;
     }
+    this.flushes =
+        new ReplicaFlushes(partitionId, engine, group, this::isServing, context.answers());
     joined.complete(group);
     this.reads =
         new ReplicaReads(
@@ -678,67 +670,15 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     }
   }
 
-  /**
-   * One flush is under way at a time and one waits for it, which is that of all who ask meanwhile:
-   * a full disk may hold it up for hours, and each of them would ask the group again and again.
-   */
   @Override
   public CompletableFuture<EngineState> flush() {
-    flushLock.lock();
-    try {
-      if (!flushWaits) {
-        flushWaits = true;
-        lastFlush =
-            lastFlush
-                .exceptionally(error -> engine.get().durableState())
-                .thenComposeAsync(ended -> beginFlush(), context.answers());
-      }
-      return lastFlush.copy();
-    } finally {
-      flushLock.unlock();
-    }
+    return flushes.flush();
   }
 
   @Override
   public CompletableFuture<EngineState> flushAndCutLog() {
     group.cutLogAtNextSnapshot();
     return flush();
-  }
-
-  private CompletableFuture<EngineState> beginFlush() {
-    flushLock.lock();
-    try {
-      flushWaits = false;
-    } finally {
-      flushLock.unlock();
-    }
-    return flushThrough(engine.get().appliedState().position().index());
-  }
-
-  /**
-   * The group takes its word for it that nothing was applied since the last flush, and counts an
-   * entry as applied only some time after it was acknowledged: so it is asked again until the
-   * entries due are flushed.
-   */
-  private CompletableFuture<EngineState> flushThrough(long dueIndex) {
-    return group
-        .snapshot()
-        .thenCompose(
-            flushed -> {
-              EngineState durable = engine.get().durableState();
-              if (durable.position().index() >= dueIndex) {
-                return CompletableFuture.completedFuture(durable);
-              }
-              if (failure.get() != null || closing) {
-                return CompletableFuture.failedFuture(
-                    new IOException("partition " + partitionId + " was stopped while flushed"));
-              }
-              return CompletableFuture.runAsync(
-                      () -> {},
-                      CompletableFuture.delayedExecutor(
-                          FLUSH_RETRY_MILLIS, TimeUnit.MILLISECONDS, context.answers()))
-                  .thenCompose(waited -> flushThrough(dueIndex));
-            });
   }
 
   /**

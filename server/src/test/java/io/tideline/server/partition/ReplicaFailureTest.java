@@ -18,7 +18,7 @@ class ReplicaFailureTest {
     assertThat(isOfOnePartition(new GroupFailedException(5, "in error", null))).isTrue();
     GroupFailedException ofCatalog = new GroupFailedException(0, "in error", null);
     assertThat(isOfOnePartition(ofCatalog)).as("others have the catalog too").isTrue();
-    assertThat(PartitionHost.isOfOnePartition(ofCatalog, ROOT, true)).isFalse();
+    assertThat(ReplicaFailures.isOfOnePartition(ofCatalog, ROOT, true)).isFalse();
   }
 
   @Test
@@ -28,7 +28,7 @@ class ReplicaFailureTest {
     assertThat(isOfOnePartition(damage(ROOT.resolve("0/MANIFEST"))))
         .as("others have the catalog too")
         .isTrue();
-    assertThat(PartitionHost.isOfOnePartition(damage(ROOT.resolve("0/MANIFEST")), ROOT, true))
+    assertThat(ReplicaFailures.isOfOnePartition(damage(ROOT.resolve("0/MANIFEST")), ROOT, true))
         .isFalse();
     assertThat(isOfOnePartition(damage(Path.of("data", "log", "1.log")))).isFalse();
   }
@@ -40,7 +40,7 @@ class ReplicaFailureTest {
   }
 
   private static boolean isOfOnePartition(Throwable cause) {
-    return PartitionHost.isOfOnePartition(cause, ROOT, false);
+    return ReplicaFailures.isOfOnePartition(cause, ROOT, false);
   }
 
   private static CorruptionException damage(Path file) {

@@ -13,7 +13,9 @@ import io.tideline.server.replica.WriteOutcome;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -87,6 +89,35 @@ class NewDiskTest {
     cluster.stop(WIPED);
     rows.write(DOWN, "a");
     rows.assertAllThere(DOWN);
+  }
+
+  /** The lost member needs a snapshot, too, and would turn each one down. */
+  @Test
+  void theLostMemberDoesNotKeepSnapshotsFromTheNewOne() throws Exception {
+    for (String node : List.of("n4", "n5")) {
+      change(() -> cluster.host(0).catalog().drain(node, true));
+    }
+    Map<Long, WrittenRows> stores = new HashMap<>();
+    for (int i = 0; i < 8; i++) {
+      WrittenRows store = new WrittenRows(cluster, "s" + i);
+      stores.put(store.create(), store);
+    }
+    cluster.stop(WIPED);
+    cluster.wipe(WIPED);
+    for (int round = 0; round < 3; round++) {
+      for (Map.Entry<Long, WrittenRows> store : stores.entrySet()) {
+        store.getValue().write(0, "a");
+        for (int node : List.of(0, 2)) {
+          replica(node, store.getKey()).flushAndCutLog().get(30, TimeUnit.SECONDS);
+        }
+      }
+    }
+
+    cluster.start(WIPED);
+    for (Map.Entry<Long, WrittenRows> store : stores.entrySet()) {
+      awaitVote(WIPED, store.getKey());
+      store.getValue().assertAllThere(WIPED);
+    }
   }
 
   /** As long as the others are no majority, nothing comes of it. */

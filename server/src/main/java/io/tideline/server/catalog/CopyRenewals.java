@@ -39,11 +39,14 @@ final class CopyRenewals {
   void step(PartitionMembers members, PartitionReplica leader) throws InterruptedException {
     ReplicaMove move = members.move();
     for (String node : members.renewing()) {
+      GroupMembers.Name coming = new GroupMembers.Name(node, members.incarnation(node));
+      GroupMembers.Name earlier = new GroupMembers.Name(node, coming.incarnation() - 1);
+      leader.abandonMember(earlier);
       if (move != null && move.from().equals(node)) {
         continue; // The move takes all members of that node out.
       }
       try {
-        step(new GroupMembers.Name(node, members.incarnation(node)), leader);
+        step(earlier, coming, leader);
       } catch (IOException e) {
         // A move beside it must go on: it may bring the majority that is missing.
         LOG.warn(
@@ -56,9 +59,9 @@ final class CopyRenewals {
     }
   }
 
-  private void step(GroupMembers.Name coming, PartitionReplica leader)
+  private void step(GroupMembers.Name earlier, GroupMembers.Name coming, PartitionReplica leader)
       throws IOException, InterruptedException {
-    GroupMembers.Name earlier = new GroupMembers.Name(coming.nodeId(), coming.incarnation() - 1);
+
     Replacement stage = leader.replaceMember(earlier, coming, false);
     if (stage == Replacement.COPIED) {
       stage = leader.replaceMember(earlier, coming, true);

@@ -1,10 +1,14 @@
 package io.tideline.server.catalog;
 
+import com.google.common.util.concurrent.RateLimiter;
+import io.tideline.manager.PartitionDescriptor;
 import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.NewDisk;
 import io.tideline.proto.internal.v1.NodeDisk;
 import io.tideline.server.partition.PartitionHost;
+import io.tideline.server.replica.WriteOutcome;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,6 +21,9 @@ import org.slf4j.LoggerFactory;
  */
 final class OwnDisk {
 
+  /** It is tried ten times a second. */
+  private static final double WARNINGS_PER_SECOND = 0.1;
+
   private static final Logger LOG = LoggerFactory.getLogger(OwnDisk.class);
 
   private final StoreCatalog catalog;
@@ -24,6 +31,7 @@ final class OwnDisk {
   private final String nodeId;
   private final String dataId;
   private final AtomicBoolean telling = new AtomicBoolean();
+  private final RateLimiter warnings = RateLimiter.create(WARNINGS_PER_SECOND);
 
   /**
    * @param dataId names this node's data; empty if it has no name, and nothing is told
@@ -46,7 +54,8 @@ final class OwnDisk {
       throw new IOException(
           "the data of node %s is an old copy: it has run on another disk since (data id %s, here %s)."
                   .formatted(nodeId, known, dataId)
-              + " Start it on that disk, or in an empty data directory");
+              + " Start it on that disk, or in an empty data directory"
+              + onlyCopies());
     }
     tell(known);
     if (!catalog.stored().diskOf(nodeId).equals(dataId)) {
@@ -61,6 +70,20 @@ final class OwnDisk {
         renewing,
         catalog.stored().on(nodeId).size());
     return true;
+  }
+
+  /** A warning, if the old data has what nobody else has. */
+  private String onlyCopies() throws IOException {
+    List<Long> here = partitions.stored();
+    List<Long> only =
+        catalog.stored().on(nodeId).stream()
+            .filter(partitions::isOnlyCopy)
+            .map(PartitionDescriptor::partitionId)
+            .filter(here::contains)
+            .toList();
+    return only.isEmpty()
+        ? ""
+        : ". Keep these files: they may be all there is of partitions " + only;
   }
 
   /** Whether the catalog knows of no disk of this node yet. Cheap. */
@@ -81,12 +104,15 @@ final class OwnDisk {
 
   private void tell(String replaces) throws InterruptedException {
     // Whatever the answer is, the image shows whether to try again.
-    var _ =
+    WriteOutcome<Changed> outcome =
         catalog.change(
             CatalogChange.newBuilder()
                 .setNewDisk(
                     NewDisk.newBuilder()
                         .setDisk(NodeDisk.newBuilder().setNodeId(nodeId).setDataId(dataId))
                         .setReplaces(replaces)));
+    if (!(outcome instanceof WriteOutcome.Applied) && warnings.tryAcquire()) {
+      LOG.warn("the catalog has not taken note of this node's disk yet: {}", outcome);
+    }
   }
 }

@@ -477,8 +477,8 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
     }
     if (self.equals(out)) {
       // The new copy gets its vote first, so that writers wait for one hand-over and not for two.
-      // Not beside two: if it stopped then, neither it nor this one could be taken out again.
-      if (in == null || members.size() == 2) {
+      // Not where no loss is borne: if it stopped then, neither it nor this one could be taken out.
+      if (in == null || members.size() == 2 || bearsNoLoss(node, members)) {
         Failpoint.MOVE_HANDING_OVER.pass();
         // They wait for less than if it led to its last moment.
         await(transferLeader(in == null ? heir(node, coming) : Optional.empty()));
@@ -500,6 +500,15 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
     requireMajority(node, next, in == null ? List.of() : List.of(in));
     change(done -> node.changePeers(next, done));
     return self.equals(out) ? Replacement.COPIED : Replacement.REPLACED;
+  }
+
+  /** Whether there are several voters, and just a majority of them answers. */
+  private boolean bearsNoLoss(MemberNode node, Configuration members) throws IOException {
+    try {
+      return members.size() > 1 && 2 * node.listAlivePeers().size() <= members.size() + 1;
+    } catch (IllegalStateException e) {
+      throw new IOException(name() + " is not led by this node", e);
+    }
   }
 
   /** The new copy if it keeps up, for writers wait until it has all; else empty, for any other. */
@@ -608,6 +617,12 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
         .filter(peer -> !voters.contains(peer.getIp()) && !peer.equals(self))
         .limit(Math.max(0, next.size() - voters.size()))
         .toList();
+  }
+
+  @Override
+  public void abandon(GroupMembers.Name lost) {
+    Incarnation now = running;
+    Membership.upTo(lost, now.node().members()).forEach(now.client()::abandon);
   }
 
   @Override

@@ -147,6 +147,14 @@ final class SharedClient implements RpcClient, PeerLinks.Listener {
     withholdsVotes = whether;
   }
 
+  /** Has the node, while it leads in this term, send nothing more to a member. */
+  void abandon(PeerId lost) {
+    ReplicatorGroup group = listener;
+    if (group != null) {
+      group.stopReplicator(lost);
+    }
+  }
+
   /** Has what is sent from now on looked at. */
   void sending(Sending by) {
     sending = by;

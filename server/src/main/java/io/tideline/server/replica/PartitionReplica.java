@@ -454,6 +454,11 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     return group.voters();
   }
 
+  /** As {@link RaftGroup#abandon}. */
+  public void abandonMember(GroupMembers.Name lost) {
+    group.abandon(lost);
+  }
+
   /** As {@link RaftGroup#giveUp}. */
   public boolean giveUpMember(GroupMembers.Name coming) throws IOException, InterruptedException {
     return group.giveUp(coming);

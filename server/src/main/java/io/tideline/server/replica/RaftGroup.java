@@ -142,6 +142,13 @@ public interface RaftGroup extends AutoCloseable {
       throws IOException, InterruptedException;
 
   /**
+   * Has a leader send nothing more to a member that is lost for good, nor to earlier ones of its
+   * node. Their node answers, so they would be offered snapshots all the time, and keep a new
+   * member from getting one.
+   */
+  void abandon(GroupMembers.Name lost);
+
+  /**
    * Has a member that does not vote leave the group. Blocks.
    *
    * @return false if it votes by now, so that it stays

@@ -124,6 +124,9 @@ public final class FakeGroup implements RaftGroup {
   }
 
   @Override
+  public void abandon(GroupMembers.Name lost) {}
+
+  @Override
   public boolean giveUp(GroupMembers.Name coming) {
     return true;
   }

@@ -64,6 +64,11 @@ final class Clauses {
     }
   }
 
+  /** Conditions, words and values. */
+  int count() {
+    return count;
+  }
+
   /** What the compiled query takes. */
   long heapBytes() {
     return automataBytes + ((long) count * CLAUSE_BYTES);

@@ -107,7 +107,8 @@ public final class CompiledSearch {
     PartitionResult.Builder result =
         PartitionResult.newBuilder().setPosition(index.rows().state().position().index());
     try {
-      TimedSearcher searcher = new TimedSearcher(index.reader(), walksTerms, isOver);
+      TimedSearcher searcher =
+          new TimedSearcher(index.reader(), walksTerms, clauses.count(), isOver);
       searcher.requireTime();
       Query scoped = scoped(index, timelines);
       if (plan.hasGroups()) {

@@ -24,8 +24,8 @@ import org.apache.lucene.util.LongsRef;
 final class GroupCollector extends SimpleCollector
     implements CollectorManager<GroupCollector, Groups> {
 
-  /** After so many values the clock is read: about a tenth of a millisecond. */
-  private static final int VALUES_PER_LOOK = 1 << 12;
+  /** After so many values the clock is read: half a millisecond if each is a text to look up. */
+  private static final int VALUES_PER_LOOK = 1 << 9;
 
   private final Grouping grouping;
   private final Groups groups;

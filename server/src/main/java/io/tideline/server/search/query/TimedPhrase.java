@@ -16,8 +16,8 @@ import org.apache.lucene.search.Weight;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A phrase that looks at the searcher's timeout before each document. Lucene looks only after
- * hundreds, and a long phrase in a long text of few words takes up to a second for each.
+ * A phrase that looks at the searcher's timeout before each document. The searcher looks only after
+ * thousands, and a long phrase in a long text of few words takes up to a second for each.
  */
 final class TimedPhrase extends Query {
 

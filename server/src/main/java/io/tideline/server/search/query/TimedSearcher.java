@@ -6,14 +6,21 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.lucene.index.DirectoryReader;
 import org.apache.lucene.index.ExitableDirectoryReader;
+import org.apache.lucene.index.LeafReaderContext;
 import org.apache.lucene.search.BooleanClause;
+import org.apache.lucene.search.BulkScorer;
+import org.apache.lucene.search.CollectionTerminatedException;
 import org.apache.lucene.search.Collector;
 import org.apache.lucene.search.CollectorManager;
 import org.apache.lucene.search.IndexSearcher;
+import org.apache.lucene.search.LeafCollector;
 import org.apache.lucene.search.MatchAllDocsQuery;
 import org.apache.lucene.search.Query;
 import org.apache.lucene.search.QueryVisitor;
+import org.apache.lucene.search.Weight;
+import org.apache.lucene.util.Bits;
 import org.apache.lucene.util.automaton.ByteRunAutomaton;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Searches until time is up, then throws {@link ExitableDirectoryReader.ExitingReaderException}:
@@ -23,20 +30,35 @@ import org.apache.lucene.util.automaton.ByteRunAutomaton;
  */
 final class TimedSearcher {
 
+  /**
+   * Documents between two looks at the time: the window in which Lucene scores. Its own steps grow
+   * without a bound, to a third of a segment.
+   */
+  static final int STEP_DOCUMENTS_MAX = 4_096;
+
+  /** With fewer, beginning a step would be much of its work. */
+  private static final int STEP_DOCUMENTS_MIN = 256;
+
+  /** Documents times clauses of a step, within those bounds: a fraction of a millisecond. */
+  private static final int STEP_WORK = 8 * STEP_DOCUMENTS_MAX;
+
   private final IndexSearcher searcher;
   private final BooleanSupplier isOver;
+  private final int stepDocuments;
 
   /**
    * @param walksTerms whether the query may walk through many terms before it finds a document. The
-   *     searcher's own timeout does not stop that, and the reader that does costs every look-up
+   *     searcher's own steps do not stop that, and the reader that does costs every look-up
+   * @param clauses of the query, at least 1
    */
-  TimedSearcher(DirectoryReader reader, boolean walksTerms, BooleanSupplier isOver)
+  TimedSearcher(DirectoryReader reader, boolean walksTerms, int clauses, BooleanSupplier isOver)
       throws IOException {
     this.isOver = isOver;
+    this.stepDocuments = Math.clamp(STEP_WORK / clauses, STEP_DOCUMENTS_MIN, STEP_DOCUMENTS_MAX);
     this.searcher =
-        new IndexSearcher(
+        new SteppingSearcher(
             walksTerms ? ExitableDirectoryReader.wrap(reader, isOver::getAsBoolean) : reader);
-    searcher.setTimeout(isOver::getAsBoolean);
+    searcher.setTimeout(isOver::getAsBoolean); // For TimedPhrase.
     // Segments change with each refresh, and the cache would be memory that nobody counts.
     searcher.setQueryCache(null);
   }
@@ -79,12 +101,49 @@ final class TimedSearcher {
   }
 
   void requireTime() {
-    if (searcher.timedOut() || isOver.getAsBoolean()) {
+    if (isOver.getAsBoolean()) {
       throw timeIsUp();
     }
   }
 
   static RuntimeException timeIsUp() {
     return new ExitableDirectoryReader.ExitingReaderException("time is up");
+  }
+
+  private final class SteppingSearcher extends IndexSearcher {
+    SteppingSearcher(DirectoryReader reader) {
+      super(reader);
+    }
+
+    @Override
+    protected void searchLeaf(
+        LeafReaderContext leaf, int first, int end, Weight weight, Collector collector)
+        throws IOException {
+      LeafCollector hits;
+      try {
+        hits = collector.getLeafCollector(leaf);
+      } catch (CollectionTerminatedException needsNoneOfThem) {
+        return;
+      }
+      BulkScorer scorer = weight.bulkScorer(leaf);
+      if (scorer != null) {
+        score(scorer, hits, leaf.reader().getLiveDocs(), first, end);
+      }
+      hits.finish();
+    }
+
+    private void score(
+        BulkScorer scorer, LeafCollector hits, @Nullable Bits live, int first, int end)
+        throws IOException {
+      try {
+        for (int next = first; next < end; ) {
+          requireTime();
+          int stepEnd = (int) Math.min(end, (next / stepDocuments + 1L) * stepDocuments);
+          next = scorer.score(hits, live, next, stepEnd);
+        }
+      } catch (CollectionTerminatedException hasEnough) {
+        // How a collector says that the rest of a sorted segment is of no use.
+      }
+    }
   }
 }

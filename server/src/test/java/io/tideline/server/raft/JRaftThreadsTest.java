@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.alipay.sofa.jraft.JRaftUtils;
 import com.alipay.sofa.jraft.Node;
+import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.util.NamedThreadFactory;
 import java.io.IOException;
 import java.util.Objects;
@@ -37,7 +38,20 @@ final class JRaftThreadsTest {
         .isInstanceOf(IllegalStateException.class);
   }
 
-  /** A new version of JRaft may change the class that ours replaces. */
+  /** By reflection: the compiler warns of the class, and no annotation stops that. */
+  @Test
+  void jraftLeavesSigusr2ToTheJvm() throws Exception {
+    JRaftProcess.initialize();
+    Class.forName(NodeImpl.class.getName());
+    Class<?> signal = Class.forName("sun.misc.Signal");
+    Object usr2 = signal.getConstructor(String.class).newInstance("USR2");
+
+    assertThatThrownBy(() -> signal.getMethod("raise", signal).invoke(null, usr2))
+        .cause()
+        .hasMessageContaining("Unhandled signal");
+  }
+
+  /** A new version of JRaft may change the classes that ours replace. */
   @Test
   void theReplacedClassIsThatOfTheVersionWeReplacedItFor() throws IOException {
     String jar = Node.class.getProtectionDomain().getCodeSource().getLocation().getPath();

@@ -1,7 +1,8 @@
 /**
- * Tideline replaces one class of this JRaft package: {@link
- * com.alipay.sofa.jraft.util.NamedThreadFactory}. All other classes come from jraft-core. Describe
- * every addition in docs/replication.md.
+ * Tideline replaces two classes of this JRaft package: {@link
+ * com.alipay.sofa.jraft.util.NamedThreadFactory} and {@link
+ * com.alipay.sofa.jraft.util.SignalHelper}. All other classes come from jraft-core. Describe every
+ * addition in docs/replication.md.
  */
 @NullMarked
 package com.alipay.sofa.jraft.util;

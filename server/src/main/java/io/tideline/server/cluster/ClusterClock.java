@@ -53,6 +53,9 @@ public final class ClusterClock implements InstantSource {
   public static final LongSupplier MONOTONIC_MILLIS =
       () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
 
+  /** For those below a millisecond. */
+  public static final LongSupplier MONOTONIC_NANOS = System::nanoTime;
+
   private static final Logger LOG = LoggerFactory.getLogger(ClusterClock.class);
 
   private final InstantSource machine;

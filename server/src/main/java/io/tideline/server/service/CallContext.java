@@ -79,6 +79,9 @@ final class CallContext {
   private volatile boolean isLong;
   private volatile boolean isEnded;
 
+  /** Shared with its parts; null if it has never had one. */
+  private volatile RightOfWay.@Nullable Claim claim;
+
   /**
    * @param callerDeadline null if the caller set none
    * @param waitMillisMax longest wait for a partition, whatever the caller allows
@@ -138,7 +141,22 @@ final class CallContext {
   Part part(long millisMax) {
     endHeavyWork();
     Deadline end = Deadline.after(Math.min(millisMax, millisLeft()), TimeUnit.MILLISECONDS);
-    return new Part(new CallContext(end, waitMillisMax, memory, forwarded));
+    CallContext part = new CallContext(end, waitMillisMax, memory, forwarded);
+    part.claim = claim;
+    return new Part(part);
+  }
+
+  /** Has long searches give way to this call, until {@link #giveUpRightOfWay}. */
+  void claim(RightOfWay rightOfWay) {
+    claim = rightOfWay.claim();
+  }
+
+  /** That of the whole call. Any thread; safe to call again. */
+  void giveUpRightOfWay() {
+    RightOfWay.Claim held = claim;
+    if (held != null) {
+      held.giveUp();
+    }
   }
 
   /** Whether nobody waits for its answer any more. Any thread. */

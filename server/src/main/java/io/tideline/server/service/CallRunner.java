@@ -11,11 +11,13 @@ import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.grpc.Context;
+import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.metrics.RpcMetrics;
@@ -23,8 +25,11 @@ import io.tideline.server.service.Marshallers.Reply;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.net.SocketAddress;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: gRPC calls back on virtual threads, so handlers may block. Only the beginning and
  * the end of a call ({@link CallThreads}) and its refusal for want of memory ({@link
- * InboundBudget}) run on Netty's event loop.
+ * InboundBudget}) run on Netty's event loop. {@link LateRefusals} are told by a timer.
  */
 public final class CallRunner {
 
@@ -113,6 +118,13 @@ public final class CallRunner {
   /** What streams have sent and their callers have not taken: it waits in Netty's memory. */
   private final AtomicLong untakenBytes = new AtomicLong();
 
+  private final LateRefusals lateRefusals = new LateRefusals(ClusterClock.MONOTONIC_MILLIS);
+  private final RightOfWay rightOfWay =
+      new RightOfWay(
+          Runtime.getRuntime().availableProcessors(),
+          ClusterClock.MONOTONIC_NANOS,
+          LockSupport::parkNanos);
+
   /** Set once, when the node begins to stop: later calls are refused, running ones end. */
   private volatile boolean stopping;
 
@@ -135,18 +147,28 @@ public final class CallRunner {
     return memory;
   }
 
+  /** That of the unary calls. */
+  RightOfWay rightOfWay() {
+    return rightOfWay;
+  }
+
   /** Bytes that callers of streams have not taken yet. */
   long untakenBytes() {
     return untakenBytes.get();
   }
 
-  /** Registers the metrics of streams. */
+  /** Registers the metrics of streams and of late refusals. */
   public void bindTo(NodeMetrics metrics) {
     metrics.gauge(
         "tideline.tails.untaken",
         "Bytes sent to tails whose readers have not taken them yet",
         "bytes",
         this::untakenBytes);
+    metrics.gauge(
+        "tideline.search.late.refusals",
+        "Refusals of searches that are held back, for their caller keeps sending wrong ones",
+        "",
+        lateRefusals::waiting);
   }
 
   /** Refuses calls until {@link #started}; before the port opens. */
@@ -162,14 +184,16 @@ public final class CallRunner {
   /** Refuses calls that arrive from now on. */
   public void stopAccepting() {
     stopping = true;
+    lateRefusals.close();
   }
 
   /**
    * @param isRepeatable whether a request that was refused for want of a leader has done nothing,
    *     and may be handled again; see {@link CallContext#waitsOut}
+   * @param refusesLate as {@link LateRefusals} says
    */
   <Q extends Message> ServerCallHandler<InputStream, InputStream> unary(
-      String method, Q prototype, Handler<Q> handler, boolean isRepeatable) {
+      String method, Q prototype, Handler<Q> handler, boolean isRepeatable, boolean refusesLate) {
     ObjectSize objects = ObjectSize.of(prototype.getDescriptorForType());
     return (call, headers) -> {
       // Two, so that a second message is seen and refused rather than waited for.
@@ -181,12 +205,13 @@ public final class CallRunner {
               objects,
               handler,
               isRepeatable,
+              refusesLate,
               call,
               headers.containsKey(PeerCalls.FORWARDED_BY),
               entryBytesMax(headers));
       InboundBudget.Arriving arriving = listener.arriving;
       if (arriving != null) {
-        arriving.onRefused(() -> listener.fail(arriving.failure().toException(), 0));
+        arriving.onRefused(() -> listener.fail(arriving.failure(), 0));
       }
       return listener;
     };
@@ -208,6 +233,7 @@ public final class CallRunner {
     private final ObjectSize objects;
     private final Handler<Q> handler;
     private final boolean isRepeatable;
+    private final boolean refusesLate;
     private final ServerCall<InputStream, InputStream> call;
     private final RpcMetrics.Call measured;
     private final CallContext context;
@@ -215,12 +241,16 @@ public final class CallRunner {
     private byte @Nullable [] request;
     private boolean tooManyRequests;
 
+    /** Tells the refusal when it completes; null unless there is one that may be late. */
+    private @Nullable CompletableFuture<Void> refusal;
+
     UnaryListener(
         String method,
         Q prototype,
         ObjectSize objects,
         Handler<Q> handler,
         boolean isRepeatable,
+        boolean refusesLate,
         ServerCall<InputStream, InputStream> call,
         boolean forwarded,
         int entryBytesMax) {
@@ -228,6 +258,7 @@ public final class CallRunner {
       this.objects = objects;
       this.handler = handler;
       this.isRepeatable = isRepeatable;
+      this.refusesLate = refusesLate;
       this.call = call;
       this.measured = metrics.start(method);
       this.context =
@@ -249,6 +280,7 @@ public final class CallRunner {
         return;
       }
       int requestSize = request == null ? 0 : request.length;
+      context.claim(rightOfWay);
       try {
         Reply reply = run();
         call.sendHeaders(new Metadata());
@@ -258,16 +290,34 @@ public final class CallRunner {
         call.close(Status.OK, context.trailers());
         measured.finish(Status.Code.OK.name(), requestSize, reply.size());
       } catch (Exception e) {
-        fail(e, requestSize);
+        Failure failure = CallErrors.toFailure(e);
+        if (refusesLate && LateRefusals.isCallersFault(failure)) {
+          refuseLate(failure, requestSize);
+        } else {
+          fail(failure, requestSize);
+        }
       } finally {
         request = null;
+        context.giveUpRightOfWay();
       }
     }
 
-    void fail(Exception cause, int requestSize) {
-      StatusRuntimeException status = ErrorMapper.toStatus(CallErrors.toFailure(cause));
-      Metadata trailers = status.getTrailers();
+    private void refuseLate(Failure failure, int requestSize) {
       context.releaseAll();
+      SocketAddress caller = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+      StatusRuntimeException status = ErrorMapper.toStatus(failure);
+      // Only the status is kept: the failure may quote all of the request.
+      refusal = lateRefusals.after(lateRefusals.book(caller, requestSize, context.millisLeft()));
+      var _ = refusal.thenRun(() -> close(status, requestSize));
+    }
+
+    void fail(Failure failure, int requestSize) {
+      context.releaseAll();
+      close(ErrorMapper.toStatus(failure), requestSize);
+    }
+
+    private void close(StatusRuntimeException status, int requestSize) {
+      Metadata trailers = status.getTrailers();
       call.close(status.getStatus(), trailers == null ? new Metadata() : trailers);
       measured.finish(status.getStatus().getCode().name(), requestSize, 0);
     }
@@ -297,6 +347,9 @@ public final class CallRunner {
     @Override
     public void onCancel() {
       context.releaseAll();
+      if (refusal != null) {
+        refusal.complete(null);
+      }
     }
   }
 

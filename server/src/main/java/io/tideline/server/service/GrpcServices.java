@@ -122,7 +122,7 @@ public final class GrpcServices {
             tailThreads,
             TAILS_SHARE * runner.memory().limitBytes());
     ClusterNodes cluster = new ClusterNodes(catalog, peers);
-    PartitionSearches searches = new PartitionSearches(catalog, stores);
+    PartitionSearches searches = new PartitionSearches(catalog, stores, runner.rightOfWay());
     return new GrpcServices(
         tails,
         newsElsewhere,

@@ -46,10 +46,11 @@ final class PartitionSearches {
 
   private final Catalog catalog;
   private final Stores stores;
-  private final SearchThreads threads = new SearchThreads();
+  private final SearchThreads threads;
   private final AtomicLong timeouts = new AtomicLong();
 
-  PartitionSearches(Catalog catalog, Stores stores) {
+  PartitionSearches(Catalog catalog, Stores stores, RightOfWay rightOfWay) {
+    this.threads = new SearchThreads(rightOfWay);
     this.catalog = catalog;
     this.stores = stores;
   }
@@ -150,7 +151,7 @@ final class PartitionSearches {
                     threads.run(
                         index,
                         isOver -> search.run(index, timelines, before, isOver).toByteArray(),
-                        context::isOver));
+                        context));
     try {
       return result.get(context.millisLeft(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {

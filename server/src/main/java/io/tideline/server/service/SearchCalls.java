@@ -77,9 +77,9 @@ final class SearchCalls {
 
   ServerServiceDefinition bind(CallRunner runner) {
     return new ServiceTable(SearchServiceGrpc.getServiceDescriptor(), runner, true)
-        .on(SearchServiceGrpc.getSearchMessagesMethod(), this::searchMessages)
-        .on(SearchServiceGrpc.getSearchMetaMethod(), this::searchMeta)
-        .on(SearchServiceGrpc.getAggregateMethod(), this::aggregate)
+        .onSearch(SearchServiceGrpc.getSearchMessagesMethod(), this::searchMessages)
+        .onSearch(SearchServiceGrpc.getSearchMetaMethod(), this::searchMeta)
+        .onSearch(SearchServiceGrpc.getAggregateMethod(), this::aggregate)
         .on(SearchServiceGrpc.getDescribeIndexesMethod(), descriptions::describe)
         .build();
   }

@@ -23,7 +23,8 @@ import java.util.function.BooleanSupplier;
  * writes; and they are platform threads, which are preempted and keep their analyzers.
  *
  * <p>Every search begins in the quick lane. One that turns out to be long is given up there and
- * begins again in the slow lane, so that short searches never wait for seconds.
+ * begins again in the slow lane, so that short searches never wait for seconds. In both it respects
+ * the {@link RightOfWay} of short calls.
  *
  * <p>Threading: safe for many threads.
  */
@@ -56,30 +57,46 @@ final class SearchThreads implements AutoCloseable {
   private final ThreadPoolExecutor slow =
       IdleThreads.pool("search-slow-", Math.max(1, processors / 2), WAITING_MAX);
 
+  private final RightOfWay rightOfWay;
+
+  SearchThreads(RightOfWay rightOfWay) {
+    this.rightOfWay = rightOfWay;
+  }
+
   /**
    * Runs a search of an index, and closes that in any case.
    *
-   * @param isOver whether nobody waits for it any more
    * @return fails with SEARCH_BUSY, or with what the search throws
    */
-  <T> CompletableFuture<T> run(IndexView index, Search<T> search, BooleanSupplier isOver) {
+  <T> CompletableFuture<T> run(IndexView index, Search<T> search, CallContext context) {
     CompletableFuture<T> result = new CompletableFuture<>();
     execute(
         quick,
         result,
         () -> {
           BooleanSupplier isLong = isLong();
+          BooleanSupplier isOver = givingWay(context, quick.getQueue()::isEmpty);
           try {
             result.complete(search.run(() -> isOver.getAsBoolean() || isLong.getAsBoolean()));
           } catch (TimeoutException e) {
-            if (isOver.getAsBoolean()) {
+            if (context.isOver()) {
               throw e;
             }
-            execute(slow, result, () -> result.complete(search.run(isOver)));
+            execute(
+                slow, result, () -> result.complete(search.run(givingWay(context, () -> true))));
           }
           return null;
         });
     return result.whenComplete((found, failure) -> index.close());
+  }
+
+  /** Whether nobody waits for the search that this thread begins now; may pause before it says. */
+  private BooleanSupplier givingWay(CallContext context, BooleanSupplier mayPause) {
+    RightOfWay.Search search = rightOfWay.begin(context::giveUpRightOfWay);
+    return () -> {
+      search.giveWay(mayPause);
+      return context.isOver();
+    };
   }
 
   /** Whether the search that this thread begins now has become long. */

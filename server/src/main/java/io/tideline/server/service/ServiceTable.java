@@ -33,10 +33,21 @@ final class ServiceTable {
 
   <Q extends Message> ServiceTable on(
       MethodDescriptor<Q, ?> method, CallRunner.Handler<Q> handler) {
+    return on(method, handler, false);
+  }
+
+  /** The same for a method with {@link LateRefusals}. */
+  <Q extends Message> ServiceTable onSearch(
+      MethodDescriptor<Q, ?> method, CallRunner.Handler<Q> handler) {
+    return on(method, handler, true);
+  }
+
+  private <Q extends Message> ServiceTable on(
+      MethodDescriptor<Q, ?> method, CallRunner.Handler<Q> handler, boolean refusesLate) {
     requireInContract(method);
     handlers.put(
         method.getFullMethodName(),
-        runner.unary(shortName(method), prototype(method), handler, isRepeatable));
+        runner.unary(shortName(method), prototype(method), handler, isRepeatable, refusesLate));
     return this;
   }
 
@@ -86,6 +97,7 @@ final class ServiceTable {
               .withValue(method.getFullMethodName())
               .toException();
         },
+        false,
         false);
   }
 

@@ -42,6 +42,9 @@ final class Hostility {
   /** An attacker who sends as often as one kind of ordinary call comes. */
   private static final Duration ATTACK_PACE = Duration.ofMillis(10);
 
+  /** Attackers at once, each with a connection of its own: more than there are search threads. */
+  private static final int CROWD = 8;
+
   private static final int PULL_ENTRIES = 20;
 
   private enum Call {
@@ -78,45 +81,64 @@ final class Hostility {
   }
 
   void measure() throws InterruptedException {
+    List<TidelineClient> connections = new ArrayList<>();
+    try {
+      while (connections.size() < CROWD) {
+        connections.add(node.connect());
+      }
+      measure(
+          connections.stream()
+              .map(client -> client.withRetryPolicy(RetryPolicy.never()).search())
+              .toList());
+    } finally {
+      connections.forEach(TidelineClient::close);
+    }
+  }
+
+  private void measure(List<SearchClient> crowd) throws InterruptedException {
+    List<SearchClient> one = crowd.subList(0, 1);
     List<Attack> refused = Attack.refused();
+    List<Attack> paced = refused.stream().map(attack -> attack.after(ATTACK_PACE)).toList();
     List<Attack> legal = Attack.legal(questions);
     Waits calm = new Waits();
+    Waits calmAgain = new Waits();
     Waits underRefused = new Waits();
+    Waits underCrowd = new Waits();
     Waits underLegal = new Waits();
     Waits underPaced = new Waits();
     Waits underHarmless = new Waits();
-    try (TidelineClient attacker = node.connect();
-        Progress progress = bench.progress("hostile", "rounds")) {
-      SearchClient once = attacker.withRetryPolicy(RetryPolicy.never()).search();
-      turn(new Waits(), once, refused);
-      turn(new Waits(), once, List.of());
+    try (Progress progress = bench.progress("hostile", "rounds")) {
+      turn(new Waits(), one, legal);
+      turn(new Waits(), crowd, refused);
+      turn(new Waits(), one, List.of());
       for (int round = 0; round < legal.size(); round++) {
         progress.update(round, (double) round / legal.size());
-        turn(calm, once, List.of());
-        turn(underPaced, once, refused.stream().map(attack -> attack.after(ATTACK_PACE)).toList());
-        turn(underRefused, once, refused);
-        turn(underHarmless, once, List.of(Attack.harmless(questions)));
-        turn(underLegal, once, List.of(legal.get(round)));
+        turn(calm, one, List.of());
+        turn(underPaced, one, paced);
+        turn(underRefused, one, refused);
+        turn(underCrowd, crowd, refused);
+        turn(calmAgain, one, List.of());
+        turn(underHarmless, one, List.of(Attack.harmless(questions)));
+        turn(underLegal, one, List.of(legal.get(round)));
       }
     }
+    report("control", calmAgain, calm);
     report("hostile", underRefused, calm);
+    report("crowd", underCrowd, calm);
     report("paced", underPaced, calm);
     report("harmless", underHarmless, calm);
     report("expensive", underLegal, calm);
   }
 
   /** Goes on until the last attack has ended. */
-  private void turn(Waits waits, SearchClient attacker, List<Attack> attacks)
+  private void turn(Waits waits, List<SearchClient> attackers, List<Attack> attacks)
       throws InterruptedException {
     long end = bench.nanos() + bench.length().toNanos() / TURN_SHARE;
     CompletableFuture<Void> attacking =
-        CompletableFuture.runAsync(
-            () -> {
-              do {
-                attacks.forEach(attack -> send(attack, attacker, waits.attacks));
-              } while (!attacks.isEmpty() && bench.nanos() < end);
-            },
-            work -> Thread.ofPlatform().daemon().name("attacker").start(work));
+        CompletableFuture.allOf(
+            attackers.stream()
+                .map(attacker -> attack(attacker, attacks, end, waits))
+                .toArray(CompletableFuture<?>[]::new));
 
     List<CompletableFuture<?>> calls = new ArrayList<>(List.of(attacking));
     for (long due = bench.nanos(); due < end || !attacking.isDone(); due += PACE.toNanos()) {
@@ -124,6 +146,17 @@ final class Hostility {
       calls.add(timed(Call.values()[calls.size() % Call.values().length], due, waits));
     }
     calls.forEach(CompletableFuture::join);
+  }
+
+  private CompletableFuture<Void> attack(
+      SearchClient attacker, List<Attack> attacks, long end, Waits waits) {
+    return CompletableFuture.runAsync(
+        () -> {
+          do {
+            attacks.forEach(attack -> send(attack, attacker, waits.attacks));
+          } while (!attacks.isEmpty() && bench.nanos() < end);
+        },
+        work -> Thread.ofPlatform().daemon().name("attacker").start(work));
   }
 
   private void send(Attack attack, SearchClient attacker, ObjectNode attacks) {
@@ -135,11 +168,13 @@ final class Hostility {
       outcome = e.code().name();
     }
     double millis = rounded((bench.nanos() - begun) / 1e6);
-    ObjectNode figures = attacks.withObjectProperty(attack.name());
-    figures
-        .put("sent", figures.path("sent").asLong() + 1)
-        .put("outcome", outcome)
-        .put("max_ms", Math.max(millis, figures.path("max_ms").asDouble()));
+    synchronized (attacks) {
+      ObjectNode figures = attacks.withObjectProperty(attack.name());
+      figures
+          .put("sent", figures.path("sent").asLong() + 1)
+          .put("outcome", outcome)
+          .put("max_ms", Math.max(millis, figures.path("max_ms").asDouble()));
+    }
   }
 
   private CompletableFuture<?> timed(Call call, long due, Waits waits) {

@@ -1,6 +1,11 @@
 package io.tideline.client;
 
+import io.tideline.client.search.IndexKind;
+import io.tideline.client.search.IndexSchema;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * Which options of a live store to change; what is not named stays.
@@ -14,7 +19,11 @@ public final class StoreAlteration {
   /** Names of the options that are to be taken. */
   final List<String> updateFields;
 
+  /** The schemas that indexes must have; an empty one for no index. */
+  final Map<IndexKind, io.tideline.proto.v1.IndexSchema> expected;
+
   private StoreAlteration(Builder builder) {
+    this.expected = Map.copyOf(builder.expected);
     this.options = builder.options.build();
     this.updateFields = List.copyOf(builder.named);
   }
@@ -31,7 +40,25 @@ public final class StoreAlteration {
   /** Collects changes. Not thread-safe. */
   public static final class Builder extends StoreSettings<Builder> {
 
+    private final Map<IndexKind, io.tideline.proto.v1.IndexSchema> expected =
+        new EnumMap<>(IndexKind.class);
+
     private Builder() {}
+
+    /**
+     * Has the alteration fail with CONDITION_FAILED if an index is no longer as it was described,
+     * so that it undoes nobody else's change.
+     *
+     * @param schema as {@link StoreOptions#index} gives it: empty for no index
+     */
+    public Builder expectIndex(IndexKind kind, Optional<IndexSchema> schema) {
+      expected.put(
+          kind,
+          schema
+              .map(WireIndexes::toWire)
+              .orElse(io.tideline.proto.v1.IndexSchema.getDefaultInstance()));
+      return this;
+    }
 
     @Override
     Builder self() {

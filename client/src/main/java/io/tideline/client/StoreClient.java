@@ -15,6 +15,7 @@ import io.tideline.proto.v1.StoreServiceGrpc;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -103,8 +104,8 @@ public final class StoreClient {
   }
 
   /**
-   * Changes options of a live store; returns when every partition has them. Errors: STORE_NOT_FOUND
-   * and those of create.
+   * Changes options of a live store; returns when every partition has them. Errors:
+   * STORE_NOT_FOUND, CONDITION_FAILED and those of create.
    */
   public StoreInfo alter(String store, StoreAlteration alteration) {
     return WireStores.fromWire(
@@ -121,8 +122,8 @@ public final class StoreClient {
 
   /**
    * Has an index built again from the rows, with the same fields; the old one answers meanwhile.
-   * Reads the schema and sets its next generation, so it may undo a change of the schema that is
-   * made at the same time. Does not wait. Errors: STORE_NOT_FOUND, INDEX_NOT_FOUND.
+   * Does not wait. Errors: STORE_NOT_FOUND, INDEX_NOT_FOUND; CONDITION_FAILED if somebody changes
+   * the schema at the same moment.
    */
   public StoreInfo rebuildIndex(String store, IndexKind kind) {
     IndexSchema schema =
@@ -137,7 +138,12 @@ public final class StoreClient {
                             Status.Code.FAILED_PRECONDITION,
                             "store " + store + " has no " + kind + " index")
                         .toException());
-    return alter(store, StoreAlteration.builder().index(kind, schema.nextGeneration()).build());
+    return alter(
+        store,
+        StoreAlteration.builder()
+            .expectIndex(kind, Optional.of(schema))
+            .index(kind, schema.nextGeneration())
+            .build());
   }
 
   /** How far the indexes of a store are, on every replica. Errors: STORE_NOT_FOUND. */

@@ -1,5 +1,6 @@
 package io.tideline.client;
 
+import io.tideline.client.search.IndexKind;
 import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.GetNodeStatusResponse;
@@ -40,11 +41,16 @@ final class WireStores {
   }
 
   static AlterStoreRequest toRequest(String store, StoreAlteration alteration) {
-    return AlterStoreRequest.newBuilder()
-        .setName(store)
-        .setOptions(alteration.options)
-        .addAllUpdateFields(alteration.updateFields)
-        .build();
+    AlterStoreRequest.Builder request =
+        AlterStoreRequest.newBuilder()
+            .setName(store)
+            .setOptions(alteration.options)
+            .addAllUpdateFields(alteration.updateFields);
+    Optional.ofNullable(alteration.expected.get(IndexKind.MESSAGES))
+        .ifPresent(request::setExpectedMessageIndex);
+    Optional.ofNullable(alteration.expected.get(IndexKind.META))
+        .ifPresent(request::setExpectedMetaIndex);
+    return request.build();
   }
 
   static StoreInfo fromWire(Store store) {

@@ -115,15 +115,30 @@ final class StoreChanges {
 
   CatalogOutcome alter(AlterStore alter) {
     return live(alter.getName())
-        .map(
-            store ->
-                edit.put(
-                    store.with(
-                        store.facts().toBuilder()
-                            .setOptions(altered(store.options(), alter))
-                            .setOptionsRevision(store.optionsRevision() + 1))))
-        .map(Outcomes::done)
+        .map(store -> alter(store, alter))
         .orElseGet(() -> Outcomes.storeNotFound(alter.getName()));
+  }
+
+  private CatalogOutcome alter(StoreDescriptor store, AlterStore alter) {
+    StoreOptions present = store.options();
+    StoreOptions options = altered(present, alter);
+    // What is so already undoes nobody's change; it may be this one, come again.
+    if (!options.equals(present)) {
+      if (alter.hasExpectedMessageIndex()
+          && !alter.getExpectedMessageIndex().equals(present.getMessageIndex())) {
+        return CatalogOutcome.newBuilder().setUnexpectedIndex("message_index").build();
+      }
+      if (alter.hasExpectedMetaIndex()
+          && !alter.getExpectedMetaIndex().equals(present.getMetaIndex())) {
+        return CatalogOutcome.newBuilder().setUnexpectedIndex("meta_index").build();
+      }
+    }
+    return Outcomes.done(
+        edit.put(
+            store.with(
+                store.facts().toBuilder()
+                    .setOptions(options)
+                    .setOptionsRevision(store.optionsRevision() + 1))));
   }
 
   private static StoreOptions altered(StoreOptions present, AlterStore alter) {

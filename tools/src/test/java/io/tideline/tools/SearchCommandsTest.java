@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tideline.client.Message;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
+import io.tideline.client.search.IndexField;
+import io.tideline.client.search.IndexKind;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.TidelineServer;
 import io.tideline.tools.cli.ExitCode;
@@ -17,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -63,6 +66,25 @@ class SearchCommandsTest {
   static void stop() {
     client.close();
     server.stop();
+  }
+
+  @Test
+  void fieldsThatAreAddedAtTheSameTimeAreAllKept() {
+    run("store create crowded --id room");
+    List<String> fields = List.of("a", "b", "c", "d", "e", "f");
+
+    List<CompletableFuture<?>> commands = new ArrayList<>();
+    for (String field : fields) {
+      commands.add(
+          CompletableFuture.runAsync(
+              () -> run("store index add crowded --no-wait " + field + ":long"),
+              Thread::startVirtualThread));
+    }
+    commands.forEach(CompletableFuture::join);
+
+    assertThat(client.stores().describe("crowded").store().options().index(IndexKind.MESSAGES))
+        .map(schema -> schema.fields().stream().map(IndexField::name).sorted().toList())
+        .hasValue(fields);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.tideline.server.service;
 
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_QUOTA_EXCEEDED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_ALREADY_EXISTS;
@@ -146,13 +147,18 @@ final class StoreCalls {
       StoreValidator.validateRetention(
           request.getOptions(), stores.require(request.getName()).options().getSequenceMode());
     }
-    AlterStore alter =
+    AlterStore.Builder alter =
         AlterStore.newBuilder()
             .setName(request.getName())
             .setOptions(options)
-            .addAllUpdateFields(request.getUpdateFieldsList())
-            .build();
-    StoreDescriptor store = change(catalog.alterStore(alter), context);
+            .addAllUpdateFields(request.getUpdateFieldsList());
+    if (request.hasExpectedMessageIndex()) {
+      alter.setExpectedMessageIndex(request.getExpectedMessageIndex());
+    }
+    if (request.hasExpectedMetaIndex()) {
+      alter.setExpectedMetaIndex(request.getExpectedMetaIndex());
+    }
+    StoreDescriptor store = change(catalog.alterStore(alter.build()), context);
     return Reply.of(AlterStoreResponse.newBuilder().setStore(StoreProtos.store(store)).build());
   }
 
@@ -257,6 +263,15 @@ final class StoreCalls {
             .withField(invalid.getField())
             .toException();
       }
+      case UNEXPECTED_INDEX ->
+          throw Failure.of(
+                  ERROR_REASON_CONDITION_FAILED,
+                  "the store's "
+                      + outcome.getUnexpectedIndex()
+                      + " is not the expected one: somebody else has changed it; nothing was done."
+                      + " Describe the store, and make the change again")
+              .withField("expected_" + outcome.getUnexpectedIndex())
+              .toException();
       case PARTITION_NOT_FOUND ->
           throw PartitionFailures.notFound(outcome.getPartitionNotFound()).toException();
       case OUTCOME_NOT_SET -> throw new IllegalStateException("the catalog answered nothing");

@@ -12,6 +12,7 @@ import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.DropStoreRequest;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.IdentifierType;
+import io.tideline.proto.v1.IndexSchema;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StorageType;
 import io.tideline.proto.v1.StoreOptions;
@@ -122,6 +123,14 @@ final class StoreValidator {
       named.add(field);
     }
     validateOptions(FieldPath.of("options"), request.getOptions(), named);
+    validateExpected(FieldPath.of("expected_message_index"), request.getExpectedMessageIndex());
+    validateExpected(FieldPath.of("expected_meta_index"), request.getExpectedMetaIndex());
+  }
+
+  private static void validateExpected(FieldPath path, IndexSchema schema) {
+    if (schema.getFieldsCount() > 0) {
+      IndexSchemas.validate(path, schema);
+    }
   }
 
   static void validateRequestId(String id) {

@@ -1,5 +1,6 @@
 package io.tideline.server.service;
 
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FIELD_NOT_INDEXED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INDEX_NOT_FOUND;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INDEX_REBUILDING;
@@ -18,7 +19,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.tideline.proto.v1.AggregateRequest;
+import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.BoolQuery;
 import io.tideline.proto.v1.DeleteRequest;
 import io.tideline.proto.v1.DeleteTimelineRequest;
@@ -26,6 +29,7 @@ import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.FanOutRequest;
 import io.tideline.proto.v1.IndexFieldType;
 import io.tideline.proto.v1.IndexReplica;
+import io.tideline.proto.v1.IndexSchema;
 import io.tideline.proto.v1.IndexState;
 import io.tideline.proto.v1.MergePartitionsRequest;
 import io.tideline.proto.v1.MergePartitionsResponse;
@@ -65,6 +69,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Search follows whatever happens to the entries and to the store, on one node. */
 final class SearchScenariosTest {
@@ -337,6 +343,35 @@ final class SearchScenariosTest {
                 .getOptions()
                 .hasMessageIndex())
         .isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"message_index", "meta_index"})
+  void aSchemaIsNotSetOverOneThatItsAuthorHasNotSeen(String option) {
+    node.createStore(option, SequenceMode.SEQUENCE_MODE_DENSE);
+    IndexSchema none = IndexSchema.getDefaultInstance();
+    IndexSchema narrow = CHAT.toBuilder().removeFields(1).build();
+
+    assertThat(alter(option, none, narrow)).isEqualTo(narrow);
+    assertThat(alter(option, none, narrow)).as("repeated").isEqualTo(narrow);
+    assertThat(
+            assertRefused(ERROR_REASON_CONDITION_FAILED, () -> alter(option, none, CHAT))
+                .getField())
+        .isEqualTo("expected_" + option);
+    assertThat(alter(option, narrow, CHAT)).isEqualTo(CHAT);
+  }
+
+  /** Sets an index of the store that has the option's name; returns the one that it has then. */
+  private static Object alter(String option, IndexSchema expected, IndexSchema schema) {
+    FieldDescriptor index = StoreOptions.getDescriptor().findFieldByName(option);
+    AlterStoreRequest.Builder alter =
+        AlterStoreRequest.newBuilder()
+            .setName(option)
+            .addUpdateFields(option)
+            .setOptions(StoreOptions.newBuilder().setField(index, schema))
+            .setField(
+                AlterStoreRequest.getDescriptor().findFieldByName("expected_" + option), expected);
+    return node.stores().alterStore(alter.build()).getStore().getOptions().getField(index);
   }
 
   @Test

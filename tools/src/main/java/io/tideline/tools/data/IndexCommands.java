@@ -1,9 +1,11 @@
 package io.tideline.tools.data;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.ErrorCode;
 import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreClient;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
 import io.tideline.client.search.IndexField;
 import io.tideline.client.search.IndexReplica;
 import io.tideline.client.search.IndexSchema;
@@ -120,6 +122,9 @@ public final class IndexCommands {
         "  tideline store index add chat --meta name:text members:keyword",
       })
   public static final class Add implements Callable<Integer> {
+    /** As many as an index has fields: each may be added by a command of its own, all at once. */
+    private static final int ATTEMPTS_MAX = 64;
+
     private final ToolContext context;
     @Mixin private IndexTarget target;
     @Mixin private Building building;
@@ -147,6 +152,14 @@ public final class IndexCommands {
       IndexSchema added = added();
       try (TidelineClient client = target.connect()) {
         StoreClient stores = client.stores();
+        building.finish(stores, target, add(stores, added), context);
+      }
+      return ExitCode.OK;
+    }
+
+    /** Returns the whole schema. An attempt fails only if another command has succeeded. */
+    private IndexSchema add(StoreClient stores, IndexSchema added) {
+      for (int attempt = 1; ; attempt++) {
         Optional<IndexSchema> present =
             stores.describe(target.store()).store().options().index(target.kind());
         IndexSchema schema = present.orElse(added);
@@ -154,10 +167,16 @@ public final class IndexCommands {
           schema.field(field.name()).ifPresent(old -> checkReplacing(old, field));
           schema = schema.with(field);
         }
-        set(stores, target, schema);
-        building.finish(stores, target, schema, context);
+        try {
+          stores.alter(
+              target.store(), changing(target, present).index(target.kind(), schema).build());
+          return schema;
+        } catch (TidelineException e) {
+          if (e.code() != ErrorCode.CONDITION_FAILED || attempt == ATTEMPTS_MAX) {
+            throw e;
+          }
+        }
       }
-      return ExitCode.OK;
     }
 
     private void checkReplacing(IndexField old, IndexField field) {
@@ -241,13 +260,13 @@ public final class IndexCommands {
         IndexSchema present =
             IndexTarget.schemaOf(stores.describe(target.store()).store(), target.kind());
         IndexSchema left = new IndexSchema(left(present), present.generation());
+        StoreAlteration.Builder change = changing(target, Optional.of(present));
         String sentence;
         if (left.fields().isEmpty()) {
-          stores.alter(target.store(), StoreAlteration.builder().dropIndex(target.kind()).build());
+          stores.alter(target.store(), change.dropIndex(target.kind()).build());
           sentence = "Dropped " + target.name() + " (" + SchemaText.write(present) + ").";
         } else {
-          set(stores, target, left);
-          requireUnchanged(stores, target, left);
+          stores.alter(target.store(), change.index(target.kind(), left).build());
           sentence = "Dropped " + String.join(", ", fields) + " from " + target.name() + ".";
         }
         target.output(context).done(sentence, IndexJson.write(target, left));
@@ -312,15 +331,16 @@ public final class IndexCommands {
     }
   }
 
-  private static void set(StoreClient stores, IndexTarget target, IndexSchema schema) {
-    stores.alter(target.store(), StoreAlteration.builder().index(target.kind(), schema).build());
+  /** A schema is set whole, so only if it is still the one that was read. */
+  private static StoreAlteration.Builder changing(IndexTarget target, Optional<IndexSchema> read) {
+    return StoreAlteration.builder().expectIndex(target.kind(), read);
   }
 
-  /** A schema is set whole and without a condition: of two commands at once, the later wins. */
+  /** Others may have added fields since, but not changed or dropped any. */
   private static void requireUnchanged(StoreClient stores, IndexTarget target, IndexSchema set) {
     Optional<IndexSchema> present =
         stores.describe(target.store()).store().options().index(target.kind());
-    if (present.isEmpty() || !present.get().fields().equals(set.fields())) {
+    if (present.isEmpty() || !present.get().fields().containsAll(set.fields())) {
       throw new ToolException(
           ExitCode.FAILED,
           target.name()

@@ -32,7 +32,7 @@ public interface Replica {
    */
   CompletableFuture<EngineState> flushAndCutLog();
 
-  /** Its indexes, if its store has any; empty for the catalog. */
+  /** Its indexes, which may be none; empty only for the catalog. */
   Optional<PartitionIndexes> indexes();
 
   /** Cheap; any time. */

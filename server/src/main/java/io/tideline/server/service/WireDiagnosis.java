@@ -6,6 +6,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.WireFormat;
 import io.tideline.proto.v1.ErrorReason;
+import io.tideline.server.search.query.SearchLimits;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -172,7 +173,9 @@ final class WireDiagnosis {
             "the request nests messages deeper than "
                 + Limits.WIRE_DEPTH_MAX
                 + " levels; flatten its filter, which may have "
-                + Limits.FILTER_DEPTH_MAX)
+                + Limits.FILTER_DEPTH_MAX
+                + ", or its query, which may have "
+                + SearchLimits.DEPTH_MAX)
         .withField(Texts.shorten(path.toString(), Limits.ERROR_VALUE_CHARS_MAX))
         .withLimit(Limits.WIRE_DEPTH_MAX + " levels");
   }

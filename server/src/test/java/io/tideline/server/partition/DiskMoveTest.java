@@ -16,6 +16,7 @@ import io.tideline.lsm.testing.FaultFileSystem;
 import io.tideline.lsm.testing.FaultRule;
 import io.tideline.proto.internal.v1.Medium;
 import io.tideline.server.partition.PartitionDisks.Disk;
+import io.tideline.server.search.index.IndexFiles;
 import io.tideline.server.transfer.SnapshotTransfers;
 import io.tideline.server.transfer.TransferLimits;
 import java.io.IOException;
@@ -96,6 +97,33 @@ final class DiskMoveTest {
     assertThatThrownBy(move::finish).hasMessageContaining("bytes have changed");
     assertThat(from).exists();
     assertThat(to).doesNotExist();
+  }
+
+  @Test
+  void indexesGoAlongUnlessTheyWouldUseUpTheReserveOfTheOtherDisk() throws Exception {
+    String segment = IndexFiles.DIRECTORY + "/messages-1/_0.cfs";
+    Path first = disk("ssd", Medium.SSD).path(PARTITION);
+    Path second = disk("hdd", Medium.HDD).path(PARTITION);
+    write(first);
+    Files.createDirectories(first.resolve(segment).getParent());
+    Files.write(first.resolve(segment), new byte[100]);
+
+    new IndexCopy(transfers, first, second).finish(Long.MAX_VALUE);
+    assertThat(second.resolve(segment)).hasSize(100);
+
+    Path third = disk("full", Medium.HDD).path(PARTITION);
+    try (SnapshotTransfers tight =
+        new SnapshotTransfers(
+            real,
+            directory.resolve("tight"),
+            "127.0.0.1:1",
+            any -> true,
+            TransferLimits.DEFAULTS.withReserveBytes(Long.MAX_VALUE))) {
+      IndexCopy copy = new IndexCopy(tight, first, third);
+      assertThat(copy.copyWhileOpen()).isZero();
+      copy.finish(Long.MAX_VALUE);
+    }
+    assertThat(third.resolve(IndexFiles.DIRECTORY)).doesNotExist();
   }
 
   private Disk disk(String name, Medium medium) throws IOException {

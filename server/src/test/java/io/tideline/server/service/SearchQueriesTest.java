@@ -15,6 +15,10 @@ import static io.tideline.server.service.Searches.term;
 import static io.tideline.server.service.Searches.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+import io.grpc.CallOptions;
+import io.grpc.stub.ClientCalls;
 import io.tideline.proto.v1.AggregateRequest;
 import io.tideline.proto.v1.BoolQuery;
 import io.tideline.proto.v1.CalendarUnit;
@@ -42,9 +46,11 @@ import io.tideline.proto.v1.SearchMetaRequest;
 import io.tideline.proto.v1.SearchMetaResponse;
 import io.tideline.proto.v1.SearchPage;
 import io.tideline.proto.v1.SearchScope;
+import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TextAnalyzer;
 import io.tideline.proto.v1.Value;
+import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -455,8 +461,7 @@ final class SearchQueriesTest {
         "query",
         store.request(term("likes", IntStream.range(0, 10_000).boxed().toArray())));
     refuses(ERROR_REASON_TOO_DEEP, "query", store.request(nested(11)));
-    // Protobuf itself does not read so far.
-    Refusals.assertRefused(ERROR_REASON_TOO_DEEP, () -> store.names(nested(200)));
+    Refusals.assertRefused(ERROR_REASON_TOO_DEEP, () -> searchNested(1_000));
     finds(nested(10), "z1");
     refuses(
         ERROR_REASON_OUT_OF_RANGE,
@@ -502,6 +507,35 @@ final class SearchQueriesTest {
 
     assertThat(lists.names(term("_dirty", "sender"))).containsExactly("a1");
     assertThat(lists.names(match("found"))).containsExactly("a1");
+  }
+
+  /** Encoded level by level: protobuf does not read so far, and writes by recursion. */
+  private static void searchNested(int depth) {
+    ByteString query = nested(1).toByteString();
+    for (int level = 1; level < depth; level++) {
+      query = encoded(Query.BOOL_FIELD_NUMBER, encoded(BoolQuery.MUST_FIELD_NUMBER, query));
+    }
+    ByteString request =
+        store
+            .request(ALL)
+            .clearQuery()
+            .build()
+            .toByteString()
+            .concat(encoded(SearchMessagesRequest.QUERY_FIELD_NUMBER, query));
+    var _ =
+        ClientCalls.blockingUnaryCall(
+            node.channel(),
+            SearchServiceGrpc.getSearchMessagesMethod().toBuilder(PeerCalls.BYTES, PeerCalls.BYTES)
+                .build(),
+            CallOptions.DEFAULT,
+            request.toByteArray());
+  }
+
+  private static ByteString encoded(int number, ByteString message) {
+    return UnknownFieldSet.newBuilder()
+        .addField(number, UnknownFieldSet.Field.newBuilder().addLengthDelimited(message).build())
+        .build()
+        .toByteString();
   }
 
   private static Query nested(int depth) {

@@ -89,6 +89,7 @@ public final class NodeIndexes implements AutoCloseable {
 
   private final Budget budget;
   private final LongSupplier monotonicMillis;
+  private final ToLongFunction<Path> usableBytes;
   private final ThreadPoolExecutor indexers;
   private final ThreadPoolExecutor smallMerges;
   private final ThreadPoolExecutor largeMerges;
@@ -105,6 +106,14 @@ public final class NodeIndexes implements AutoCloseable {
   private final Condition room = lock.newCondition();
 
   public NodeIndexes(Budget budget, LongSupplier monotonicMillis) {
+    this(budget, monotonicMillis, directory -> directory.toFile().getUsableSpace());
+  }
+
+  /**
+   * @param usableBytes of the disk of a directory
+   */
+  NodeIndexes(Budget budget, LongSupplier monotonicMillis, ToLongFunction<Path> usableBytes) {
+    this.usableBytes = usableBytes;
     this.budget = budget;
     this.monotonicMillis = monotonicMillis;
     int processors = Runtime.getRuntime().availableProcessors();
@@ -141,7 +150,7 @@ public final class NodeIndexes implements AutoCloseable {
 
   /** What indexes may still write to the disk of a directory; may be negative. */
   long roomBytes(Path directory) {
-    return directory.toFile().getUsableSpace() - budget.diskReserveBytes();
+    return usableBytes.applyAsLong(directory) - budget.diskReserveBytes();
   }
 
   /** For merges that read so many bytes. */

@@ -59,7 +59,7 @@ public final class SearchLimits {
   /** One screen. */
   public static final int HITS_DEFAULT = 20;
 
-  /** Offset and limit together: every partition keeps so many hits. */
+  /** Offset and limit together: the hits that are skipped have to be found first. */
   public static final int WINDOW_MAX = 10_000;
 
   /** Of the hits of a page, unless it has only one; the usual size of a page of entries. */

@@ -221,33 +221,36 @@ final class IndexedEngine implements AutoCloseable {
     long before = position();
     try (IndexView view = view(kind, WORD, timelines)) {
       assertThat(view.rows().state().position().index()).isGreaterThanOrEqualTo(before);
-      SearchPlan.Builder plan = SearchPlan.newBuilder().setKind(kind).setSchema(schema(0, WORD));
-      plan.getGroupsBuilder().addGroupByBuilder().setField(Fields.TIMELINE);
-      plan.getGroupsBuilder().addGroupByBuilder().setField(WORD.getName());
-      plan.getGroupsBuilder()
-          .addMetricsBuilder()
-          .setFunction(MetricFunction.METRIC_FUNCTION_SUM)
-          .setField(Fields.ID);
-      if (kind == IndexKind.INDEX_KIND_META) {
-        plan.getGroupsBuilder().clearMetrics();
-      }
-      PartitionResult result =
-          new CompiledSearch(plan.build()).run(view, timelines, List.of(), () -> false);
-      Map<String, List<Long>> found = new TreeMap<>();
-      for (PartialGroup group : result.getGroupsList()) {
-        found.put(
-            name(
-                group.getKeys(0).getText().toByteArray(),
-                group.getKeys(1).getText().toStringUtf8()),
-            List.of(
-                group.getCount(),
-                group.getMetricsCount() == 0 ? 0 : group.getMetrics(0).getNumber()));
-      }
-      assertThat(found)
-          .as("%s at %d", kind, result.getPosition())
-          .isEqualTo(rows(view.rows(), kind, timelines));
-      return result.getTotal();
+      return verify(view, kind, timelines);
     }
+  }
+
+  /** The same of a view that the caller has got. */
+  static long verify(IndexView view, IndexKind kind, List<byte[]> timelines) throws Exception {
+    SearchPlan.Builder plan = SearchPlan.newBuilder().setKind(kind).setSchema(schema(0, WORD));
+    plan.getGroupsBuilder().addGroupByBuilder().setField(Fields.TIMELINE);
+    plan.getGroupsBuilder().addGroupByBuilder().setField(WORD.getName());
+    plan.getGroupsBuilder()
+        .addMetricsBuilder()
+        .setFunction(MetricFunction.METRIC_FUNCTION_SUM)
+        .setField(Fields.ID);
+    if (kind == IndexKind.INDEX_KIND_META) {
+      plan.getGroupsBuilder().clearMetrics();
+    }
+    PartitionResult result =
+        new CompiledSearch(plan.build()).run(view, timelines, List.of(), () -> false);
+    Map<String, List<Long>> found = new TreeMap<>();
+    for (PartialGroup group : result.getGroupsList()) {
+      found.put(
+          name(group.getKeys(0).getText().toByteArray(), group.getKeys(1).getText().toStringUtf8()),
+          List.of(
+              group.getCount(),
+              group.getMetricsCount() == 0 ? 0 : group.getMetrics(0).getNumber()));
+    }
+    assertThat(found)
+        .as("%s at %d", kind, result.getPosition())
+        .isEqualTo(rows(view.rows(), kind, timelines));
+    return result.getTotal();
   }
 
   private static Map<String, List<Long>> rows(ReadView view, IndexKind kind, List<byte[]> only)

@@ -31,6 +31,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -48,6 +49,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.lucene.document.BinaryDocValuesField;
+import org.apache.lucene.index.IndexWriter;
+import org.apache.lucene.index.IndexWriterConfig;
+import org.apache.lucene.index.SegmentInfos;
+import org.apache.lucene.index.SerialMergeScheduler;
+import org.apache.lucene.store.ByteBuffersDirectory;
+import org.apache.lucene.util.BytesRef;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -61,6 +69,9 @@ final class PartitionIndexTest {
   private static final IndexKind MESSAGES = IndexKind.INDEX_KIND_MESSAGES;
   private static final long IDLE_MILLIS = 20_000;
   private static final long PATIENT_MILLIS = 60_000;
+
+  /** More small ones than Lucene leaves in an index. */
+  private static final int SEGMENTS_THAT_ARE_MERGED = 24;
 
   @TempDir private Path directory;
 
@@ -281,6 +292,183 @@ final class PartitionIndexTest {
     partition.awaitReady();
     assertThat(IndexFiles.names(partition.directory.resolve(IndexFiles.DIRECTORY)))
         .containsExactly("messages-2", "meta-2");
+  }
+
+  /** From now on a build reads only its first slice, and those that writers force on it. */
+  private void letBuildsWaitForOthers(IndexedEngine partition) {
+    for (int i = 0; i < ((ThreadPoolExecutor) node.indexers()).getCorePoolSize(); i++) {
+      PartitionIndex other =
+          new PartitionIndex(100 + i, MESSAGES, partition.engine, node, 0, dropped -> {});
+      other.close(); // It takes no turn, so it never gives its place back.
+      node.builds().turnEnded(other, false, true);
+    }
+  }
+
+  /** One with 3,000 rows, and a build that has read the first timeline, of one row, and waits. */
+  private IndexedEngine partitionWithABuildThatWaits() throws Exception {
+    IndexedEngine partition = partition(1);
+    partition.append(0, 1, 1, "a");
+    partition.append(1, 2_999, 1, "a");
+    partition.verify();
+    letBuildsWaitForOthers(partition);
+    partition.alter(schema(1, WORD));
+    await().until(() -> partition.status().timelinesBuilt() == 1);
+    return partition;
+  }
+
+  @Test
+  void aBuildThatWaitsForOthersKeepsAheadOfItsWriters() throws Exception {
+    IndexedEngine partition = partitionWithABuildThatWaits();
+
+    partition.append(1, 2_500, 1, "b");
+    assertThat(partition.verify(MESSAGES, List.of())).isEqualTo(5_500);
+    partition.append(1, 2_500, 1, "b");
+
+    await().until(() -> node.counted(Event.REBUILD) == 1);
+    assertThat(partition.verify()).isEqualTo(8_000);
+  }
+
+  @Test
+  void aBuildStopsAtTheReserveOfItsDiskAndTheOldIndexAnswers() throws Exception {
+    AtomicLong usableBytes = new AtomicLong(1L << 30);
+    node =
+        closing(
+            new NodeIndexes(
+                new NodeIndexes.Budget(32 << 20, 32 << 20, 1 << 20, IDLE_MILLIS, PATIENT_MILLIS),
+                now::get,
+                disk -> usableBytes.get()));
+    IndexedEngine partition = partitionWithABuildThatWaits();
+
+    usableBytes.set((1 << 20) - 1);
+    partition.append(1, 2_500, 1, "b");
+
+    await().until(() -> partition.status().state() == IndexState.INDEX_STATE_FAILED);
+    assertThat(partition.status().failure()).contains("its disk");
+    assertThat(messageIndex(partition).resolveSibling("messages-2")).doesNotExist();
+    assertThat(partition.verify(MESSAGES, List.of())).isEqualTo(5_500);
+  }
+
+  @Test
+  void aLargeMergeIsNotBegunWithoutRoomAndASmallOneIs() throws Exception {
+    AtomicLong roomBytes = new AtomicLong();
+    IndexMergePolicy policy =
+        new IndexMergePolicy(partition(1).engine, roomBytes::get, () -> false);
+    IndexWriterConfig config =
+        new IndexWriterConfig()
+            .setMergePolicy(policy)
+            .setMergeScheduler(new SerialMergeScheduler());
+    try (IndexWriter writer = new IndexWriter(new ByteBuffersDirectory(), config)) {
+      for (long bytes : List.of(NodeIndexes.SMALL_MERGE_BYTES / 2, 1L)) {
+        writer.addDocument(
+            List.of(new BinaryDocValuesField("f", new BytesRef(new byte[(int) bytes]))));
+        writer.commit();
+      }
+      policy.thinOut("_0");
+      policy.thinOut("_1");
+
+      assertThat(segmentsAfterMerges(writer)).contains("_0").doesNotContain("_1");
+      roomBytes.set(2 * NodeIndexes.SMALL_MERGE_BYTES);
+      assertThat(segmentsAfterMerges(writer)).doesNotContain("_0");
+    }
+  }
+
+  private static List<String> segmentsAfterMerges(IndexWriter writer) throws IOException {
+    writer.maybeMerge();
+    writer.commit();
+    return SegmentInfos.readLatestCommit(writer.getDirectory()).asList().stream()
+        .map(segment -> segment.info.name)
+        .toList();
+  }
+
+  @Test
+  void aMergeThatFailsInABuildLeavesTheOldIndexAlone() throws Exception {
+    // With so little for buffers, each change becomes a segment.
+    node =
+        closing(
+            new NodeIndexes(
+                new NodeIndexes.Budget(32 << 20, 10_000, 0, IDLE_MILLIS, PATIENT_MILLIS),
+                now::get));
+    AutoCloseable stall = closing(stall((ThreadPoolExecutor) node.merges(0)));
+    IndexedEngine partition = partitionWithABuildThatWaits();
+    Path old = messageIndex(partition);
+    Path built = old.resolveSibling("messages-2");
+    for (int i = 0; i < SEGMENTS_THAT_ARE_MERGED; i++) {
+      partition.append(0, 1, 1, "b");
+      partition.verify(MESSAGES, List.of());
+      await().pollInterval(Duration.ofMillis(1)).until(() -> node.bufferBytes() <= 10_000);
+    }
+    assertThat(node.counted(Event.FAILURE)).isZero();
+    AutoCloseable indexers = stallIndexers();
+    Files.createFile(old.resolve("mark"));
+    IndexFiles.delete(built);
+
+    stall.close();
+    await().until(() -> node.mergesWaiting() == 0);
+    stall((ThreadPoolExecutor) node.merges(0)).close();
+    indexers.close();
+
+    await().until(() -> node.counted(Event.FAILURE) == 1);
+    assertThat(old.resolve("mark")).exists();
+    assertThat(partition.verify(MESSAGES, List.of())).isEqualTo(3_000 + SEGMENTS_THAT_ARE_MERGED);
+  }
+
+  @Test
+  void aDeletionThatTheFeedHasBeforeViewsShowItIsStillInTheHits() throws Exception {
+    IndexedEngine partition = partition(1);
+    AutoCloseable stall = stallIndexers();
+    partition.append(1, 3, 1, "a");
+    CompletableFuture<IndexView> search =
+        partition.indexes.view(MESSAGES, Set.of(WORD), partition.engine.view(), List.of());
+
+    // As the engine does just before it shows the batch.
+    partition.indexes.applied(new WriteBatch().clear(new LogPosition(2, 1)).delete(timeline(1), 2));
+    stall.close();
+
+    try (IndexView view = search.get()) {
+      assertThat(IndexedEngine.verify(view, MESSAGES, List.of())).isEqualTo(3);
+    }
+  }
+
+  @Test
+  void aDeletionAfterATurnHasTakenItsViewIsInNeitherHitsNorRows() throws Exception {
+    IndexedEngine partition = partition(1);
+    AutoCloseable stall = stallIndexers();
+    partition.append(1, 3, 1, "a");
+    // The turn tells the searches that share it one after the other.
+    List<CompletableFuture<IndexView>> searches = new ArrayList<>();
+    for (int i = 0; i < 2; i++) {
+      searches.add(
+          partition.indexes.view(MESSAGES, Set.of(WORD), partition.engine.view(), List.of()));
+    }
+    FutureTask<Void> deletion =
+        new FutureTask<>(
+            () -> {
+              partition.write(batch -> batch.delete(timeline(1), 2));
+              return null;
+            });
+    var _ = searches.getFirst().thenRun(deletion);
+
+    stall.close();
+    deletion.get();
+
+    for (CompletableFuture<IndexView> search : searches) {
+      try (IndexView view = search.get()) {
+        assertThat(IndexedEngine.verify(view, MESSAGES, List.of())).isEqualTo(3);
+      }
+    }
+  }
+
+  @Test
+  void rowsFromBeforeADeletionGetNoReaderFromAfterIt() throws Exception {
+    IndexedEngine partition = partition(1);
+    partition.append(1, 3, 1, "a");
+    ReadView before = partition.engine.view();
+    partition.write(batch -> batch.delete(timeline(1), 2));
+    partition.verify();
+
+    try (IndexView view = partition.indexes.view(MESSAGES, Set.of(WORD), before, List.of()).get()) {
+      assertThat(IndexedEngine.verify(view, MESSAGES, List.of())).isEqualTo(2);
+    }
   }
 
   @Test
@@ -572,6 +760,41 @@ final class PartitionIndexTest {
         .passOn(4, merged.directory(), merged.position(), parts.getLast().indexes);
     assertThat(partition(4).verify()).isEqualTo(37);
     assertThat(node.counted(Event.REBUILD)).isZero();
+  }
+
+  /** Writes wait for the first turn, and the index of a partition may have gigabytes. */
+  @Test
+  void aMergeOfPartitionsCopiesNoSegment() throws Exception {
+    List<IndexedEngine> parts = List.of(partition(1), partition(2));
+    for (int i = 0; i < 2; i++) {
+      parts.get(i).append(i, 10, 1, "a");
+      parts.get(i).engine.flush().get();
+    }
+    EnginePart merged =
+        new EnginePart(directory.resolve("p3"), KeyRange.ALL, new LogPosition(9, 1), new byte[0]);
+    IndexedEngine left = parts.getFirst();
+    left.engine.merge(parts.getLast().engine, timeline(1), merged, Set.of());
+    left.indexes.passOn(3, merged.directory(), merged.position(), parts.getLast().indexes);
+
+    IndexedEngine whole = partition(3);
+
+    assertThat(whole.verify()).isEqualTo(20);
+    assertThat(segmentFiles(whole))
+        .hasSize(2)
+        .containsAll(segmentFiles(left))
+        .containsAll(segmentFiles(parts.getLast()));
+  }
+
+  /** Their identities, which links have in common. */
+  private static List<Object> segmentFiles(IndexedEngine partition) throws IOException {
+    List<Object> keys = new ArrayList<>();
+    for (String name : IndexFiles.names(messageIndex(partition))) {
+      if (name.endsWith(".cfs")) {
+        Path file = messageIndex(partition).resolve(name);
+        keys.add(Files.readAttributes(file, BasicFileAttributes.class).fileKey());
+      }
+    }
+    return keys;
   }
 
   /** Searches go on in another thread, and check each of their moments. */

@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
@@ -136,8 +137,8 @@ final class Hostility {
     long end = bench.nanos() + bench.length().toNanos() / TURN_SHARE;
     CompletableFuture<Void> attacking =
         CompletableFuture.allOf(
-            attackers.stream()
-                .map(attacker -> attack(attacker, attacks, end, waits))
+            IntStream.range(0, attacks.isEmpty() ? 0 : attackers.size())
+                .mapToObj(place -> attack(attackers, place, attacks, end, waits))
                 .toArray(CompletableFuture<?>[]::new));
 
     List<CompletableFuture<?>> calls = new ArrayList<>(List.of(attacking));
@@ -148,13 +149,14 @@ final class Hostility {
     calls.forEach(CompletableFuture::join);
   }
 
+  /** Each attacker begins with another attack. Together they send each at least once. */
   private CompletableFuture<Void> attack(
-      SearchClient attacker, List<Attack> attacks, long end, Waits waits) {
+      List<SearchClient> attackers, int place, List<Attack> attacks, long end, Waits waits) {
     return CompletableFuture.runAsync(
         () -> {
-          do {
-            attacks.forEach(attack -> send(attack, attacker, waits.attacks));
-          } while (!attacks.isEmpty() && bench.nanos() < end);
+          for (int i = place; i < attacks.size() || bench.nanos() < end; i += attackers.size()) {
+            send(attacks.get(i % attacks.size()), attackers.get(place), waits.attacks);
+          }
         },
         work -> Thread.ofPlatform().daemon().name("attacker").start(work));
   }

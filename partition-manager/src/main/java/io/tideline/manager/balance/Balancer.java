@@ -32,6 +32,12 @@ public final class Balancer {
   private boolean isReady;
 
   /**
+   * Whether sizes are evened out by now. That waits for all partitions: a node of which nothing is
+   * known yet seems to lack the data of all that it leads, and would get copies at once.
+   */
+  private boolean knowsSizes;
+
+  /**
    * @param replaceAfterMillis how long a node is silent before its copies are made elsewhere; 0 for
    *     ever
    */
@@ -59,7 +65,9 @@ public final class Balancer {
     state.update(image, load, Set.copyOf(all), Set.copyOf(alive), nowMillis);
     Proposals proposals = new Proposals(state);
     // Once they do, they go on to: a partition that was split is unknown for a moment.
-    isReady |= state.toldPercent() >= TOLD_PERCENT || nowMillis - firstMillis >= TELLING_MILLIS;
+    boolean hasWaited = nowMillis - firstMillis >= TELLING_MILLIS;
+    isReady |= state.toldPercent() >= TOLD_PERCENT || hasWaited;
+    knowsSizes |= state.toldPercent() == 100 || hasWaited;
     Repairs repairs = new Repairs(state, proposals);
     repairs.tellSilent();
     repairs.decide(isReady);
@@ -78,7 +86,9 @@ public final class Balancer {
       SizeBalance sizes = new SizeBalance(state, proposals);
       sizes.relieveDisks();
       new LoadBalance(state, proposals).decide();
-      sizes.decide();
+      if (knowsSizes) {
+        sizes.decide();
+      }
     }
     return proposals.plan();
   }

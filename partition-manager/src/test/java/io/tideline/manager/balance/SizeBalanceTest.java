@@ -49,6 +49,20 @@ final class SizeBalanceTest {
     assertThat(TestCluster.moves(cluster.look().decisions())).hasSize(1);
   }
 
+  /** As after a change of the catalog's leader: nodes do not all report in the same second. */
+  @Test
+  void aNodeThatHasYetToReportIsNotTakenForEmpty() {
+    TestCluster cluster =
+        new TestCluster(IntStream.range(0, 12).mapToObj("n%02d"::formatted).toArray(String[]::new));
+    cluster.create("chat", 3, 120);
+    cluster.alive.remove("n00");
+    cluster.report(id -> GIB, id -> 0);
+    cluster.alive.add("n00");
+    assertThat(cluster.look().decisions()).isEmpty();
+    cluster.report(id -> GIB, id -> 0);
+    assertThat(cluster.settle()).isEmpty();
+  }
+
   /** A large cluster does not wait for its few fullest nodes. */
   @Test
   void allNodesWithTooMuchGiveCopiesAtTheSameTime() {

@@ -19,11 +19,11 @@ import java.util.List;
 final class LoadBalance {
 
   /** A node with so much more than the mean gives up leaders. */
-  private static final double HOT = 1.10;
+  static final double HOT = 1.10;
 
   /**
-   * A node with so much more gives up copies, too, until it is not hot any more: they cost disks
-   * and network.
+   * A node that has so much more when no leader can go gives up copies, too, until it is not hot
+   * any more: they cost disks and network.
    */
   static final double VERY_HOT = 1.13;
 
@@ -202,7 +202,7 @@ final class LoadBalance {
   private void evenOut() {
     List<NodeState> hot = new ArrayList<>();
     for (NodeState node : nodes) {
-      node.givesCopies = isAbove(node, node.givesCopies ? HOT : VERY_HOT);
+      node.givesCopies &= isAbove(node, HOT);
       if (!isAbove(node, HOT)) {
         node.hotSinceMillis = 0;
         node.noLeadersSinceMillis = 0;
@@ -278,10 +278,12 @@ final class LoadBalance {
       hot.noLeadersSinceMillis = now;
     }
     boolean isPatient = now - hot.noLeadersSinceMillis < LEADERS_FIRST_MILLIS;
-    if (!hot.givesCopies || isPatient || !relief.giveCopy(hot)) {
+    // What it had before the leaders went is no reason for copies.
+    hot.givesCopies |= !isPatient && isAbove(hot, VERY_HOT);
+    if (!hot.givesCopies || !relief.giveCopy(hot)) {
       hot.hotUntilMillis = now + RETRY_MILLIS;
       hot.triedBurden = burden(hot);
-      hot.isStuck = hot.givesCopies && !isPatient;
+      hot.isStuck = hot.givesCopies;
     }
   }
 

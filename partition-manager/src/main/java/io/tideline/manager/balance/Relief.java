@@ -48,6 +48,12 @@ final class Relief {
   /** Leaders that one node gives up in one look: writers wait for a moment at each. */
   static final int LEADERS_MAX = 4;
 
+  /**
+   * Leaders with little load go if together they have this part of what is too much. Else a node
+   * with one busy partition would give up all its idle ones, for nothing.
+   */
+  private static final double TOGETHER_MIN = 0.1;
+
   /** What it costs to move a copy beside its data: it takes a second, as so many bytes do. */
   private static final double MOVE_BYTES = 4 << 20;
 
@@ -125,10 +131,9 @@ final class Relief {
   int giveLeaders(NodeState hot) {
     int given = 0;
     while (given < LEADERS_MAX && !proposals.isFull() && excess(hot) > 0) {
-      List<PartitionState> led = mayBeGiven(hot);
-      Transfer best = bestTransfer(hot, led);
+      Transfer best = best(hot, mayBeGiven(hot));
       if (best == null) {
-        best = bestPair(hot, led);
+        best = best(hot, beforeCopies(hot));
       }
       if (best == null || !lead(best, hot)) {
         break;
@@ -154,13 +159,47 @@ final class Relief {
         isSwamped() && excess(node) > 0
             ? Math.min(little, Math.min(excess(node) / LEADERS_MAX, leastOfCopies(node)))
             : little;
-    led.removeIf(
-        partition ->
-            partition.leading() < least
-                || partition.isLedAnew(state.nowMillis())
-                || !partition.isCalm()
-                || !partition.mayChangeLeader(state.nowMillis()));
+    led.removeIf(partition -> partition.leading() < least || !mayBeGiven(partition));
     return led;
+  }
+
+  private boolean mayBeGiven(PartitionState partition) {
+    return !partition.isLedAnew(state.nowMillis())
+        && partition.isCalm()
+        && partition.mayChangeLeader(state.nowMillis());
+  }
+
+  /**
+   * What a hot node leads and one that is not hot could, however little load it has: what these
+   * leave would have to go with copies. None if all of them together hardly help.
+   */
+  private List<PartitionState> beforeCopies(NodeState hot) {
+    double tooMuch = aboveHot(hot);
+    if (isSwamped() || tooMuch <= 0) {
+      return List.of();
+    }
+    List<PartitionState> led = new ArrayList<>();
+    double together = 0;
+    for (PartitionState partition : hot.led) {
+      if (mayBeGiven(partition) && mayCoolOneLead(partition)) {
+        led.add(partition);
+        together += Share.led(partition).load();
+      }
+    }
+    return together >= TOGETHER_MIN * tooMuch ? led : List.of();
+  }
+
+  private boolean mayCoolOneLead(PartitionState partition) {
+    for (NodeState node : partition.nodes) {
+      if (aboveHot(node) < 0 && mayLead(partition, node)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private double aboveHot(NodeState node) {
+    return burden(node) - LoadBalance.HOT * node.dueLoad;
   }
 
   /** What a node could give up to make room for a partition of another one. */
@@ -190,6 +229,11 @@ final class Relief {
     partition.nodes.forEach(passable::remove);
     state.handedOver.addLast(new HandedOver(partition, to, state.nowMillis()));
     return true;
+  }
+
+  private @Nullable Transfer best(NodeState hot, List<PartitionState> led) {
+    Transfer single = bestTransfer(hot, led);
+    return single == null ? bestPair(hot, led) : single;
   }
 
   private @Nullable Transfer bestTransfer(NodeState hot, List<PartitionState> led) {

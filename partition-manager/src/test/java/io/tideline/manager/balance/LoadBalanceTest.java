@@ -45,6 +45,42 @@ final class LoadBalanceTest {
   }
 
   @Test
+  void leadersWithLittleLoadGoBeforeAnyCopyDoes() {
+    TestCluster cluster = withLoadThatOnlyTheFirstCanLead(12, 1_000);
+    assertThat(pass(cluster, 120)).isNotEmpty().allMatch(Decision.Lead.class::isInstance);
+    assertThat(imbalance(cluster)).isLessThan(1.11);
+  }
+
+  @Test
+  void noCopyGoesBecauseOfLoadThatLeadersHaveTakenAway() {
+    TestCluster cluster = withLoadThatOnlyTheFirstCanLead(50, 265);
+    assertThat(pass(cluster, 120)).isNotEmpty().allMatch(Decision.Lead.class::isInstance);
+    assertThat(imbalance(cluster)).as("too little for copies").isBetween(1.10, 1.13);
+  }
+
+  /** All have as many copies, and share 300 partitions with a load of 100 each. */
+  private TestCluster withLoadThatOnlyTheFirstCanLead(int partitions, long each) {
+    TestCluster cluster = new TestCluster("n1", "n2", "n3");
+    cluster.create("chat", 3, 300);
+    cluster.create("hot", 1, partitions, List.of("n1"));
+    cluster.create("cold", 1, 2 * partitions, List.of("n2", "n3"));
+    cluster.partitions("chat").forEach(one -> writes.put(one.partitionId(), 100L));
+    cluster.partitions("hot").forEach(one -> writes.put(one.partitionId(), each));
+    return cluster;
+  }
+
+  @Test
+  void idleLeadersStayWithABusyPartitionThatCannotGo() {
+    TestCluster cluster = new TestCluster("n1", "n2", "n3");
+    cluster.create("chat", 3, 30);
+    cluster.create("single", 1, 3);
+    for (PartitionDescriptor one : cluster.partitions("single")) {
+      writes.put(one.partitionId(), one.isOn("n1") ? 160_000L : 100_000L);
+    }
+    assertThat(pass(cluster, 60)).isEmpty();
+  }
+
+  @Test
   void copiesWithTheMostLoadForTheirBytesGoIfNobodyElseCanLead() {
     TestCluster cluster = new TestCluster("n1", "n2", "n3");
     cluster.create("hot", 1, 20, List.of("n1"));

@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * The fewest bytes that anybody would have to move, to judge what was moved by. Lower bounds: no
@@ -22,6 +22,11 @@ final class FairMinimum {
 
   /** Rounds in which leaders go where there is less load; after a few, nothing changes. */
   private static final int LEADER_ROUNDS = 20;
+
+  /**
+   * @param load what it costs its node
+   */
+  private record Copy(long bytes, double load) {}
 
   private FairMinimum() {}
 
@@ -49,63 +54,80 @@ final class FairMinimum {
 
   /**
    * First leaders go where there is less load, for nothing. What a node then has too much of must
-   * leave it with copies: those with the most load for their bytes, the last one in part.
+   * leave it with copies, be they led there or not: those with the most load for their bytes, the
+   * last one in part.
    */
   static double byLoad(List<Node> nodes, List<Partition> partitions) {
     double[] loads = new double[last(nodes) + 1];
-    Node[] leaders = new Node[partitions.size()];
+    int[] leaders = new int[partitions.size()];
     for (int i = 0; i < leaders.length; i++) {
       Partition partition = partitions.get(i);
-      leaders[i] = partition.nodes.getFirst();
+      leaders[i] = partition.nodes.getFirst().index;
       for (Node node : partition.nodes) {
-        loads[node.index] += node == leaders[i] ? partition.leading() : partition.following();
-      }
-    }
-    boolean isMoving = true;
-    for (int round = 0; round < LEADER_ROUNDS && isMoving; round++) {
-      isMoving = false;
-      for (int i = 0; i < leaders.length; i++) {
-        Partition partition = partitions.get(i);
-        double more = partition.leading() - partition.following();
-        Node coolest = leaders[i];
-        for (Node node : partition.nodes) {
-          coolest = loads[node.index] < loads[coolest.index] ? node : coolest;
-        }
-        if (loads[coolest.index] + more < loads[leaders[i].index]) {
-          loads[leaders[i].index] -= more;
-          loads[coolest.index] += more;
-          leaders[i] = coolest;
-          isMoving = true;
-        }
+        loads[node.index] += node.index == leaders[i] ? partition.leading() : partition.following();
       }
     }
     double most = (1 + EVEN_LOAD) * Arrays.stream(loads).sum() / nodes.size();
-    Map<Node, List<Partition>> led = new HashMap<>();
+    boolean isMoving = true;
+    for (int round = 0; round < LEADER_ROUNDS && isMoving; round++) {
+      if (Arrays.stream(loads).allMatch(load -> load <= most)) {
+        return 0;
+      }
+      isMoving = moveLeaders(partitions, leaders, loads);
+    }
+    Map<Node, List<Copy>> overloaded = new TreeMap<>(Comparator.comparingInt(node -> node.index));
     for (int i = 0; i < leaders.length; i++) {
-      if (loads[leaders[i].index] > most) {
-        led.computeIfAbsent(leaders[i], node -> new ArrayList<>()).add(partitions.get(i));
+      Partition partition = partitions.get(i);
+      for (Node node : partition.nodes) {
+        double load = node.index == leaders[i] ? partition.leading() : partition.following();
+        if (loads[node.index] > most && load > 0) {
+          overloaded
+              .computeIfAbsent(node, one -> new ArrayList<>())
+              .add(new Copy(partition.bytes, load));
+        }
       }
     }
     double bytes = 0;
-    for (Map.Entry<Node, List<Partition>> node : led.entrySet()) {
+    for (Map.Entry<Node, List<Copy>> node : overloaded.entrySet()) {
       bytes += cheapest(node.getValue(), loads[node.getKey().index] - most);
     }
     return bytes;
   }
 
   /**
-   * Bytes of the partitions that carry so much load, the last one in part, but no less than the
-   * smallest one: a copy goes whole.
+   * Has each partition led by the coolest of its nodes, if that helps; returns whether one did.
+   *
+   * @param leaders of each partition, the index of a node
+   * @param loads by the index of a node
    */
-  private static double cheapest(List<Partition> partitions, double load) {
-    partitions.sort(Comparator.comparingDouble(partition -> partition.bytes / partition.leading()));
+  private static boolean moveLeaders(List<Partition> partitions, int[] leaders, double[] loads) {
+    boolean hasMoved = false;
+    for (int i = 0; i < leaders.length; i++) {
+      Partition partition = partitions.get(i);
+      double more = partition.leading() - partition.following();
+      int coolest = leaders[i];
+      for (Node node : partition.nodes) {
+        coolest = loads[node.index] < loads[coolest] ? node.index : coolest;
+      }
+      if (loads[coolest] + more < loads[leaders[i]]) {
+        loads[leaders[i]] -= more;
+        loads[coolest] += more;
+        leaders[i] = coolest;
+        hasMoved = true;
+      }
+    }
+    return hasMoved;
+  }
+
+  /** Bytes of the copies that carry so much load, the last one in part. */
+  private static double cheapest(List<Copy> copies, double load) {
+    copies.sort(Comparator.comparingDouble(copy -> copy.bytes() / copy.load()));
     double bytes = 0;
     double left = load;
-    for (Partition partition : partitions) {
-      bytes += partition.bytes * Math.clamp(left / partition.leading(), 0.0, 1.0);
-      left -= partition.leading();
+    for (Copy copy : copies) {
+      bytes += copy.bytes() * Math.clamp(left / copy.load(), 0.0, 1.0);
+      left -= copy.load();
     }
-    double smallest = partitions.stream().mapToDouble(partition -> partition.bytes).min().orElse(0);
-    return Math.max(bytes, smallest);
+    return bytes;
   }
 }

@@ -60,6 +60,7 @@ final class Manager {
   private long decisions;
   private long moves;
   private long leaders;
+  private long loadBytes;
   private long cpuNanos;
 
   private int knownVersion = -1;
@@ -112,6 +113,11 @@ final class Manager {
   /** That were changed. */
   long leaders() {
     return leaders;
+  }
+
+  /** Of the copies that were moved because of load. */
+  long loadBytes() {
+    return loadBytes;
   }
 
   long cpuNanos() {
@@ -173,6 +179,7 @@ final class Manager {
         done.bytes.merge(move.due(), bytes, Long::sum);
         done.moves.merge(move.due(), 1, Integer::sum);
         moves++;
+        loadBytes += move.due() == Due.LOAD ? bytes : 0;
         cluster.carryOut(move.partitionId());
       }
       case Decision.Lead lead -> {

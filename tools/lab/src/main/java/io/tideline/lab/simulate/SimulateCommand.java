@@ -158,6 +158,7 @@ public final class SimulateCommand extends LabCommand {
             .put("bytes_moved_ratio", rounded(result.bothRatio()))
             .put("bytes_moved_ratio_size", rounded(result.sizeRatio()))
             .put("bytes_moved_ratio_load", rounded(result.loadRatio()))
+            .put("bytes_moved_needlessly", result.needlessBytes())
             .put("rack_loss_seconds", result.rackLossSeconds())
             .put("thrashing_max", rounded(result.thrashingMax()))
             .put("scheduler_cpu_us_per_decision", rounded(result.cpuMicrosPerDecision()))

@@ -69,12 +69,14 @@ final class Simulation {
   private final List<Phase> phases = new ArrayList<>();
   private final Set<String> toJoin = new HashSet<>();
 
+  /** All partitions, by id; none is split or merged here. */
+  private final List<Partition> inOrder = new ArrayList<>();
+
   private long storesMade;
   private boolean isGrowing;
   private double sizeMinimum;
   private double sizeMoved;
-  private double loadMinimum;
-  private double loadMoved;
+  private Moved byLoad = Moved.NOTHING;
   private long rackLossSeconds;
 
   /**
@@ -127,6 +129,8 @@ final class Simulation {
   Result run() {
     ImageBuild image = ImageBuild.of(cluster.image(), stores());
     cluster.follow(image.image());
+    inOrder.addAll(cluster.partitions.values());
+    inOrder.sort(Comparator.comparingLong(partition -> partition.id));
     giveWork();
     progress.accept(
         "the image of %,d partitions took %,d ms and %,d MiB"
@@ -135,15 +139,12 @@ final class Simulation {
     manager.start();
 
     sizeMinimum += FairMinimum.bySize(joined(), cluster.partitions.values());
-    noteLoadMinimum();
-    settle("uneven at first", true);
-    workload.loads(cluster, inOrder(), Workload.MEAN_LOAD);
-    noteLoadMinimum();
-    settle("another load", true);
+    judgeLoad(() -> settle("uneven at first", true));
+    workload.loads(cluster, inOrder, Workload.MEAN_LOAD);
+    judgeLoad(() -> settle("another load", true));
     moveLoad();
-    workload.loads(cluster, inOrder(), Workload.MEAN_LOAD);
-    noteLoadMinimum();
-    settle("a third load", true);
+    workload.loads(cluster, inOrder, Workload.MEAN_LOAD);
+    judgeLoad(() -> settle("a third load", true));
     growth();
     failures();
     rackLoss();
@@ -153,8 +154,9 @@ final class Simulation {
         cluster.violations.told(),
         figures.imbalanceP99(),
         ratio(sizeMoved, sizeMinimum),
-        ratio(loadMoved, loadMinimum),
-        ratio(sizeMoved + loadMoved, sizeMinimum + loadMinimum),
+        byLoad.ratio(),
+        byLoad.needlessBytes(),
+        ratio(sizeMoved + byLoad.bytes(), sizeMinimum + byLoad.minimum()),
         rackLossSeconds,
         figures.thrashingMax(),
         manager.cpuNanos() / 1e3 / Math.max(1, manager.decisions()),
@@ -234,14 +236,20 @@ final class Simulation {
     return cluster.nodes.values().stream().filter(node -> node.hasJoined).toList();
   }
 
-  private List<Partition> inOrder() {
-    return cluster.partitions.values().stream()
-        .sorted(Comparator.comparingLong(partition -> partition.id))
-        .toList();
+  /** Lets something happen while load stays as it is, and judges what is moved because of it. */
+  private void judgeLoad(Runnable happening) {
+    double minimum = loadMinimum();
+    byLoad = byLoad.and(loadBytesOf(happening), minimum);
   }
 
-  private void noteLoadMinimum() {
-    loadMinimum += FairMinimum.byLoad(joined(), inOrder());
+  private double loadMinimum() {
+    return FairMinimum.byLoad(joined().stream().filter(node -> node.isUp).toList(), inOrder);
+  }
+
+  private long loadBytesOf(Runnable happening) {
+    long before = manager.loadBytes();
+    happening.run();
+    return manager.loadBytes() - before;
   }
 
   // --- What happens to it ---
@@ -276,7 +284,7 @@ final class Simulation {
               });
       figures.endOfLoads(cluster.nodes.values());
     }
-    end(name, begin, isCalm);
+    end(name, begin);
   }
 
   private void pass(int seconds) {
@@ -308,13 +316,11 @@ final class Simulation {
     return false;
   }
 
-  private void end(String name, long beginMillis, boolean isCalm) {
+  private void end(String name, long beginMillis) {
     Manager.Done done = manager.takeDone();
     sizeMoved += done.bytes(Due.SIZE);
     if (isGrowing) {
       sizeMoved += done.bytes(Due.LOAD); // New nodes get both.
-    } else if (isCalm) {
-      loadMoved += done.bytes(Due.LOAD);
     }
     Phase phase =
         new Phase(
@@ -338,15 +344,27 @@ final class Simulation {
                 phase.sizeImbalance()));
   }
 
-  /** Each half minute another range has nearly all load. */
+  /**
+   * Each half minute another range has nearly all load. Each has its own minimum, but those that
+   * have one are judged together: what is decided for one reaches into the time of the next.
+   */
   private void moveLoad() {
     long begin = events.nowMillis();
-    List<Partition> partitions = inOrder();
+    long moved = 0;
+    double fewest = 0;
     for (int i = 0; i < Workload.RANGES; i++) {
-      workload.heat(cluster, partitions, i);
-      pass(30);
+      workload.heat(cluster, inOrder, i);
+      double minimum = loadMinimum();
+      long bytes = loadBytesOf(() -> pass(30));
+      if (minimum == 0) {
+        byLoad = byLoad.and(bytes, 0);
+      } else {
+        moved += bytes;
+        fewest += minimum;
+      }
     }
-    end("moving load", begin, false);
+    byLoad = byLoad.and(moved, fewest);
+    end("moving load", begin);
   }
 
   private void growth() {
@@ -380,8 +398,8 @@ final class Simulation {
       zone.forEach(cluster::restore);
     }
     pass(120);
-    end("nodes and a zone are away", begin, false);
-    settle("after that", true);
+    end("nodes and a zone are away", begin);
+    judgeLoad(() -> settle("after that", true));
   }
 
   private void rackLoss() {
@@ -411,8 +429,8 @@ final class Simulation {
     cluster.violations.check(
         isMade, () -> affected.size() + " partitions still lack copies of the lost rack");
     rackLossSeconds = (events.nowMillis() - begin) / 1_000;
-    end("a rack is lost", begin, false);
-    settle("after that", true);
+    end("a rack is lost", begin);
+    judgeLoad(() -> settle("after that", true));
   }
 
   // --- What must hold at the end ---

@@ -3,6 +3,8 @@ package io.tideline.lab.simulate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SimulationTest {
 
@@ -14,7 +16,20 @@ class SimulationTest {
 
   @Test
   void aClusterBalancesItselfWithinBounds() {
-    Result result = run(12, 1_200, Long.getLong("seed", 1));
+    assertWithinBounds(run(12, 1_200, Long.getLong("seed", 1)));
+  }
+
+  /** With these seeds leaders can take away nearly all that is too much, so each copy counts. */
+  @ParameterizedTest
+  @ValueSource(longs = {4, 16, 37})
+  void copiesCarryOnlyTheLoadThatLeadersCannot(long seed) {
+    Result result = run(30, 3_000, seed);
+    assertWithinBounds(result);
+    assertThat(result.loadRatio()).isPositive();
+    assertThat(result.needlessBytes()).isZero();
+  }
+
+  private static void assertWithinBounds(Result result) {
     assertThat(result.toldViolations()).isEmpty();
     assertThat(result.violations()).isZero();
     assertThat(result.imbalanceP99()).isLessThanOrEqualTo(1.15);

@@ -52,10 +52,13 @@ final class LoadBalance {
   private static final long RETRY_MILLIS = 10_000;
 
   /**
-   * How long no leader can go before copies do: those who would take over may be about to give
-   * leaders to others.
+   * How long no busy leader can go before those with little load do. If a range is hot only for a
+   * while, they may be the next one, and are spread well for that.
    */
-  private static final long LEADERS_FIRST_MILLIS = 25_000;
+  private static final long BUSY_FIRST_MILLIS = 15_000;
+
+  /** The same before copies do: those who would take over may be about to give leaders away. */
+  private static final long LEADERS_FIRST_MILLIS = BUSY_FIRST_MILLIS + 20_000;
 
   /**
    * How long a node has to begin to lead what it should: one that was just started gets its leaders
@@ -165,7 +168,7 @@ final class LoadBalance {
     for (NodeState node : relief.hottest(swamped)) {
       forgetBeforeNewLoad(node);
       // Copies only when no more leaders can go.
-      int given = relief.giveLeaders(node);
+      int given = relief.giveLeaders(node, /* withLittle= */ false);
       boolean hasSent = given < Relief.LEADERS_MAX && isSwamped(node) && relief.giveCopy(node);
       if (given == 0 && !hasSent && !proposals.isFull()) {
         noteStuck(node, relief);
@@ -213,7 +216,7 @@ final class LoadBalance {
       }
       boolean isTried =
           state.nowMillis() < node.hotUntilMillis && burden(node) <= HOT * node.triedBurden;
-      if (!isTried && state.nowMillis() - node.hotSinceMillis >= HOT_MILLIS && isSteady(node)) {
+      if (!isTried && state.nowMillis() - node.hotSinceMillis >= HOT_MILLIS && isSteady(node, 0)) {
         hot.add(node);
       }
     }
@@ -260,10 +263,11 @@ final class LoadBalance {
     }
   }
 
-  private boolean isSteady(NodeState node) {
+  /** Whether the load of a node is steady, and has counted as that for so long. */
+  private boolean isSteady(NodeState node, long forMillis) {
     long changing = 0;
     for (PartitionState partition : node.copies) {
-      changing += partition.isSteady(state.nowMillis()) ? 0 : partition.loadOn(node);
+      changing += partition.isSteady(state.nowMillis() - forMillis) ? 0 : partition.loadOn(node);
     }
     return changing <= CHANGING_MAX * node.load;
   }
@@ -271,7 +275,11 @@ final class LoadBalance {
   private void relieve(NodeState hot, Relief relief) {
     long now = state.nowMillis();
     hot.isStuck = false;
-    if (relief.giveLeaders(hot) > 0) {
+    boolean withLittle =
+        hot.noLeadersSinceMillis != 0
+            && now - hot.noLeadersSinceMillis >= BUSY_FIRST_MILLIS
+            && isSteady(hot, BUSY_FIRST_MILLIS);
+    if (relief.giveLeaders(hot, withLittle) > 0) {
       return;
     }
     if (hot.noLeadersSinceMillis == 0) {

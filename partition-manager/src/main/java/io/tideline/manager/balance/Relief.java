@@ -127,12 +127,16 @@ final class Relief {
 
   // --- Leaders ---
 
-  /** Returns how often some other node is to lead something. */
-  int giveLeaders(NodeState hot) {
+  /**
+   * Returns how often some other node is to lead something.
+   *
+   * @param withLittle whether those go, too, that have {@link #beforeCopies little load}
+   */
+  int giveLeaders(NodeState hot, boolean withLittle) {
     int given = 0;
     while (given < LEADERS_MAX && !proposals.isFull() && excess(hot) > 0) {
       Transfer best = best(hot, mayBeGiven(hot));
-      if (best == null) {
+      if (best == null && withLittle) {
         best = best(hot, beforeCopies(hot));
       }
       if (best == null || !lead(best, hot)) {
@@ -175,7 +179,7 @@ final class Relief {
    */
   private List<PartitionState> beforeCopies(NodeState hot) {
     double tooMuch = aboveHot(hot);
-    if (isSwamped() || tooMuch <= 0) {
+    if (tooMuch <= 0) {
       return List.of();
     }
     List<PartitionState> led = new ArrayList<>();

@@ -159,7 +159,8 @@ class FailpointIT {
               at(Failpoint.JOIN_RECORDED, Change.JOIN, CATALOG),
               // A leader whose own copy leaves gives the new one its vote.
               at(Failpoint.MOVE_LEARNER_REMOVED, Change.MOVE, Victim.SOURCE),
-              at(Failpoint.MOVE_JOINT, Change.MOVE, Victim.SOURCE))
+              at(Failpoint.MOVE_JOINT, Change.MOVE, Victim.SOURCE),
+              at(Failpoint.SPLIT_PROPOSED, Change.SPLIT, Victim.LEADER))
           .flatMap(steps -> steps)
           .toList();
 
@@ -219,7 +220,12 @@ class FailpointIT {
     }
   }
 
+  /** {@code -Dtideline.failpoint=SPLIT_} chooses those whose names begin so. */
   private static List<Step> steps() {
+    String only = System.getProperty("tideline.failpoint");
+    if (only != null) {
+      return STEPS.stream().filter(step -> step.point().name().startsWith(only)).toList();
+    }
     if (FULL) {
       return STEPS;
     }

@@ -21,6 +21,8 @@ public enum Failpoint {
   SPLIT_PLANNED,
   /** The partition was flushed, and no writer waits yet. */
   SPLIT_PREPARED,
+  /** The leader has taken the entry that splits the partition; it may or may not be committed. */
+  SPLIT_PROPOSED,
   /** The entry that splits the partition is committed; a replica begins to apply it. */
   SPLIT_COMMITTED,
   /** The engine of the first successor is there, and not yet those of the others. */

@@ -289,6 +289,9 @@ public final class PartitionReplica implements Replica, AutoCloseable {
       }
     }
     proposer.submit(write);
+    if (internal && commands.getFirst() instanceof Command.Split) {
+      Failpoint.SPLIT_PROPOSED.pass();
+    }
     return write.future();
   }
 

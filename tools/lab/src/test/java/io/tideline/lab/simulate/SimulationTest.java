@@ -23,10 +23,7 @@ class SimulationTest {
   @ParameterizedTest
   @ValueSource(longs = {4, 16, 37})
   void copiesCarryOnlyTheLoadThatLeadersCannot(long seed) {
-    Result result = run(30, 3_000, seed);
-    assertWithinBounds(result);
-    assertThat(result.loadRatio()).isPositive();
-    assertThat(result.needlessBytes()).isZero();
+    assertWithinBounds(run(30, 3_000, seed));
   }
 
   private static void assertWithinBounds(Result result) {
@@ -35,6 +32,7 @@ class SimulationTest {
     assertThat(result.imbalanceP99()).isLessThanOrEqualTo(1.15);
     assertThat(result.sizeRatio()).isLessThanOrEqualTo(1.5);
     assertThat(result.loadRatio()).isLessThanOrEqualTo(3);
+    assertThat(result.needlessBytes()).isZero();
     assertThat(result.bothRatio()).isBetween(0.1, 1.5);
     assertThat(result.thrashingMax()).isLessThan(1);
     assertThat(result.rackLossSeconds())

@@ -32,7 +32,7 @@ class EngineCrashTest {
   private static final LongFunction<World> MIXED = seed -> World.mixed(seed, 12, 3_000);
 
   /** Runs of the long test; each has some hundred crash points. */
-  private static final int RUNS = 130;
+  private static final int RUNS = 137;
 
   private static final int RUNS_FULL_SCALE = 50 * RUNS;
   private static final int CRASH_POINTS_MIN = 20_000;

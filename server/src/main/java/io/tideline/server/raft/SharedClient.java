@@ -18,6 +18,7 @@ import com.alipay.sofa.jraft.util.Endpoint;
 import io.tideline.server.log.MonotonicClock;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -84,6 +85,9 @@ final class SharedClient implements RpcClient, PeerLinks.Listener {
   /** When this group last sent log entries or a heartbeat to a member. */
   private final Map<Endpoint, Long> appendedMillis = new ConcurrentHashMap<>();
 
+  /** Members that are lost for good: it is no fault that they are sent nothing. */
+  private final Set<PeerId> abandoned = ConcurrentHashMap.newKeySet();
+
   /** Whether the group must not ask for votes. */
   private volatile BooleanSupplier withholdsVotes = () -> false;
 
@@ -149,6 +153,7 @@ final class SharedClient implements RpcClient, PeerLinks.Listener {
 
   /** Has the node, while it leads in this term, send nothing more to a member. */
   void abandon(PeerId lost) {
+    abandoned.add(lost);
     ReplicatorGroup group = listener;
     if (group != null) {
       group.stopReplicator(lost);
@@ -265,7 +270,8 @@ final class SharedClient implements RpcClient, PeerLinks.Listener {
     long now = MonotonicClock.MILLIS.getAsLong();
     long longest = 0;
     for (PeerId peer : peers) {
-      PeerLink link = peer.equals(self) ? null : used.link(peer.getEndpoint());
+      PeerLink link =
+          peer.equals(self) || abandoned.contains(peer) ? null : used.link(peer.getEndpoint());
       if (link != null && link.isUp()) {
         long sent = appendedMillis.getOrDefault(peer.getEndpoint(), sinceMillis);
         long since = Math.max(sent, Math.max(sinceMillis, link.upSinceMillis()));

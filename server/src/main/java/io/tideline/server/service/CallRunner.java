@@ -307,7 +307,8 @@ public final class CallRunner {
       SocketAddress caller = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
       StatusRuntimeException status = ErrorMapper.toStatus(failure);
       // Only the status is kept: the failure may quote all of the request.
-      refusal = lateRefusals.after(lateRefusals.book(caller, requestSize, context.millisLeft()));
+      refusal =
+          lateRefusals.after(caller, lateRefusals.book(caller, requestSize, context.millisLeft()));
       var _ = refusal.thenRun(() -> close(status, requestSize));
     }
 

@@ -1,5 +1,7 @@
 package io.tideline.server.service;
 
+import com.google.common.collect.ConcurrentHashMultiset;
+import com.google.common.collect.Multiset;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.LinkedHashMap;
@@ -45,6 +47,9 @@ final class LateRefusals {
   /** Each keeps its call and its message, some kilobytes. Further ones are told at once. */
   static final int WAITING_MAX = 2_048;
 
+  /** Each keeps one of its connection's streams, which other calls need: a tenth of the default. */
+  static final int CONNECTION_WAITING_MAX = 100;
+
   /** Hosts that are remembered, a hundred bytes each: those that were refused last. */
   static final int HOSTS_MAX = 1_024;
 
@@ -53,6 +58,7 @@ final class LateRefusals {
 
   private final LongSupplier monotonicMillis;
   private final Set<CompletableFuture<Void>> waiting = ConcurrentHashMap.newKeySet();
+  private final Multiset<Object> connections = ConcurrentHashMultiset.create();
 
   // Guarded by this.
   private final SequencedMap<Object, Long> bookedUntil = new LinkedHashMap<>();
@@ -88,13 +94,23 @@ final class LateRefusals {
   }
 
   /** Completes when a refusal is to be told. Complete it earlier if its caller has gone. */
-  synchronized CompletableFuture<Void> after(long millis) {
-    if (millis == 0 || closed || waiting.size() >= WAITING_MAX) {
+  synchronized CompletableFuture<Void> after(@Nullable SocketAddress caller, long millis) {
+    Object connection = caller == null ? UNKNOWN_HOST : caller;
+    if (millis == 0
+        || closed
+        || waiting.size() >= WAITING_MAX
+        || connections.count(connection) >= CONNECTION_WAITING_MAX) {
       return CompletableFuture.completedFuture(null);
     }
     CompletableFuture<Void> due = new CompletableFuture<>();
     waiting.add(due);
-    var _ = due.thenRun(() -> waiting.remove(due));
+    connections.add(connection);
+    var _ =
+        due.thenRun(
+            () -> {
+              waiting.remove(due);
+              connections.remove(connection);
+            });
     return due.completeOnTimeout(null, millis, TimeUnit.MILLISECONDS);
   }
 

@@ -268,7 +268,7 @@ final class StoreCalls {
                   ERROR_REASON_CONDITION_FAILED,
                   "the store's "
                       + outcome.getUnexpectedIndex()
-                      + " is not the expected one: somebody else has changed it; nothing was done."
+                      + " is not the expected one: somebody else has changed it; this attempt did nothing."
                       + " Describe the store, and make the change again")
               .withField("expected_" + outcome.getUnexpectedIndex())
               .toException();

@@ -13,6 +13,7 @@ import io.tideline.proto.v1.SearchMessagesRequest;
 import io.tideline.proto.v1.SearchPage;
 import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.server.node.TestNode;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
@@ -30,6 +31,7 @@ final class LateRefusalsTest {
 
   private long now = -1_000_000;
   private final LateRefusals refusals = new LateRefusals(() -> now);
+  private int ports;
 
   private static InetSocketAddress caller(int host, int port) {
     return new InetSocketAddress(InetAddresses.fromInteger(host), port);
@@ -101,19 +103,41 @@ final class LateRefusalsTest {
     assertThat(mistake(-2)).isZero();
   }
 
+  private InetSocketAddress nextConnection() {
+    return new InetSocketAddress(InetAddress.getLoopbackAddress(), ++ports);
+  }
+
+  @Test
+  void aConnectionKeepsStreamsForItsOtherCalls() {
+    InetSocketAddress one = nextConnection();
+    List<CompletableFuture<Void>> waiting =
+        Stream.generate(() -> refusals.after(one, FOR_EVER))
+            .limit(LateRefusals.CONNECTION_WAITING_MAX)
+            .toList();
+    assertThat(waiting).noneMatch(Future::isDone);
+    assertThat(refusals.after(one, FOR_EVER)).isDone();
+    assertThat(refusals.after(nextConnection(), FOR_EVER)).isNotDone();
+
+    waiting.getFirst().complete(null);
+    assertThat(refusals.after(one, FOR_EVER)).isNotDone();
+    refusals.close();
+  }
+
   @Test
   void soManyWaitAtMostAndNoneForANodeThatStops() {
     List<CompletableFuture<Void>> waiting =
-        Stream.generate(() -> refusals.after(FOR_EVER)).limit(LateRefusals.WAITING_MAX).toList();
+        Stream.generate(() -> refusals.after(nextConnection(), FOR_EVER))
+            .limit(LateRefusals.WAITING_MAX)
+            .toList();
     assertThat(waiting).noneMatch(Future::isDone);
-    assertThat(refusals.after(FOR_EVER)).isDone();
+    assertThat(refusals.after(nextConnection(), FOR_EVER)).isDone();
 
     waiting.getFirst().complete(null);
-    assertThat(refusals.after(FOR_EVER)).isNotDone();
+    assertThat(refusals.after(nextConnection(), FOR_EVER)).isNotDone();
 
     refusals.close();
     assertThat(waiting).allMatch(Future::isDone);
-    assertThat(refusals.after(FOR_EVER)).isDone();
+    assertThat(refusals.after(nextConnection(), FOR_EVER)).isDone();
     assertThat(refusals.waiting()).isZero();
   }
 

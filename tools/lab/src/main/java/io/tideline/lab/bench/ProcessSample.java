@@ -3,7 +3,6 @@ package io.tideline.lab.bench;
 import io.tideline.tools.node.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -81,9 +80,12 @@ public record ProcessSample(
           String stat = stat(task);
           String name = stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')'));
           byName.merge(name.replaceAll("[-#_ ]*[0-9]+$", ""), cpuMillis(stat), Long::sum);
-        } catch (NoSuchFileException ended) {
-          // Between listing and reading.
-          continue;
+        } catch (IOException e) {
+          // A thread may end after it was listed: no such file, or no such process while it is
+          // read.
+          if (Files.exists(task)) {
+            throw e;
+          }
         }
       }
     }

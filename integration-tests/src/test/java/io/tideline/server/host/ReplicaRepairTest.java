@@ -88,6 +88,10 @@ class ReplicaRepairTest {
   @Test
   void aFollowerWithADamagedTableCopiesTheLeadersFilesAndKeepsItsVote() throws Exception {
     int follower = withRole(chat, Role.FOLLOWER);
+    // Else it may have the blocks in its cache, from another test.
+    nodes.cluster.stop(follower);
+    nodes.cluster.start(follower);
+    awaitVotes(follower, chat);
     long received = received(follower);
     flipMiddle(largest(follower, chat, ".sst"));
 

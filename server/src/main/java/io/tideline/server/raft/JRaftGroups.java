@@ -457,6 +457,8 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
               LogPosition durable = state.durableState().position();
               return durable.index() == index ? durable.term() : logStorage.termOf(index);
             },
+            logGroup::firstIndex,
+            () -> state.durableState().position(),
             meta::isSaved,
             () -> logStorage.waitsForSpace() || !state.hasRoom(),
             backlog);

@@ -32,6 +32,7 @@ import com.alipay.sofa.jraft.rpc.RpcResponseClosureAdapter;
 import com.alipay.sofa.jraft.util.RpcFactoryHelper;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
+import io.tideline.lsm.LogPosition;
 import io.tideline.server.failpoint.Failpoint;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -109,6 +110,8 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
   private final @Nullable LeaderLease lease;
   private final LongSupplier clock;
   private final LongUnaryOperator termOf;
+  private final LongSupplier firstIndex;
+  private final Supplier<LogPosition> durable;
   private final LongPredicate isTermSaved;
   private final BooleanSupplier waitsForSpace;
   private final ApplyBacklog.Group backlog;
@@ -134,6 +137,8 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
    * @param lease null if there are none in this group
    * @param votesFromMillis by {@code clock}
    * @param termOf the term of an entry of the log, 0 if it is not there
+   * @param firstIndex of the log
+   * @param durable up to where the state is durable
    * @param isTermSaved as {@link GroupMetaStorage#isSaved}
    * @param waitsForSpace whether there is no disk space for more entries of other members
    * @param backlog of all groups of this process
@@ -146,6 +151,8 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
       LongSupplier clock,
       long votesFromMillis,
       LongUnaryOperator termOf,
+      LongSupplier firstIndex,
+      Supplier<LogPosition> durable,
       LongPredicate isTermSaved,
       BooleanSupplier waitsForSpace,
       ApplyBacklog backlog) {
@@ -155,6 +162,8 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
     this.clock = clock;
     this.votesFromMillis = votesFromMillis;
     this.termOf = termOf;
+    this.firstIndex = firstIndex;
+    this.durable = durable;
     this.isTermSaved = isTermSaved;
     this.waitsForSpace = waitsForSpace;
     this.backlog = backlog.join(this::getLastAppliedLogIndex);
@@ -196,7 +205,9 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
   }
 
   @Override
-  public Message handleAppendEntriesRequest(AppendEntriesRequest request, RpcRequestClosure done) {
+  public Message handleAppendEntriesRequest(AppendEntriesRequest sent, RpcRequestClosure done) {
+    AppendEntriesRequest request =
+        sent.getPrevLogIndex() < firstIndex.getAsLong() - 1 ? after(durable.get(), sent) : sent;
     if (request.getTerm() < NodeFacts.of(this).term()) {
       return super.handleAppendEntriesRequest(request, done);
     }
@@ -245,6 +256,29 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
       noteVote();
     }
     return answer;
+  }
+
+  /**
+   * A request without the entries up to a position that is committed, so that every leader has the
+   * same ones. A repaired member may have more than its leader thinks, and no log of it. JRaft
+   * would refuse, and have the leader go back to the first entry, which ends the node.
+   */
+  static AppendEntriesRequest after(LogPosition committed, AppendEntriesRequest request) {
+    long known = committed.index() - request.getPrevLogIndex();
+    if (known <= 0) {
+      return request;
+    }
+    AppendEntriesRequest.Builder rest =
+        request.toBuilder().setPrevLogIndex(committed.index()).setPrevLogTerm(committed.term());
+    if (request.getEntriesCount() > 0) {
+      List<EntryMeta> entries = request.getEntriesList();
+      int skipped = (int) Math.min(known, entries.size());
+      long bytes = entries.subList(0, skipped).stream().mapToLong(EntryMeta::getDataLen).sum();
+      rest.clearEntries()
+          .addAllEntries(entries.subList(skipped, entries.size()))
+          .setData(request.getData().substring(Math.toIntExact(bytes)));
+    }
+    return rest.build();
   }
 
   /**

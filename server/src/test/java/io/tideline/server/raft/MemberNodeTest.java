@@ -11,6 +11,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.ErrorResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
 import com.google.protobuf.Message;
+import io.tideline.lsm.LogPosition;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
@@ -105,6 +106,8 @@ final class MemberNodeTest {
         clock,
         NOW,
         index -> 0,
+        () -> 1,
+        () -> new LogPosition(0, 0),
         isTermSaved,
         () -> isFull,
         new ApplyBacklog(1));

@@ -320,12 +320,15 @@ final class PartitionIndexTest {
   void aBuildThatWaitsForOthersKeepsAheadOfItsWriters() throws Exception {
     IndexedEngine partition = partitionWithABuildThatWaits();
 
-    partition.append(1, 2_500, 1, "b");
-    assertThat(partition.verify(MESSAGES, List.of())).isEqualTo(5_500);
-    partition.append(1, 2_500, 1, "b");
-
-    await().until(() -> node.counted(Event.REBUILD) == 1);
-    assertThat(partition.verify()).isEqualTo(8_000);
+    // How much it reads for a write depends on how many of them a turn finds.
+    long rows = 3_000;
+    while (node.counted(Event.REBUILD) == 0) {
+      assertThat(rows).as("rows, and the build has not ended").isLessThan(20_000);
+      partition.append(1, 1_000, 1, "b");
+      rows += 1_000;
+      assertThat(partition.verify(MESSAGES, List.of())).isEqualTo(rows);
+    }
+    assertThat(partition.verify()).isEqualTo(rows);
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.tideline.proto.v1.ErrorReason;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.function.Predicate;
 
 /** Checks how a call through gRPC was refused. */
 final class Refusals {
@@ -37,26 +38,20 @@ final class Refusals {
 
   /** What a call answers, which is repeated while nothing was done, as any client does. */
   static <T> T retried(Callable<T> call) {
-    return await()
-        .atMost(Duration.ofMinutes(1))
-        .pollDelay(Duration.ZERO)
-        .ignoreExceptionsMatching(
-            e ->
-                e instanceof StatusRuntimeException refused
-                    && detail(refused).getReason()
-                        == ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE)
-        .until(call, Objects::nonNull);
+    return repeated(call, why -> why.getReason() == ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE);
   }
 
   /** What a call answers, which is repeated while it is refused with a hint when to try again. */
   static <T> T paced(Callable<T> call) {
+    return repeated(call, why -> why.getRetryAfterMs() > 0);
+  }
+
+  private static <T> T repeated(Callable<T> call, Predicate<ErrorDetail> passes) {
     return await()
         .atMost(Duration.ofMinutes(1))
         .pollDelay(Duration.ZERO)
         .ignoreExceptionsMatching(
-            e ->
-                e instanceof StatusRuntimeException refused
-                    && detail(refused).getRetryAfterMs() > 0)
+            e -> e instanceof StatusRuntimeException refused && passes.test(detail(refused)))
         .until(call, Objects::nonNull);
   }
 }

@@ -55,7 +55,10 @@ final class GapReads {
     }
   }
 
-  /** As {@link #scan}, but without a call if an earlier one has read that far. */
+  /**
+   * As {@link #scan}, but without a call if an earlier one has read that far. It covers no id
+   * behind {@code through}.
+   */
   Page read(Identifier conversation, long after, long through, int entriesMax) {
     Ahead known = ahead.get(conversation);
     if (known != null && known.covers(after + 1)) {
@@ -64,7 +67,7 @@ final class GapReads {
     List<InboxReference> references = named.getOrDefault(conversation, List.of());
     long end = references.stream().mapToLong(this::lastMissing).reduce(through, Math::max);
     if (end == through) {
-      return scan(conversation, after, through, entriesMax);
+      return gap(conversation, after, through, entriesMax);
     }
     Page page;
     try {
@@ -74,11 +77,16 @@ final class GapReads {
         throw e;
       }
       // The damage may lie behind this gap.
-      return scan(conversation, after, through, entriesMax);
+      return gap(conversation, after, through, entriesMax);
     }
     int keptMax = KEPT_PER_REFERENCE * references.size();
     ahead.put(conversation, new Ahead(through, part(page, through, end, keptMax)));
     return part(page, after, through, entriesMax);
+  }
+
+  /** A scan covers all that is trimmed, also behind its end; that may not be the user's. */
+  private Page gap(Identifier conversation, long after, long through, int entriesMax) {
+    return part(scan(conversation, after, through, entriesMax), after, through, entriesMax);
   }
 
   /** The entries behind {@code after} and up to {@code through}, or the first of them. */

@@ -230,6 +230,19 @@ class InboxSyncTest {
   }
 
   @Test
+  void whatIsTrimmedBehindTheEndOfAMembershipIsNoLossOfTheUser() {
+    world.send("a", "m1");
+    assertThat(pull()).containsExactly("a1=m1");
+    world.notice("a", world.append("a", "m2"));
+    world.memberships.put(conversation("a"), Membership.of(new ConversationRange(0, 2)));
+    world.append("a", "m3");
+    world.trim("a", world.append("a", "m4"));
+
+    assertThat(pull()).containsExactly("lost a2..2");
+    assertThat(device.state().positions()).containsEntry(conversation("a"), 2L);
+  }
+
+  @Test
   void whoLeavesWhileTheConversationsAreReadSeesNothingFromAfterwards() {
     for (int i = 1; i <= 6; i++) {
       world.append("a", "m" + i);

@@ -28,10 +28,25 @@ final class FairMinimum {
    */
   private record Copy(long bytes, double load) {}
 
+  /**
+   * The fewest bytes to move, by two aims.
+   *
+   * @param excess until no node has too many. That may leave a new node empty
+   * @param bothWays until no node has too few, either
+   */
+  record Uneven(double excess, double bothWays) {
+
+    static final Uneven NOTHING = new Uneven(0, 0);
+
+    Uneven and(Uneven other) {
+      return new Uneven(excess + other.excess, bothWays + other.bothWays);
+    }
+  }
+
   private FairMinimum() {}
 
-  /** Bytes that must leave nodes with too many, or come to those with too few: what is more. */
-  static double bySize(List<Node> nodes, Collection<Partition> partitions) {
+  /** What is uneven about the bytes of nodes. */
+  static Uneven bySize(List<Node> nodes, Collection<Partition> partitions) {
     double[] bytes = new double[last(nodes) + 1];
     for (Partition partition : partitions) {
       for (Node node : partition.nodes) {
@@ -45,7 +60,7 @@ final class FairMinimum {
       tooMany += Math.max(0, bytes[node.index] - (1 + EVEN_SIZE) * share);
       tooFew += Math.max(0, (1 - EVEN_SIZE) * share - bytes[node.index]);
     }
-    return Math.max(tooMany, tooFew);
+    return new Uneven(tooMany, Math.max(tooMany, tooFew));
   }
 
   private static int last(List<Node> nodes) {

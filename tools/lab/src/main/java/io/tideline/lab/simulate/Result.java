@@ -8,7 +8,8 @@ import java.util.List;
  * @param violations promises that did not hold; {@code toldViolations} are the first ones
  * @param imbalanceP99 busiest node beside the mean, while load was constant and all had settled
  * @param sizeRatio bytes moved because of size, beside the fewest that would have done
- * @param loadRatio the same, because of load, in the worst time; 0 if none had to be
+ * @param excessRatio the same, if it would do that no node has too many
+ * @param loadRatio as {@code sizeRatio}, because of load, in the worst time; 0 if none had to be
  * @param needlessBytes moved because of load in times in which none had to be
  * @param rackLossSeconds from the loss of a rack until all partitions had all copies again
  * @param reportBytes size of what a node tells at a time, on average
@@ -20,6 +21,7 @@ record Result(
     List<String> toldViolations,
     double imbalanceP99,
     double sizeRatio,
+    double excessRatio,
     double loadRatio,
     long needlessBytes,
     double bothRatio,

@@ -157,6 +157,7 @@ public final class SimulateCommand extends LabCommand {
             .put("imbalance_p99", rounded(result.imbalanceP99()))
             .put("bytes_moved_ratio", rounded(result.bothRatio()))
             .put("bytes_moved_ratio_size", rounded(result.sizeRatio()))
+            .put("bytes_moved_ratio_excess", rounded(result.excessRatio()))
             .put("bytes_moved_ratio_load", rounded(result.loadRatio()))
             .put("bytes_moved_needlessly", result.needlessBytes())
             .put("rack_loss_seconds", result.rackLossSeconds())

@@ -74,7 +74,7 @@ final class Simulation {
 
   private long storesMade;
   private boolean isGrowing;
-  private double sizeMinimum;
+  private FairMinimum.Uneven sizeMinimum = FairMinimum.Uneven.NOTHING;
   private double sizeMoved;
   private Moved byLoad = Moved.NOTHING;
   private long rackLossSeconds;
@@ -138,7 +138,7 @@ final class Simulation {
     joined().forEach(reports::start);
     manager.start();
 
-    sizeMinimum += FairMinimum.bySize(joined(), cluster.partitions.values());
+    sizeMinimum = sizeMinimum.and(FairMinimum.bySize(joined(), cluster.partitions.values()));
     judgeLoad(() -> settle("uneven at first", true));
     workload.loads(cluster, inOrder, Workload.MEAN_LOAD);
     judgeLoad(() -> settle("another load", true));
@@ -153,10 +153,11 @@ final class Simulation {
         cluster.violations.count(),
         cluster.violations.told(),
         figures.imbalanceP99(),
-        ratio(sizeMoved, sizeMinimum),
+        ratio(sizeMoved, sizeMinimum.bothWays()),
+        ratio(sizeMoved, sizeMinimum.excess()),
         byLoad.ratio(),
         byLoad.needlessBytes(),
-        ratio(sizeMoved + byLoad.bytes(), sizeMinimum + byLoad.minimum()),
+        ratio(sizeMoved + byLoad.bytes(), sizeMinimum.bothWays() + byLoad.minimum()),
         rackLossSeconds,
         figures.thrashingMax(),
         manager.cpuNanos() / 1e3 / Math.max(1, manager.decisions()),
@@ -372,7 +373,7 @@ final class Simulation {
       cluster.join(cluster.node(id));
       reports.start(cluster.node(id));
     }
-    sizeMinimum += FairMinimum.bySize(joined(), cluster.partitions.values());
+    sizeMinimum = sizeMinimum.and(FairMinimum.bySize(joined(), cluster.partitions.values()));
     isGrowing = true;
     settle("a rack joins", true);
     isGrowing = false;

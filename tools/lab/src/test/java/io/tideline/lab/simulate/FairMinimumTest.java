@@ -27,6 +27,18 @@ class FairMinimumTest {
     assertThat(FairMinimum.byLoad(List.of(first, second), partitions)).isCloseTo(100, within(1e-6));
   }
 
+  /** Of 300 bytes a node should have 95 to 105. */
+  @Test
+  void aNewNodeLacksMoreThanTheOthersHaveTooMany() {
+    Node third = new Node(2, "n3", "", "", 1, 1);
+    FairMinimum.Uneven uneven =
+        FairMinimum.bySize(
+            List.of(first, second, third), List.of(partition(1, 150, 0, first, second)));
+
+    assertThat(uneven.excess()).isCloseTo(90, within(1e-6));
+    assertThat(uneven.bothWays()).isCloseTo(95, within(1e-6));
+  }
+
   @Test
   void eachTimeIsJudgedByItself() {
     assertThat(Moved.NOTHING.and(40, 10).and(100, 1_000).and(7, 0))

@@ -505,6 +505,11 @@ public final class Engine implements Closeable {
         : own;
   }
 
+  /** Whether so many runs wait for compaction that writers are slowed down. Cheap. */
+  public boolean isCompactionBehind() {
+    return pressure.isCompactionBehind();
+  }
+
   /** What stopped the engine, null while it works. */
   public @Nullable Throwable failure() {
     return maintenance.faults().failure();

@@ -112,6 +112,10 @@ final class PressureGauge {
     waitingRuns = runs;
   }
 
+  boolean isCompactionBehind() {
+    return waitingRuns >= RUNS_DELAY;
+  }
+
   private static Pressure graded(Pressure.Reason reason, double fill, double delay, double refuse) {
     if (fill < delay) {
       return Pressure.NONE;

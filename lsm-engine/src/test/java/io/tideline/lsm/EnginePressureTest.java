@@ -79,6 +79,7 @@ class EnginePressureTest {
       int runs = run;
       Await.until("the run is counted", () -> isCounted(runs));
       seen.add(engine.pressure());
+      assertThat(engine.isCompactionBehind()).isEqualTo(run >= 16);
     }
     assertThat(engine.pressure())
         .isEqualTo(new Pressure(Pressure.Level.REFUSE, Pressure.Reason.RUN_COUNT, 1.0));

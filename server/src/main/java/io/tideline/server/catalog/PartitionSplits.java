@@ -70,6 +70,7 @@ final class PartitionSplits {
   private final long splitBytes;
 
   private final HotPartitions hot;
+  private final SplitPace pace = new SplitPace(MonotonicClock.MILLIS);
 
   /** Size of partitions when no split point was found: for now they are as small as can be. */
   private final Map<Long, Long> indivisible = new HashMap<>();
@@ -190,10 +191,20 @@ final class PartitionSplits {
    * @return the split to ask for; empty if there is none, or this node is splitting already
    */
   synchronized Optional<BeginSplit> due(Collection<PartitionReplica> awake) {
-    Optional<BeginSplit> relief = hot.look(awake, catalog.placeable().size(), this::relief);
-    if (relief.isPresent()) {
-      return relief;
+    boolean isAllowed = pace.allows(awake.stream().anyMatch(PartitionReplica::isCompactionBehind));
+    Optional<BeginSplit> due =
+        hot.look(
+                awake,
+                catalog.placeable().size(),
+                replica -> isAllowed ? relief(replica) : HotPartitions.Relief.NONE)
+            .or(() -> isAllowed ? dueBySize() : Optional.empty());
+    if (due.isPresent()) {
+      pace.begun();
     }
+    return due;
+  }
+
+  private Optional<BeginSplit> dueBySize() {
     looks = (looks + 1) % LOOKS_BETWEEN_SIZES;
     if (splitBytes == 0 || looks != 0 || !busy.isEmpty()) {
       return Optional.empty();

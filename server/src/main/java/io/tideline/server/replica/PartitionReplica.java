@@ -560,6 +560,11 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     return closing ? shuttingDown() : split;
   }
 
+  /** As {@link Engine#isCompactionBehind}. */
+  public boolean isCompactionBehind() {
+    return engine.get().isCompactionBehind();
+  }
+
   /** Why it takes no writes of clients though it leads; empty while it does, or does not lead. */
   public Optional<Refusal> refusesWrites() {
     return leads() && !isSplit() ? Optional.ofNullable(refusedByPressure()) : Optional.empty();

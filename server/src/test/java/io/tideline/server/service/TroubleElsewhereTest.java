@@ -9,6 +9,11 @@ import static io.tideline.server.service.FiveNodes.sync;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grpc.HandlerRegistry;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.netty.NettyServerBuilder;
 import io.tideline.proto.v1.BatchAppendItem;
 import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.BatchAppendResult;
@@ -23,11 +28,13 @@ import io.tideline.proto.v1.LatestResult;
 import io.tideline.proto.v1.PartitionDescriptor;
 import io.tideline.proto.v1.TailRequest;
 import io.tideline.proto.v1.TailResponse;
+import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.TransferLeaderRequest;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
+import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -118,8 +125,8 @@ class TroubleElsewhereTest {
     LatestRequest.Builder latest = LatestRequest.newBuilder().setStore("spread");
     TIMELINES.forEach(name -> latest.addTimelines(timeline(name)));
     int port = Integer.parseInt(address.substring(address.indexOf(':') + 1));
-    try (ServerSocket silent = new ServerSocket(port, 50, InetAddress.getLoopbackAddress())) {
-      assertThat(silent.isBound()).isTrue();
+    Server silent = silentServer(port);
+    try {
       assertThat(
               reader
                   .timelines()
@@ -139,8 +146,32 @@ class TroubleElsewhereTest {
       // Until the reader's connection stands: one that was refused before is tried again later.
       int silentNode = hanging;
       await().atMost(LONG).untilAsserted(() -> writesAreAnsweredButFor(silentNode, reader));
+    } finally {
+      silent.shutdownNow().awaitTermination();
+      assertThat(cluster.beginStart(hanging).get(LONG.toSeconds(), TimeUnit.SECONDS)).isNotNull();
     }
-    assertThat(cluster.beginStart(hanging).get(LONG.toSeconds(), TimeUnit.SECONDS)).isNotNull();
+  }
+
+  /**
+   * A mere socket would not do: once a connection was refused, gRPC fails calls unsent until
+   * another one has come through its handshake.
+   */
+  private static Server silentServer(int port) throws IOException {
+    return NettyServerBuilder.forAddress(
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
+        .fallbackHandlerRegistry(
+            new HandlerRegistry() {
+              @Override
+              public ServerMethodDefinition<?, ?> lookupMethod(String method, String authority) {
+                return ServerMethodDefinition.create(
+                    TimelineServiceGrpc.getTailMethod().toBuilder()
+                        .setFullMethodName(method)
+                        .build(),
+                    (call, headers) -> new ServerCall.Listener<>() {});
+              }
+            })
+        .build()
+        .start();
   }
 
   /** To one partition in three: who has not answered may have written it. */

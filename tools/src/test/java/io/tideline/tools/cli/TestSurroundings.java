@@ -54,6 +54,20 @@ public final class TestSurroundings {
     return context;
   }
 
+  /** For what measures real time. */
+  public ToolContext contextWithRunningClock() {
+    return new ToolContext(
+        context.in(),
+        context.rawOut(),
+        context.out(),
+        context.err(),
+        context.terminal(),
+        context.columns(),
+        context.environment(),
+        context.wallClock(),
+        System::nanoTime);
+  }
+
   public void advance(Duration duration) {
     nanos += duration.toNanos();
   }

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.TestSurroundings;
-import io.tideline.tools.cli.ToolContext;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,22 +47,9 @@ class SearchBenchCommandTest {
     assertThat(json.at("/expensive/attacks").findValuesAsText("outcome")).containsOnly("answered");
   }
 
-  private static ToolContext withRunningClock(ToolContext still) {
-    return new ToolContext(
-        still.in(),
-        still.rawOut(),
-        still.out(),
-        still.err(),
-        still.terminal(),
-        still.columns(),
-        still.environment(),
-        still.wallClock(),
-        System::nanoTime);
-  }
-
   private void run(String arguments) {
     int exitCode =
-        new CommandLine(new SearchBenchCommand(withRunningClock(surroundings.context())))
+        new CommandLine(new SearchBenchCommand(surroundings.contextWithRunningClock()))
             .setCaseInsensitiveEnumValuesAllowed(true)
             .setErr(surroundings.context().err())
             .execute(("--messages 1000 --seconds 0.1 " + arguments).split(" "));

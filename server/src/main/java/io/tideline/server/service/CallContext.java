@@ -10,6 +10,7 @@ import io.grpc.Metadata;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.WriteOutcome;
+import java.net.SocketAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
@@ -47,6 +48,8 @@ final class CallContext {
   /** Each pause is twice as long as the one before, up to this. */
   private static final long PAUSE_MILLIS_MAX = 40;
 
+  private static final Object UNKNOWN_CONNECTION = new Object();
+
   /** Tells whether the caller has gone. */
   private final Context caller = Context.current();
 
@@ -74,6 +77,7 @@ final class CallContext {
   /** When the caller is to hear of partitions without a leader. */
   private volatile @Nullable Deadline momentsEnd;
 
+  private volatile Object connection = UNKNOWN_CONNECTION;
   private int pauses;
   private volatile boolean isHeavy;
   private volatile boolean isLong;
@@ -127,6 +131,18 @@ final class CallContext {
     return entryBytesMax;
   }
 
+  /**
+   * @param caller null if the transport has no addresses
+   */
+  void cameFrom(@Nullable SocketAddress caller) {
+    connection = caller == null ? UNKNOWN_CONNECTION : caller;
+  }
+
+  /** Equal for all calls that came through one connection. */
+  Object connection() {
+    return connection;
+  }
+
   /** A part of a call, with time and memory of its own. */
   record Part(CallContext context) implements AutoCloseable {
     /** Gives back its memory; work for it that is still under way ends. */
@@ -143,6 +159,7 @@ final class CallContext {
     Deadline end = Deadline.after(Math.min(millisMax, millisLeft()), TimeUnit.MILLISECONDS);
     CallContext part = new CallContext(end, waitMillisMax, memory, forwarded);
     part.claim = claim;
+    part.connection = connection;
     return new Part(part);
   }
 

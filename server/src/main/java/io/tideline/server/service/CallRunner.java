@@ -270,6 +270,9 @@ public final class CallRunner {
     public void onMessage(InputStream message) {
       tooManyRequests = request != null;
       request = read(message);
+      if (arriving != null) {
+        arriving.awaitsEnd();
+      }
     }
 
     @Override
@@ -280,6 +283,7 @@ public final class CallRunner {
         return;
       }
       int requestSize = request == null ? 0 : request.length;
+      context.cameFrom(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
       context.claim(rightOfWay);
       try {
         Reply reply = run();
@@ -478,6 +482,7 @@ public final class CallRunner {
     public void onMessage(InputStream message) {
       tooManyRequests = request != null;
       request = read(message);
+      arriving.awaitsEnd();
     }
 
     @Override

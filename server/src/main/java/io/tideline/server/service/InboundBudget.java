@@ -4,11 +4,15 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
 
 import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.tideline.server.metrics.NodeMetrics;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * more of the request either: the caller would keep the stream and its unsent bytes for ever. Only
  * clients of gRPC's C core (Python, C++, Ruby) reset it themselves, and would report a reset by the
  * node instead of the refusal.
+ *
+ * <p>A caller who has sent a request and does not end it would keep its bytes for ever. His stream
+ * is reset when another call finds no room.
  *
  * <p>Threading: safe for many threads.
  */
@@ -55,12 +62,21 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
   /** Two flow-control windows: a caller that sends more after its refusal does not read answers. */
   private static final long LATE_BYTES_MAX = 2 << 20;
 
+  /** Clients end a request with its last bytes or right behind them; this outlasts their pauses. */
+  private static final long END_MILLIS_MAX = 250;
+
+  /** Smaller requests hold less than their stream does; ordinary appends are not kept track of. */
+  private static final long TRACKED_BYTES_MIN = 1 << 10;
+
   private final long limitBytes;
 
   /** What small requests may take beyond the limit when large ones have reached it. */
   private final long reserve;
 
   private final AtomicLong usedBytes = new AtomicLong();
+
+  /** Calls that have their request and not its end, with when that is due. */
+  private final Map<Arriving, Deadline> unended = new ConcurrentHashMap<>();
 
   /**
    * @param networkBytes Netty's memory
@@ -110,6 +126,15 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
         .withLimit(Limits.REQUEST_BYTES_MAX + " bytes");
   }
 
+  private void resetUnended() {
+    unended.forEach(
+        (call, due) -> {
+          if (due.isExpired() && unended.remove(call, due)) {
+            call.reset();
+          }
+        });
+  }
+
   /** The request of one call. */
   final class Arriving extends ServerStreamTracer {
     private volatile Runnable refusal = () -> {};
@@ -127,6 +152,7 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     private long heldBytes;
     private long readBytes;
     private boolean taken;
+    private boolean isUnended;
 
     Arriving(boolean resetsItself) {
       this.resetsItself = resetsItself;
@@ -204,6 +230,23 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
       }
       refusal.run();
       endRefused();
+      resetUnended();
+    }
+
+    /** A request has been read; until {@link #ended} the call waits for its caller. */
+    synchronized void awaitsEnd() {
+      if (heldBytes >= TRACKED_BYTES_MIN) {
+        isUnended = true;
+        unended.putIfAbsent(this, Deadline.after(END_MILLIS_MAX, TimeUnit.MILLISECONDS));
+      }
+    }
+
+    /** The caller has said that no more comes. */
+    synchronized void ended() {
+      if (isUnended) {
+        isUnended = false;
+        unended.remove(this);
+      }
     }
 
     /** Why the request cannot be held; null if it can. */
@@ -250,6 +293,7 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
 
     /** The whole request is in the call's own memory now, or is not wanted. */
     synchronized void release() {
+      ended();
       taken = true;
       usedBytes.addAndGet(-heldBytes);
       heldBytes = 0;
@@ -257,6 +301,7 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
 
     /** One of a stream of requests has been taken; the next is counted from nothing. */
     synchronized void releaseOne() {
+      ended();
       usedBytes.addAndGet(-heldBytes);
       heldBytes = 0;
       readBytes = 0;

@@ -2,6 +2,7 @@ package io.tideline.server.service;
 
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
@@ -27,6 +28,7 @@ public final class InboundGuard implements ServerInterceptor {
       @Override
       public void onMessage(Q message) {
         if (!arriving.isRefused()) {
+          arriving.awaitsEnd();
           super.onMessage(message);
         }
       }
@@ -34,6 +36,10 @@ public final class InboundGuard implements ServerInterceptor {
       @Override
       public void onHalfClose() {
         if (!arriving.isRefused()) {
+          // A stream of answers may last for ever, and its request counts as long.
+          if (call.getMethodDescriptor().getType() == MethodType.UNARY) {
+            arriving.ended();
+          }
           super.onHalfClose();
         }
       }

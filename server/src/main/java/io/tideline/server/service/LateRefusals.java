@@ -41,8 +41,10 @@ final class LateRefusals {
   /** Paces some hundred calls at once, and is over soon for a caller who has mended his ways. */
   static final long LATE_MILLIS_MAX = 5_000;
 
-  /** Of the time that the caller has left: he must hear why, not that his deadline has passed. */
-  private static final int DEADLINE_SHARE = 2;
+  /**
+   * Of the time that the caller has left: a node that says nothing for longer is taken for dead.
+   */
+  private static final int DEADLINE_SHARE = 4;
 
   /** Each keeps its call and its message, some kilobytes. Further ones are told at once. */
   static final int WAITING_MAX = 2_048;

@@ -44,6 +44,9 @@ final class PartitionSearches {
   /** A small index is built by then; for a large one it does no harm to ask. */
   private static final long REBUILDING_RETRY_MILLIS = 200;
 
+  /** The end of a search's time that is kept to tell its caller that it got no thread. */
+  private static final int REFUSAL_SHARE = 5;
+
   private final Catalog catalog;
   private final Stores stores;
   private final SearchThreads threads;
@@ -153,7 +156,7 @@ final class PartitionSearches {
                         isOver -> search.run(index, timelines, before, isOver).toByteArray(),
                         context));
     try {
-      return result.get(context.millisLeft(), TimeUnit.MILLISECONDS);
+      return await(result, context);
     } catch (TimeoutException e) {
       throw countTimeout(id);
     } catch (ExecutionException e) {
@@ -163,6 +166,17 @@ final class PartitionSearches {
         case FailureException failure -> failure;
         case null, default -> e;
       };
+    }
+  }
+
+  private byte[] await(CompletableFuture<byte[]> result, CallContext context)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    long millis = context.millisLeft();
+    try {
+      return result.get(millis - (millis / REFUSAL_SHARE), TimeUnit.MILLISECONDS);
+    } catch (TimeoutException nearlyOver) {
+      threads.refuseIfWaiting(context);
+      return result.get(context.millisLeft(), TimeUnit.MILLISECONDS);
     }
   }
 

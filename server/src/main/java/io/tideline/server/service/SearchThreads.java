@@ -2,18 +2,13 @@ package io.tideline.server.service;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SEARCH_BUSY;
 
-import com.google.common.util.concurrent.Uninterruptibles;
 import io.grpc.Deadline;
-import io.tideline.server.search.IdleThreads;
 import io.tideline.server.search.index.IndexView;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
-import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
@@ -23,8 +18,8 @@ import java.util.function.BooleanSupplier;
  * writes; and they are platform threads, which are preempted and keep their analyzers.
  *
  * <p>Every search begins in the quick lane. One that turns out to be long is given up there and
- * begins again in the slow lane, so that short searches never wait for seconds. In both it respects
- * the {@link RightOfWay} of short calls.
+ * begins again in the slow lane, so that short searches never wait for all of it. In both it
+ * respects the {@link RightOfWay} of short calls.
  *
  * <p>Threading: safe for many threads.
  */
@@ -52,10 +47,10 @@ final class SearchThreads implements AutoCloseable {
   }
 
   private final int processors = Runtime.getRuntime().availableProcessors();
-  private final ThreadPoolExecutor quick =
-      IdleThreads.pool("search-", Math.max(2, processors / 2), WAITING_MAX);
-  private final ThreadPoolExecutor slow =
-      IdleThreads.pool("search-slow-", Math.max(1, processors / 2), WAITING_MAX);
+  private final SearchLane quick =
+      new SearchLane("search-", Math.max(2, processors / 2), WAITING_MAX);
+  private final SearchLane slow =
+      new SearchLane("search-slow-", Math.max(1, processors / 2), WAITING_MAX);
 
   private final RightOfWay rightOfWay;
 
@@ -72,10 +67,11 @@ final class SearchThreads implements AutoCloseable {
     CompletableFuture<T> result = new CompletableFuture<>();
     execute(
         quick,
+        context,
         result,
         () -> {
           BooleanSupplier isLong = isLong();
-          BooleanSupplier isOver = givingWay(context, quick.getQueue()::isEmpty);
+          BooleanSupplier isOver = givingWay(context, () -> quick.waiting() == 0);
           try {
             result.complete(search.run(() -> isOver.getAsBoolean() || isLong.getAsBoolean()));
           } catch (TimeoutException e) {
@@ -83,7 +79,10 @@ final class SearchThreads implements AutoCloseable {
               throw e;
             }
             execute(
-                slow, result, () -> result.complete(search.run(givingWay(context, () -> true))));
+                slow,
+                context,
+                result,
+                () -> result.complete(search.run(givingWay(context, () -> true))));
           }
           return null;
         });
@@ -109,9 +108,11 @@ final class SearchThreads implements AutoCloseable {
         earliest.isExpired() && (latest.isExpired() || CPU.getCurrentThreadCpuTime() > cpuEnd);
   }
 
-  private static void execute(Executor lane, CompletableFuture<?> result, Callable<?> task) {
+  private static void execute(
+      SearchLane lane, CallContext context, CompletableFuture<?> result, Callable<?> task) {
     try {
       lane.execute(
+          context,
           () -> {
             try {
               task.call();
@@ -121,26 +122,33 @@ final class SearchThreads implements AutoCloseable {
           });
     } catch (RejectedExecutionException e) {
       result.completeExceptionally(
-          Failure.of(
-                  ERROR_REASON_SEARCH_BUSY,
-                  WAITING_MAX
-                      + " searches of partitions wait on this node; retry later, with fewer at once")
+          busy(WAITING_MAX + " searches of partitions wait on this node")
               .withLimit(Integer.toString(WAITING_MAX))
-              .withRetryAfterMillis(RETRY_AFTER_MILLIS)
               .toException());
     }
   }
 
+  /** Refuses a search whose time is nearly up if it waits for a thread: the node is at fault. */
+  void refuseIfWaiting(CallContext context) {
+    if (quick.holds(context) || slow.holds(context)) {
+      throw busy("other searches kept this node's threads until the deadline was near")
+          .toException();
+    }
+  }
+
+  private static Failure busy(String why) {
+    return Failure.of(ERROR_REASON_SEARCH_BUSY, why + "; retry later, with fewer at once")
+        .withRetryAfterMillis(RETRY_AFTER_MILLIS);
+  }
+
   int waiting() {
-    return quick.getQueue().size() + slow.getQueue().size();
+    return quick.waiting() + slow.waiting();
   }
 
   /** After the calls have ended, which ends their searches; before the engines' memory is freed. */
   @Override
   public void close() {
-    for (ThreadPoolExecutor lane : List.of(quick, slow)) {
-      lane.shutdown();
-      Uninterruptibles.awaitTerminationUninterruptibly(lane);
-    }
+    quick.close();
+    slow.close();
   }
 }

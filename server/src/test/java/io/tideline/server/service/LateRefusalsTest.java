@@ -85,7 +85,7 @@ final class LateRefusalsTest {
     mistakes(1, 100_000);
 
     assertThat(mistake(1)).isEqualTo(LATE_MILLIS_MAX);
-    assertThat(refusals.book(caller(1, 1), 100, 600)).isEqualTo(300);
+    assertThat(refusals.book(caller(1, 1), 100, 600)).isEqualTo(150);
     now += LATE_MILLIS_MAX;
     assertThat(mistake(1)).isZero();
   }

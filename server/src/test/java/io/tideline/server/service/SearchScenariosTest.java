@@ -5,6 +5,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FIELD_NOT_INDEXED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INDEX_NOT_FOUND;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INDEX_REBUILDING;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_TOKEN;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SEARCH_BUSY;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 import static io.tideline.server.node.TestNode.timeline;
 import static io.tideline.server.service.Refusals.assertRefused;
@@ -435,9 +436,11 @@ final class SearchScenariosTest {
     assertThat(store.total(match("hit"))).isEqualTo(3_000);
   }
 
-  @Test
-  void longSearchesHoldNoShortOneUpAndEndWithTheirCallers() throws Exception {
-    Searches store = Searches.create(node, "slow", CHAT);
+  /** In the default order the first hit is found at once, and marking its matches takes long. */
+  @ParameterizedTest
+  @ValueSource(strings = {"scores", "highlights"})
+  void longSearchesHoldNoShortOneUpAndEndWithTheirCallers(String work) throws Exception {
+    Searches store = Searches.create(node, work, CHAT);
     for (int i = 0; i < 20; i++) {
       store.append("a", "text", "a ".repeat(50_000));
     }
@@ -453,16 +456,23 @@ final class SearchScenariosTest {
                     .setText("a ".repeat(32))
                     .setSlop(slop));
     SearchMessagesRequest.Builder slow = store.request(Query.newBuilder().setBool(phrases).build());
-    slow.getPageBuilder().addSortBuilder().setField("_score");
+    if (work.equals("scores")) {
+      slow.getPageBuilder().addSortBuilder().setField("_score");
+    } else {
+      slow.getPageBuilder().setHighlight(true).setLimit(1);
+    }
     List<Future<SearchMessagesResponse>> running =
         Stream.<Future<SearchMessagesResponse>>generate(
                 () -> SearchServiceGrpc.newFutureStub(node.channel()).searchMessages(slow.build()))
-            .limit(4)
+            .limit(Math.max(4, Runtime.getRuntime().availableProcessors()))
             .toList();
     await().until(() -> metric(node, "tideline_search_waiting") > 0);
 
     assertThat(store.names(match("quick"))).containsExactly("b1");
     assertThat(running).noneMatch(Future::isDone);
+    Refusals.assertRefused(
+        ERROR_REASON_SEARCH_BUSY,
+        () -> node.search().withDeadlineAfter(2, TimeUnit.SECONDS).searchMessages(slow.build()));
     running.forEach(search -> search.cancel(true));
     await().until(() -> metric(node, "tideline_search_waiting") == 0);
   }

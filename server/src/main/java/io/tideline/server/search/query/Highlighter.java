@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.apache.lucene.index.memory.MemoryIndex;
 import org.apache.lucene.search.IndexSearcher;
 import org.apache.lucene.search.Matches;
@@ -39,15 +40,19 @@ final class Highlighter {
 
   private static final int FRAGMENTS_MAX = 3;
 
-  private final Map<IndexField, Query> marks;
+  private final Map<IndexField, Set<Query>> marks;
 
-  Highlighter(Map<IndexField, Query> marks) {
+  Highlighter(Map<IndexField, Set<Query>> marks) {
     this.marks = marks;
   }
 
-  List<Highlight> highlights(io.tideline.proto.v1.Message message) throws IOException {
+  /**
+   * @param requireTime throws when the search is to end
+   */
+  List<Highlight> highlights(io.tideline.proto.v1.Message message, Runnable requireTime)
+      throws IOException {
     List<Highlight> highlights = new ArrayList<>();
-    for (Map.Entry<IndexField, Query> mark : marks.entrySet()) {
+    for (Map.Entry<IndexField, Set<Query>> mark : marks.entrySet()) {
       String name = mark.getKey().getName();
       Value value = message.getFieldsOrDefault(name, Value.getDefaultInstance());
       List<String> texts =
@@ -61,7 +66,7 @@ final class Highlighter {
           i++) {
         String whole = texts.get(i);
         String text = whole.substring(0, boundary(whole, Math.min(room, whole.length())));
-        addFragments(highlight, text, matches(mark.getKey(), mark.getValue(), text));
+        addFragments(highlight, text, matches(mark.getKey(), mark.getValue(), text, requireTime));
         room -= Math.max(FRAGMENT_CHARS, whole.length());
       }
       if (highlight.getFragmentsCount() > 0) {
@@ -72,18 +77,23 @@ final class Highlighter {
   }
 
   /** Which chars of a text are in a match. */
-  private static BitSet matches(IndexField field, Query query, String text) throws IOException {
+  private static BitSet matches(
+      IndexField field, Set<Query> queries, String text, Runnable requireTime) throws IOException {
     MemoryIndex index = new MemoryIndex(true);
     index.addField(field.getName(), text, Analyzers.of(field.getAnalyzer(), Chain.HIGHLIGHT));
     IndexSearcher searcher = index.createSearcher();
-    Matches matches =
-        searcher
-            .createWeight(searcher.rewrite(query), ScoreMode.COMPLETE_NO_SCORES, 1)
-            .matches(searcher.getIndexReader().leaves().getFirst(), 0);
-    MatchesIterator found = matches == null ? null : matches.getMatches(field.getName());
     BitSet matched = new BitSet();
-    while (found != null && found.next()) {
-      matched.set(found.startOffset(), Math.max(found.startOffset(), found.endOffset()));
+    for (Query query : queries) {
+      requireTime.run();
+      Matches matches =
+          searcher
+              .createWeight(searcher.rewrite(query), ScoreMode.COMPLETE_NO_SCORES, 1)
+              .matches(searcher.getIndexReader().leaves().getFirst(), 0);
+      MatchesIterator found = matches == null ? null : matches.getMatches(field.getName());
+      while (found != null && found.next()) {
+        requireTime.run();
+        matched.set(found.startOffset(), Math.max(found.startOffset(), found.endOffset()));
+      }
     }
     return matched;
   }

@@ -24,6 +24,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.apache.lucene.search.FieldDoc;
 import org.apache.lucene.search.Query;
 import org.apache.lucene.search.ScoreDoc;
@@ -50,7 +51,7 @@ final class HitSearch {
   private final HitOrder order;
   private final Highlighter highlighter;
 
-  HitSearch(IndexKind kind, HitsPlan plan, HitOrder order, Map<IndexField, Query> marks) {
+  HitSearch(IndexKind kind, HitsPlan plan, HitOrder order, Map<IndexField, Set<Query>> marks) {
     this.kind = kind;
     this.plan = plan;
     this.order = order;
@@ -87,7 +88,7 @@ final class HitSearch {
       if (!before.isEmpty() && order.compare(values, before) > 0) {
         return;
       }
-      PartitionHit hit = i == limit ? null : hit(values, rows);
+      PartitionHit hit = i == limit ? null : hit(values, rows, searcher::requireTime);
       bytes += hit == null ? 0 : hit.getSerializedSize();
       if (hit == null || (i > 0 && bytes > SearchLimits.PAGE_BYTES_MAX)) {
         result.setMore(true);
@@ -97,15 +98,20 @@ final class HitSearch {
     }
   }
 
-  private PartitionHit hit(List<SortValue> values, ReadView rows) throws IOException {
+  private PartitionHit hit(List<SortValue> values, ReadView rows, Runnable requireTime)
+      throws IOException {
     PartitionHit.Builder hit = PartitionHit.newBuilder().addAllSort(values);
     if (!plan.getKeysOnly()) {
-      hit.setHit(kind == IndexKind.INDEX_KIND_META ? meta(values, rows) : message(values, rows));
+      hit.setHit(
+          kind == IndexKind.INDEX_KIND_META
+              ? meta(values, rows, requireTime)
+              : message(values, rows, requireTime));
     }
     return hit.build();
   }
 
-  private ByteString meta(List<SortValue> values, ReadView rows) throws IOException {
+  private ByteString meta(List<SortValue> values, ReadView rows, Runnable requireTime)
+      throws IOException {
     byte[] timeline = order.timeline(values);
     MetaRecord record =
         rows.record(RecordTables.META, timeline)
@@ -120,12 +126,13 @@ final class HitSearch {
                 .setUpdateTimeMs(record.updateTimeMillis())
                 .setFields(Projector.apply(plan.getPage().getProjection(), fields)))
         .setScore(order.score(values))
-        .addAllHighlights(highlighter.highlights(fields))
+        .addAllHighlights(highlighter.highlights(fields, requireTime))
         .build()
         .toByteString();
   }
 
-  private ByteString message(List<SortValue> values, ReadView rows) throws IOException {
+  private ByteString message(List<SortValue> values, ReadView rows, Runnable requireTime)
+      throws IOException {
     byte[] timeline = order.timeline(values);
     long id = order.sequenceId(values);
     MessageHit.Builder hit =
@@ -141,7 +148,8 @@ final class HitSearch {
         throw new StrayDocumentException(timeline);
       }
       Entry entry = entry(row);
-      hit.setEntry(project(entry)).addAllHighlights(highlighter.highlights(entry.getMessage()));
+      hit.setEntry(project(entry))
+          .addAllHighlights(highlighter.highlights(entry.getMessage(), requireTime));
       hit.addAllAfter(neighbours(row, plan.getEntriesAfter(), room / 2, hit));
     }
     if (plan.getEntriesBefore() > 0) {

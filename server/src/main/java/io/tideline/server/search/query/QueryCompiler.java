@@ -25,6 +25,7 @@ import io.tideline.server.search.index.Fields;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.apache.lucene.document.KeywordField;
 import org.apache.lucene.document.LatLonPoint;
@@ -69,7 +70,7 @@ final class QueryCompiler {
   }
 
   /** What is to be highlighted of the query that was compiled. */
-  Map<IndexField, Query> marks() {
+  Map<IndexField, Set<Query>> marks() {
     return texts.marks();
   }
 

@@ -11,6 +11,7 @@ import io.tideline.server.search.text.Analyzers;
 import io.tideline.server.search.text.Chain;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -38,17 +39,15 @@ final class TextQueries {
   private static final Pattern WILDCARD_PART = Pattern.compile("\\\\.|.", Pattern.DOTALL);
 
   private final Clauses clauses;
-  private final Map<IndexField, BooleanQuery.Builder> marks = new LinkedHashMap<>();
+  private final Map<IndexField, Set<Query>> marks = new LinkedHashMap<>();
 
   TextQueries(Clauses clauses) {
     this.clauses = clauses;
   }
 
   /** For text that was cut by {@link Chain#HIGHLIGHT}. */
-  Map<IndexField, Query> marks() {
-    Map<IndexField, Query> built = new LinkedHashMap<>();
-    marks.forEach((field, any) -> built.put(field, any.build()));
-    return built;
+  Map<IndexField, Set<Query>> marks() {
+    return marks;
   }
 
   Query match(String path, IndexField field, MatchQuery match, boolean isWanted) {
@@ -145,9 +144,7 @@ final class TextQueries {
 
   private Query mark(IndexField field, Query query, boolean isWanted) {
     if (isWanted) {
-      marks
-          .computeIfAbsent(field, first -> new BooleanQuery.Builder())
-          .add(query, BooleanClause.Occur.SHOULD);
+      marks.computeIfAbsent(field, first -> new LinkedHashSet<>()).add(query);
     }
     return query;
   }

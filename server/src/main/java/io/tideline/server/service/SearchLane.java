@@ -1,0 +1,68 @@
+package io.tideline.server.service;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.tideline.server.search.IdleThreads;
+import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Queue;
+import java.util.SequencedMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+
+/**
+ * Some threads, and the searches that wait for them. Connections take turns: many searches of one
+ * delay a search of another by one, not by all.
+ *
+ * <p>Threading: safe for many threads.
+ */
+final class SearchLane implements AutoCloseable {
+
+  private record Waiting(CallContext context, Runnable search) {}
+
+  /** Has one task for each search that waits; it runs the one whose turn it is then. */
+  private final ThreadPoolExecutor threads;
+
+  /** By connection, in the order of their turns; none is empty. Guarded by this. */
+  private final SequencedMap<Object, Queue<Waiting>> turns = new LinkedHashMap<>();
+
+  SearchLane(String name, int threads, int waitingMax) {
+    this.threads = IdleThreads.pool(name, threads, waitingMax);
+  }
+
+  /**
+   * @throws RejectedExecutionException if too many wait
+   */
+  synchronized void execute(CallContext context, Runnable search) {
+    threads.execute(() -> next().run());
+    turns
+        .computeIfAbsent(context.connection(), _ -> new ArrayDeque<>())
+        .add(new Waiting(context, search));
+  }
+
+  private synchronized Runnable next() {
+    Map.Entry<Object, Queue<Waiting>> turn = turns.pollFirstEntry();
+    Waiting first = turn.getValue().remove();
+    if (!turn.getValue().isEmpty()) {
+      turns.putLast(turn.getKey(), turn.getValue());
+    }
+    return first.search();
+  }
+
+  /** Whether a search for this part of a call waits for a thread. */
+  synchronized boolean holds(CallContext context) {
+    Queue<Waiting> own = turns.get(context.connection());
+    return own != null && own.stream().anyMatch(one -> one.context().equals(context));
+  }
+
+  int waiting() {
+    return threads.getQueue().size();
+  }
+
+  /** Waits for all searches. */
+  @Override
+  public void close() {
+    threads.shutdown();
+    Uninterruptibles.awaitTerminationUninterruptibly(threads);
+  }
+}

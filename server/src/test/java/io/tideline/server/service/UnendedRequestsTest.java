@@ -1,0 +1,74 @@
+package io.tideline.server.service;
+
+import static io.tideline.server.service.Searches.metric;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthGrpc;
+import io.tideline.proto.v1.AppendRequest;
+import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.TailRequest;
+import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.server.node.TestNode;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A caller fills the memory for arriving requests with calls that he never ends. */
+final class UnendedRequestsTest {
+
+  private static final int REQUEST_BYTES = 1 << 20;
+
+  @ParameterizedTest
+  @ValueSource(strings = {"append", "tail", "health"})
+  void theyMakeRoomForOthers(String method, @TempDir Path directory) throws Exception {
+    try (TestNode node = TestNode.start(directory)) {
+      node.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE);
+      String large = "x".repeat(REQUEST_BYTES);
+      long fitting = metric(node, "tideline_calls_arriving_limit_bytes") / (REQUEST_BYTES + 100);
+      for (int i = 0; i < fitting; i++) {
+        switch (method) {
+          case "append" ->
+              begin(
+                  node,
+                  TimelineServiceGrpc.getAppendMethod(),
+                  AppendRequest.newBuilder().setStore(large).build());
+          case "tail" ->
+              begin(
+                  node,
+                  TimelineServiceGrpc.getTailMethod(),
+                  TailRequest.newBuilder().setStore(large).build());
+          default ->
+              begin(
+                  node,
+                  HealthGrpc.getCheckMethod(),
+                  HealthCheckRequest.newBuilder().setService(large).build());
+        }
+      }
+      await().until(() -> metric(node, "tideline_calls_arriving_bytes") > fitting * REQUEST_BYTES);
+
+      // Does not fit beside them.
+      String text = "y".repeat(REQUEST_BYTES - 64);
+      await()
+          .ignoreExceptions()
+          .untilAsserted(() -> assertThat(node.append("im", "a", text)).isOne());
+    }
+  }
+
+  private static <Q, R> void begin(TestNode node, MethodDescriptor<Q, R> method, Q request) {
+    // Of a method with one request, gRPC would send that together with the end.
+    ClientCall<Q, R> call =
+        node.channel()
+            .newCall(
+                method.toBuilder().setType(MethodDescriptor.MethodType.BIDI_STREAMING).build(),
+                CallOptions.DEFAULT);
+    call.start(new ClientCall.Listener<>() {}, new Metadata());
+    call.sendMessage(request);
+  }
+}

@@ -227,7 +227,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
               + " instead of ours: is META-INF/services complete in this distribution?");
     }
     OrderedAppendProcessor append =
-        new OrderedAppendProcessor(JRaftProcess.executor(), open::mute, open::awaitStart);
+        new OrderedAppendProcessor(JRaftProcess.executor(), open::turnsAway, open::awaitStart);
     server.registerProcessor(append);
     server.registerProcessor(new MemberProcessors.Votes(JRaftProcess.executor(), open));
     server.registerProcessor(new MemberProcessors.TakeOver(JRaftProcess.executor(), open));
@@ -457,7 +457,6 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
               LogPosition durable = state.durableState().position();
               return durable.index() == index ? durable.term() : logStorage.termOf(index);
             },
-            logGroup::firstIndex,
             () -> state.durableState().position(),
             meta::isSaved,
             () -> logStorage.waitsForSpace() || !state.hasRoom(),

@@ -110,7 +110,7 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
   private final @Nullable LeaderLease lease;
   private final LongSupplier clock;
   private final LongUnaryOperator termOf;
-  private final LongSupplier firstIndex;
+
   private final Supplier<LogPosition> durable;
   private final LongPredicate isTermSaved;
   private final BooleanSupplier waitsForSpace;
@@ -137,7 +137,6 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
    * @param lease null if there are none in this group
    * @param votesFromMillis by {@code clock}
    * @param termOf the term of an entry of the log, 0 if it is not there
-   * @param firstIndex of the log
    * @param durable up to where the state is durable
    * @param isTermSaved as {@link GroupMetaStorage#isSaved}
    * @param waitsForSpace whether there is no disk space for more entries of other members
@@ -151,7 +150,6 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
       LongSupplier clock,
       long votesFromMillis,
       LongUnaryOperator termOf,
-      LongSupplier firstIndex,
       Supplier<LogPosition> durable,
       LongPredicate isTermSaved,
       BooleanSupplier waitsForSpace,
@@ -162,7 +160,7 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
     this.clock = clock;
     this.votesFromMillis = votesFromMillis;
     this.termOf = termOf;
-    this.firstIndex = firstIndex;
+
     this.durable = durable;
     this.isTermSaved = isTermSaved;
     this.waitsForSpace = waitsForSpace;
@@ -206,8 +204,7 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
 
   @Override
   public Message handleAppendEntriesRequest(AppendEntriesRequest sent, RpcRequestClosure done) {
-    AppendEntriesRequest request =
-        sent.getPrevLogIndex() < firstIndex.getAsLong() - 1 ? after(durable.get(), sent) : sent;
+    AppendEntriesRequest request = after(durable.get(), sent);
     if (request.getTerm() < NodeFacts.of(this).term()) {
       return super.handleAppendEntriesRequest(request, done);
     }

@@ -1,6 +1,7 @@
 package io.tideline.server.raft;
 
 import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.google.common.collect.HashMultimap;
 import com.google.common.collect.Multimap;
 import com.google.common.collect.Multimaps;
@@ -116,6 +117,19 @@ final class OpenGroups implements MemberProcessors.Groups {
   public boolean mute(String groupId) {
     Open open = groups.get(groupId);
     return open != null && open.rejoin().mute();
+  }
+
+  /** Whether a leader's message must not reach its group, which then notes who sent it. */
+  boolean turnsAway(AppendEntriesRequest request) {
+    Open open = groups.get(request.getGroupId());
+    if (open == null || !open.rejoin().mute()) {
+      return false;
+    }
+    PeerId leader = new PeerId();
+    if (leader.parse(request.getServerId())) {
+      open.rejoin().turnedAway(leader);
+    }
+    return true;
   }
 
   @Override

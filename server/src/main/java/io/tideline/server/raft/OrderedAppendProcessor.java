@@ -26,16 +26,17 @@ final class OrderedAppendProcessor extends AppendEntriesRequestProcessor {
 
   private record Lane(String groupId, String receiver, String sender) {}
 
-  private final Predicate<String> muted;
+  private final Predicate<AppendEntriesRequest> muted;
   private final Consumer<String> awaitStart;
   private final Executor unordered;
   private final OrderedExecutors<Lane> lanes;
 
   /**
-   * @param muted whether a group, by its id, must not hear of this
+   * @param muted whether its group must not hear of a request
    * @param awaitStart as {@link MemberProcessors.Groups#awaitStart}
    */
-  OrderedAppendProcessor(Executor executor, Predicate<String> muted, Consumer<String> awaitStart) {
+  OrderedAppendProcessor(
+      Executor executor, Predicate<AppendEntriesRequest> muted, Consumer<String> awaitStart) {
     super(executor);
     this.muted = muted;
     this.awaitStart = awaitStart;
@@ -55,7 +56,7 @@ final class OrderedAppendProcessor extends AppendEntriesRequestProcessor {
       // opens a new group a moment after the others would know no leader until then.
       awaitStart.accept(request.getGroupId());
     }
-    return muted.test(request.getGroupId())
+    return muted.test(request)
         ? MemberProcessors.muted(defaultResp())
         : super.processRequest(request, done);
   }

@@ -6,9 +6,12 @@ import io.tideline.server.log.MonotonicClock;
 import io.tideline.server.replica.GroupMembers;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -45,7 +48,8 @@ import org.slf4j.LoggerFactory;
  * <p>If no other member has an entry, nothing was ever committed and the second stage is left out:
  * this is how new groups begin. The second stage survives restarts, as a mark beside the vote.
  *
- * <p>Threading: {@link #mute} and {@link #withholdsVotes} by any thread; the rest is one thread's.
+ * <p>Threading: {@link #mute}, {@link #turnedAway} and {@link #withholdsVotes} by any thread; the
+ * rest is one thread's.
  *
  * <p>Lifetime: {@link #start} to {@link #end}, or to the end of the last stage.
  */
@@ -129,6 +133,9 @@ final class Rejoin {
   /** As {@link GroupMembers#isPair}. */
   private final boolean isPair;
 
+  /** Who last sent entries or heartbeats to the mute member. It may be of members unknown here. */
+  private volatile @Nullable PeerId sender;
+
   private @Nullable Thread thread;
   private final CountDownLatch closing = new CountDownLatch(1);
 
@@ -170,6 +177,11 @@ final class Rejoin {
   /** Whether nothing that other members say may reach the node. */
   boolean mute() {
     return stage == Stage.ASKING;
+  }
+
+  /** Notes who is turned away because the member is {@link #mute}: he takes himself for leader. */
+  void turnedAway(PeerId leader) {
+    sender = leader;
   }
 
   /**
@@ -272,7 +284,9 @@ final class Rejoin {
 
   /** Whether a member has committed an entry just now, which is its answer then. */
   private boolean hasLeadersWord() throws InterruptedException {
-    for (PeerId other : List.copyOf(answers.keySet())) {
+    Set<PeerId> mayLead = new HashSet<>(answers.keySet());
+    Optional.ofNullable(sender).ifPresent(mayLead::add);
+    for (PeerId other : mayLead) {
       try {
         OptionalLong term = proof.ask(other);
         if (term.isPresent()) {

@@ -106,7 +106,6 @@ final class MemberNodeTest {
         clock,
         NOW,
         index -> 0,
-        () -> 1,
         () -> new LogPosition(0, 0),
         isTermSaved,
         () -> isFull,

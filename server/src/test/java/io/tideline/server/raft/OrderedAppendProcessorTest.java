@@ -34,7 +34,7 @@ class OrderedAppendProcessorTest {
   @Test
   void anAnswerDoesNotWaitForThoseOfEarlierRequests() {
     OrderedAppendProcessor processor =
-        new OrderedAppendProcessor(Runnable::run, group -> false, group -> {});
+        new OrderedAppendProcessor(Runnable::run, request -> false, group -> {});
     RaftServerService never = service(null);
     RaftServerService atOnce = service(ANSWER);
     assertThat(processor.processRequest0(never, REQUEST, done(processor))).isNull();

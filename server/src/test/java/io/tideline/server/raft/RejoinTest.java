@@ -155,6 +155,20 @@ class RejoinTest {
     assertThat(meta.getVotedFor()).isEqualTo(SELF);
   }
 
+  /** As the copy that is to leave for this one, or one that was renewed since this one opened. */
+  @Test
+  void soDoesOneThatThisMemberDoesNotKnow() throws Exception {
+    PeerId unknown = new PeerId("127.0.0.1", 4);
+    others.put(A, new Other(8, 5));
+    rejoin.turnedAway(unknown);
+    step(PeerId.emptyPeer());
+    assertThat(rejoin.mute()).as("it only says that it leads").isTrue();
+    commits.put(unknown, 8L);
+    step(PeerId.emptyPeer());
+    assertThat(rejoin.mute()).isFalse();
+    assertThat(rejoin.withholdsVotes()).isTrue();
+  }
+
   @Test
   void itVotesAgainWhenItsLogReachesThatOfItsLeaderInTheSameTerm() throws Exception {
     others.put(A, new Other(9, 10));

@@ -166,6 +166,14 @@ public final class CatalogImage {
     return DiskChanges.dataId(nodes, nodeId);
   }
 
+  /**
+   * Whether a node has been on its {@link #diskOf present disk} since before a store was created.
+   */
+  public boolean isDiskOlder(String nodeId, long storeId) {
+    long first = DiskChanges.disk(nodes, nodeId).getFirstStoreId();
+    return first > 0 && storeId >= first;
+  }
+
   /** Whether copies and leaders are spread over the nodes by themselves. */
   public boolean isBalanced() {
     return !nodes.getBalanceOff();

@@ -32,7 +32,7 @@ final class DiskChanges {
 
   /** Messages may come late and twice: one that does not follow the newest changes nothing. */
   CatalogOutcome newDisk(NewDisk told) {
-    NodeDisk disk = told.getDisk();
+    NodeDisk disk = told.getDisk().toBuilder().setFirstStoreId(edit.nextStoreId()).build();
     String node = disk.getNodeId();
     String known = dataId(edit.nodes(), node);
     if (known.equals(told.getReplaces()) && !known.equals(disk.getDataId())) {
@@ -89,11 +89,15 @@ final class DiskChanges {
 
   /** As {@link CatalogImage#diskOf}. */
   static String dataId(ClusterNodes nodes, String nodeId) {
+    return disk(nodes, nodeId).getDataId();
+  }
+
+  /** Without any field if the catalog knows of none. */
+  static NodeDisk disk(ClusterNodes nodes, String nodeId) {
     return nodes.getDisksList().stream()
         .filter(disk -> disk.getNodeId().equals(nodeId))
-        .map(NodeDisk::getDataId)
         .findFirst()
-        .orElse("");
+        .orElse(NodeDisk.getDefaultInstance());
   }
 
   /** Without the disk of a node that has left. */

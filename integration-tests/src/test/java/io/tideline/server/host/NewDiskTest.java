@@ -120,6 +120,26 @@ class NewDiskTest {
     }
   }
 
+  /** It has promised nothing, and the only copy that is left needs its vote. */
+  @Test
+  void aNodeThatMissedTheCreationOfAStoreElectsALeaderBesideALostDisk() throws Exception {
+    for (String node : List.of("n4", "n5")) {
+      change(() -> cluster.host(0).catalog().drain(node, true));
+    }
+    await().atMost(LONG).until(() -> !cluster.host(0).catalog().image().diskOf("n3").isEmpty());
+    cluster.stop(DOWN);
+    partition = rows.create();
+    rows.write(0, "a", "z");
+    assertThat(members().nodes()).containsExactlyInAnyOrder("n1", "n2", "n3");
+    startOnNewDisk();
+    await().atMost(LONG).until(() -> replica(0, partition).status().role() != Role.LEADER);
+
+    cluster.start(DOWN);
+    awaitVote(WIPED, partition);
+    rows.write(DOWN, "a");
+    rows.assertAllThere(WIPED);
+  }
+
   /** As long as the others are no majority, nothing comes of it. */
   @Test
   void aRestartKeepsTheNewNameAndASecondLossGivesAnother() throws Exception {

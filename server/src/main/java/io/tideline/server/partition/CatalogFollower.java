@@ -54,6 +54,9 @@ public final class CatalogFollower {
   /** Stores from this id on were created since this node has started. */
   private volatile long firstSinceStart;
 
+  /** Ids of the stores that were created before that, and after this node had got its disk. */
+  private volatile Set<Long> youngerThanDisk = Set.of();
+
   private final ExecutorService thread =
       Executors.newSingleThreadExecutor(
           Thread.ofPlatform().name("catalog-follower").daemon().factory());
@@ -85,10 +88,16 @@ public final class CatalogFollower {
    * Takes note of what the catalog says before this node opens anything. Its partitions of a store
    * that exists by then may have a past: this member may have voted in them, and lost its disk. So
    * they are not taken for new. Those of later stores are, also if the others were faster and the
-   * store lives before this node looks.
+   * store lives before this node looks. And so are those that this node has missed: it has no trace
+   * of them on a disk that is older than their store.
    */
   public void startWith(CatalogImage image) {
     firstSinceStart = image.nextStoreId();
+    youngerThanDisk =
+        image.stores().stream()
+            .map(StoreDescriptor::storeId)
+            .filter(storeId -> image.isDiskOlder(nodeId, storeId))
+            .collect(Collectors.toUnmodifiableSet());
   }
 
   /** How a partition is opened, or given its options if it runs. */
@@ -166,7 +175,9 @@ public final class CatalogFollower {
           boolean isNew =
               partitions.isOnlyCopy(partition)
                   ? isCreating
-                  : isSinceStart || partition.members().isArrivingOn(nodeId);
+                  : isSinceStart
+                      || partition.members().isArrivingOn(nodeId)
+                      || wasMissed(store, partition);
           slots.acquire();
           opened.add(
               threads.submit(
@@ -188,6 +199,12 @@ public final class CatalogFollower {
         throw e.getCause() instanceof IOException io ? io : new IOException(e.getCause());
       }
     }
+  }
+
+  private boolean wasMissed(StoreDescriptor store, PartitionDescriptor partition)
+      throws IOException {
+    return youngerThanDisk.contains(store.storeId())
+        && !partitions.hasTraceOf(partition.partitionId());
   }
 
   /** What is to run here of a store's partitions. */

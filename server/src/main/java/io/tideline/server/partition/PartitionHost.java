@@ -389,6 +389,11 @@ public final class PartitionHost {
     return context.groups().knows(partitionId) && resources.fileSystem().exists(path(partitionId));
   }
 
+  /** Whether its group is in the log here, or its files are. */
+  boolean hasTraceOf(long partitionId) throws IOException {
+    return context.groups().knows(partitionId) || resources.fileSystem().exists(path(partitionId));
+  }
+
   /**
    * Prepares for a partition that is not here yet and will be made from the log of the one that was
    * split: this node may have had it before, and lost its disk.

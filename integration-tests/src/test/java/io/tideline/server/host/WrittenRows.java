@@ -60,6 +60,9 @@ final class WrittenRows {
             .getFirst();
     // Two are enough to create it; the third takes part a moment later.
     for (int node = 0; node < cluster.size(); node++) {
+      if (!cluster.runs(node)) {
+        continue;
+      }
       Catalog catalog = cluster.host(node).catalog();
       await().atMost(LONG).until(() -> catalog.find(store).isPresent());
       if (partition.isOn(cluster.member(node).nodeId())) {

@@ -23,16 +23,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A caller fills the memory for arriving requests with calls that he never ends. */
 final class UnendedRequestsTest {
 
-  private static final int REQUEST_BYTES = 1 << 20;
+  private static final int CALLS = 8;
 
   @ParameterizedTest
   @ValueSource(strings = {"append", "tail", "health"})
   void theyMakeRoomForOthers(String method, @TempDir Path directory) throws Exception {
     try (TestNode node = TestNode.start(directory)) {
       node.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE);
-      String large = "x".repeat(REQUEST_BYTES);
-      long fitting = metric(node, "tideline_calls_arriving_limit_bytes") / (REQUEST_BYTES + 100);
-      for (int i = 0; i < fitting; i++) {
+      int bytes =
+          Math.toIntExact(metric(node, "tideline_calls_arriving_limit_bytes") / CALLS) - 100;
+      String large = "x".repeat(bytes);
+      for (int i = 0; i < CALLS; i++) {
         switch (method) {
           case "append" ->
               begin(
@@ -51,10 +52,10 @@ final class UnendedRequestsTest {
                   HealthCheckRequest.newBuilder().setService(large).build());
         }
       }
-      await().until(() -> metric(node, "tideline_calls_arriving_bytes") > fitting * REQUEST_BYTES);
+      await().until(() -> metric(node, "tideline_calls_arriving_bytes") > CALLS * bytes);
 
       // Does not fit beside them.
-      String text = "y".repeat(REQUEST_BYTES - 64);
+      String text = "y".repeat(100_000);
       await()
           .ignoreExceptions()
           .untilAsserted(() -> assertThat(node.append("im", "a", text)).isOne());

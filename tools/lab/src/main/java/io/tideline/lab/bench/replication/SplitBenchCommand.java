@@ -47,7 +47,7 @@ import picocli.CommandLine.Option;
       "",
       "Examples:",
       "  tideline bench split",
-      "  tideline bench split --splits 100 --moves 100 --output json",
+      "  tideline bench split --splits 20 --moves 10 --output json",
       "  tideline bench split --nodes 3 --hot-ranges 0",
     })
 public final class SplitBenchCommand extends LabCommand {
@@ -58,7 +58,7 @@ public final class SplitBenchCommand extends LabCommand {
   /** Of each partition, if there are so many nodes. */
   private static final int COPIES = 3;
 
-  private static final int MOVES = 10;
+  private static final int MOVES = 30;
   private static final long CHANGE_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
 
   // As the defaults of `bench hot-range`.
@@ -106,15 +106,14 @@ public final class SplitBenchCommand extends LabCommand {
   @Option(
       names = "--splits",
       paramLabel = "N",
-      defaultValue = "20",
-      description = "Splits, each followed by a merge (default: ${DEFAULT-VALUE}).")
+      defaultValue = "100", description = "Splits, each followed by a merge; with fewer the p99 is the first one, in a cold JVM (default: ${DEFAULT-VALUE}).")
   private int splits;
 
   @Option(
       names = "--moves",
       paramLabel = "N",
       description =
-          "Copies that go to another node, one after the other (default: 10 with more than three"
+          "Copies that go to another node, one after the other (default: 30 with more than three"
               + " nodes, else 0).")
   private @Nullable Integer movesAsked;
 

@@ -235,6 +235,11 @@ public record PartitionDescriptor(
         && (end.length == 0 || Arrays.compareUnsigned(identifier, end) < 0);
   }
 
+  /** Whether some timeline belongs to both. */
+  public boolean overlaps(PartitionDescriptor other) {
+    return storeId == other.storeId && (contains(other.start) || other.contains(start));
+  }
+
   @Override
   public boolean equals(Object o) {
     return o instanceof PartitionDescriptor other

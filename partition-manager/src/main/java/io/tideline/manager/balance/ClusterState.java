@@ -305,11 +305,13 @@ final class ClusterState {
     stores.keySet().removeIf(id -> seen.find(id).isEmpty());
     Set<Long> measured = load.takeChanged();
     List<PartitionState> ended = new ArrayList<>();
+    List<PartitionState> made = new ArrayList<>();
     for (long id : ids) {
       PartitionState known = partitions.get(id);
       count(id);
       if (known == null) {
         measured.add(id); // Its leader may have told before the catalog has.
+        Optional.ofNullable(partitions.get(id)).ifPresent(made::add);
       } else if (!partitions.containsKey(id)) {
         ended.add(known);
       }
@@ -317,7 +319,7 @@ final class ClusterState {
         load.forget(id);
       }
     }
-    ended.forEach(this::handDown);
+    ended.forEach(one -> handDown(one, made));
     measured.addAll(changed.isPresent() ? Set.of() : partitions.keySet());
     while (!held.isEmpty() && held.element().untilMillis() <= nowMillis) {
       measured.add(held.remove().partitionId());
@@ -360,23 +362,27 @@ final class ClusterState {
    * What was split or merged hands its load and data down to those in its place. Until their
    * leaders have measured it, they would look idle, and the nodes that were just relieved would get
    * more.
+   *
+   * <p>They are known by their ranges: a split may begin, end and be forgotten between two updates.
+   *
+   * @param made partitions that are new in this update
    */
-  private void handDown(PartitionState ended) {
-    List<PartitionDescriptor> successors =
-        image.partition(ended.id).orElse(ended.partition).successors();
-    for (PartitionDescriptor one : successors) {
-      PartitionState successor = partitions.get(one.partitionId());
-      if (successor != null && successor.toldBy.isEmpty()) {
-        int count = successors.size();
-        addMeasured(successor, -1);
-        successor.bytes += ended.bytes / count;
-        successor.writes += ended.writes / count;
-        successor.reads += ended.reads / count;
-        addMeasured(successor, 1);
-        hold(successor);
-        successor.made(nowMillis);
-        parts.add(successor);
-      }
+  private void handDown(PartitionState ended, List<PartitionState> made) {
+    if (image.find(ended.partition.storeId()).filter(s -> s.state() == StoreState.LIVE).isEmpty()) {
+      return;
+    }
+    List<PartitionState> successors =
+        made.stream().filter(one -> one.partition.overlaps(ended.partition)).toList();
+    for (PartitionState successor : successors) {
+      int count = successors.size();
+      addMeasured(successor, -1);
+      successor.bytes += ended.bytes / count;
+      successor.writes += ended.writes / count;
+      successor.reads += ended.reads / count;
+      addMeasured(successor, 1);
+      hold(successor);
+      successor.made(nowMillis);
+      parts.add(successor);
     }
   }
 

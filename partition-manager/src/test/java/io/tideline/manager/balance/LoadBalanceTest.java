@@ -14,6 +14,8 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What moves because of load, and what stays. */
 final class LoadBalanceTest {
@@ -339,8 +341,9 @@ final class LoadBalanceTest {
   }
 
   /** The parts have no leaders at first, and then those measure for some seconds. */
-  @Test
-  void partsOfASplitPartitionAreNotTakenForIdle() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void partsOfASplitPartitionAreNotTakenForIdle(boolean isQuickerThanALook) {
     TestCluster cluster = new TestCluster("n1", "n2", "n3");
     cluster.create("chat", 3, 12);
     for (PartitionDescriptor partition : cluster.partitions("chat")) {
@@ -351,7 +354,11 @@ final class LoadBalanceTest {
     writes.put(3L, 4_000L);
     report(cluster);
     assertThat(cluster.settle()).as("each node has one of the hot ones").isEmpty();
-    cluster.split(1, "00000x");
+    if (isQuickerThanALook) {
+      cluster.splitAtOnce(1, "00000x");
+    } else {
+      cluster.split(1, "00000x");
+    }
     List<Decision> given = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
       List<Decision> decisions = cluster.look().decisions();

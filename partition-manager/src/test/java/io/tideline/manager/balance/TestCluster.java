@@ -96,13 +96,29 @@ final class TestCluster {
 
   /** Splits a partition in two, at once on all nodes. */
   void split(long partitionId, String point) {
+    beginSplit(partitionId, point);
+    look();
+    endSplit(partitionId);
+  }
+
+  /** To its very end, without a look in between. */
+  void splitAtOnce(long partitionId, String point) {
+    beginSplit(partitionId, point);
+    endSplit(partitionId);
+    assertThat(apply(CatalogChange.newBuilder().setForgetPartition(partitionId)))
+        .isEqualTo(OutcomeCase.DONE);
+  }
+
+  private void beginSplit(long partitionId, String point) {
     apply(
         CatalogChange.newBuilder()
             .setBeginSplit(
                 BeginSplit.newBuilder()
                     .setPartitionId(partitionId)
                     .addSplitPoints(ByteString.copyFromUtf8(point))));
-    look();
+  }
+
+  private void endSplit(long partitionId) {
     assertThat(apply(CatalogChange.newBuilder().setEndSplit(partitionId)))
         .isEqualTo(OutcomeCase.DONE);
   }

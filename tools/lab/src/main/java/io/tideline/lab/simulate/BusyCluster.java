@@ -46,8 +46,11 @@ final class BusyCluster {
   private static final long BYTES_PER_SECOND = 50 << 20;
   private static final long DISK_BYTES = 1L << 40;
 
-  /** From the end of a split until the catalog knows that each node has the parts. */
-  private static final int FORGET_MILLIS = 2_000;
+  /**
+   * From the end of a split until the catalog knows that each node has the parts: at most so long,
+   * and often before its next look.
+   */
+  private static final int FORGET_MILLIS_MAX = 2_000;
 
   /** As nodes keep them of a busy partition, and take them in a second. */
   private static final int SAMPLES_PER_SECOND = 250;
@@ -335,7 +338,7 @@ final class BusyCluster {
           splitting.remove(node);
         });
     events.in(
-        splitMillis + FORGET_MILLIS,
+        splitMillis + 1 + random.nextInt(FORGET_MILLIS_MAX),
         () -> {
           cluster.apply(CatalogChange.newBuilder().setForgetPartition(one.partition.id).build());
           manager.lookNow();

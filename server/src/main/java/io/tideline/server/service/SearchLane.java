@@ -3,9 +3,12 @@ package io.tideline.server.service;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.tideline.server.search.IdleThreads;
 import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Queue;
+import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -18,30 +21,46 @@ import java.util.concurrent.ThreadPoolExecutor;
  */
 final class SearchLane implements AutoCloseable {
 
-  private record Waiting(CallContext context, Runnable search) {}
+  private record Waiting(CallContext context, Runnable search, Runnable refusal) {}
 
   /** Has one task for each search that waits; it runs the one whose turn it is then. */
   private final ThreadPoolExecutor threads;
 
   /** By connection, in the order of their turns; none is empty. Guarded by this. */
-  private final SequencedMap<Object, Queue<Waiting>> turns = new LinkedHashMap<>();
+  private final SequencedMap<Object, Deque<Waiting>> turns = new LinkedHashMap<>();
 
   SearchLane(String name, int threads, int waitingMax) {
     this.threads = IdleThreads.pool(name, threads, waitingMax);
   }
 
   /**
-   * @throws RejectedExecutionException if too many wait
+   * @param refusal runs instead, now or later, if too many wait and most are of this connection
    */
-  synchronized void execute(CallContext context, Runnable search) {
-    threads.execute(() -> next().run());
-    turns
-        .computeIfAbsent(context.connection(), _ -> new ArrayDeque<>())
-        .add(new Waiting(context, search));
+  void execute(CallContext context, Runnable search, Runnable refusal) {
+    add(new Waiting(context, search, refusal)).ifPresent(refused -> refused.refusal().run());
+  }
+
+  /** Returns the one for which there is no room. */
+  private synchronized Optional<Waiting> add(Waiting search) {
+    Deque<Waiting> own =
+        turns.computeIfAbsent(search.context().connection(), _ -> new ArrayDeque<>());
+    own.add(search);
+    try {
+      threads.execute(() -> next().run());
+      return Optional.empty();
+    } catch (RejectedExecutionException full) {
+      Deque<Waiting> longest =
+          Collections.max(turns.values(), Comparator.comparingInt(Deque::size));
+      Waiting refused = (longest.size() > own.size() ? longest : own).removeLast();
+      if (own.isEmpty()) {
+        turns.remove(search.context().connection());
+      }
+      return Optional.of(refused);
+    }
   }
 
   private synchronized Runnable next() {
-    Map.Entry<Object, Queue<Waiting>> turn = turns.pollFirstEntry();
+    Map.Entry<Object, Deque<Waiting>> turn = turns.pollFirstEntry();
     Waiting first = turn.getValue().remove();
     if (!turn.getValue().isEmpty()) {
       turns.putLast(turn.getKey(), turn.getValue());
@@ -51,7 +70,7 @@ final class SearchLane implements AutoCloseable {
 
   /** Whether a search for this part of a call waits for a thread. */
   synchronized boolean holds(CallContext context) {
-    Queue<Waiting> own = turns.get(context.connection());
+    Deque<Waiting> own = turns.get(context.connection());
     return own != null && own.stream().anyMatch(one -> one.context().equals(context));
   }
 

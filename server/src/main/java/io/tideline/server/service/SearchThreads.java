@@ -8,7 +8,6 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
@@ -110,22 +109,20 @@ final class SearchThreads implements AutoCloseable {
 
   private static void execute(
       SearchLane lane, CallContext context, CompletableFuture<?> result, Callable<?> task) {
-    try {
-      lane.execute(
-          context,
-          () -> {
-            try {
-              task.call();
-            } catch (Throwable e) {
-              result.completeExceptionally(e);
-            }
-          });
-    } catch (RejectedExecutionException e) {
-      result.completeExceptionally(
-          busy(WAITING_MAX + " searches of partitions wait on this node")
-              .withLimit(Integer.toString(WAITING_MAX))
-              .toException());
-    }
+    lane.execute(
+        context,
+        () -> {
+          try {
+            task.call();
+          } catch (Throwable e) {
+            result.completeExceptionally(e);
+          }
+        },
+        () ->
+            result.completeExceptionally(
+                busy(WAITING_MAX + " searches of partitions wait on this node")
+                    .withLimit(Integer.toString(WAITING_MAX))
+                    .toException()));
   }
 
   /** Refuses a search whose time is nearly up if it waits for a thread: the node is at fault. */

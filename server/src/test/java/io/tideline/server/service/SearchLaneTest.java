@@ -1,14 +1,12 @@
 package io.tideline.server.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 
 final class SearchLaneTest {
@@ -20,7 +18,7 @@ final class SearchLaneTest {
   }
 
   @Test
-  void connectionsTakeTurnsAndWhatIsRefusedNeverRuns() throws InterruptedException {
+  void connectionsTakeTurnsAndTheOneWithTheMostSearchesIsRefused() throws InterruptedException {
     List<String> done = new CopyOnWriteArrayList<>();
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch free = new CountDownLatch(1);
@@ -32,13 +30,16 @@ final class SearchLaneTest {
           () -> {
             begun.countDown();
             Uninterruptibles.awaitUninterruptibly(free);
-          });
+          },
+          () -> done.add("refused"));
       begun.await();
       try {
-        List.of("a1", "a2", "a3").forEach(name -> lane.execute(call(1), () -> done.add(name)));
-        lane.execute(other, () -> done.add("b1"));
-        assertThatThrownBy(() -> lane.execute(call(3), () -> done.add("c1")))
-            .isInstanceOf(RejectedExecutionException.class);
+        for (String name : List.of("a1", "a2", "a3", "a4", "a5", "b1")) {
+          lane.execute(
+              name.startsWith("a") ? call(1) : other,
+              () -> done.add(name),
+              () -> done.add("not " + name));
+        }
         assertThat(lane.holds(other)).isTrue();
         assertThat(lane.holds(running)).isFalse();
       } finally {
@@ -46,6 +47,6 @@ final class SearchLaneTest {
       }
     }
 
-    assertThat(done).containsExactly("a1", "b1", "a2", "a3");
+    assertThat(done).containsExactly("not a5", "not a4", "a1", "b1", "a2", "a3");
   }
 }

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.manager.PartitionMembers;
+import io.tideline.proto.internal.v1.BeginSplit;
 import io.tideline.server.catalog.Changed;
 import io.tideline.server.replica.PartitionStatus.Role;
 import io.tideline.server.replica.Replica;
@@ -25,6 +27,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** One of five nodes comes back with an empty disk, while balance is off. */
 @Tag("slow")
@@ -121,22 +125,38 @@ class NewDiskTest {
   }
 
   /** It has promised nothing, and the only copy that is left needs its vote. */
-  @Test
-  void aNodeThatMissedTheCreationOfAStoreElectsALeaderBesideALostDisk() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aNodeThatMissedTheCreationOfAStoreElectsALeaderBesideALostDisk(boolean isSplit)
+      throws Exception {
     for (String node : List.of("n4", "n5")) {
       change(() -> cluster.host(0).catalog().drain(node, true));
     }
     await().atMost(LONG).until(() -> !cluster.host(0).catalog().image().diskOf("n3").isEmpty());
     cluster.stop(DOWN);
+    // It may have led the catalog, and a creation is not repeated.
+    change(() -> cluster.host(0).catalog().balance(false));
     partition = rows.create();
     rows.write(0, "a", "z");
     assertThat(members().nodes()).containsExactlyInAnyOrder("n1", "n2", "n3");
+    if (isSplit) {
+      BeginSplit split =
+          BeginSplit.newBuilder()
+              .setPartitionId(partition)
+              .addSplitPoints(ByteString.copyFrom(HostFixture.bytes("m")))
+              .build();
+      partition =
+          HostFixture.done(() -> cluster.host(0).catalog().splitPartition(split))
+              .partitions()
+              .getFirst()
+              .partitionId();
+    }
     startOnNewDisk();
     await().atMost(LONG).until(() -> replica(0, partition).status().role() != Role.LEADER);
 
     cluster.start(DOWN);
+    rows.write(0, "a");
     awaitVote(WIPED, partition);
-    rows.write(DOWN, "a");
     rows.assertAllThere(WIPED);
   }
 

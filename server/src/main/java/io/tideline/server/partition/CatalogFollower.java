@@ -88,8 +88,8 @@ public final class CatalogFollower {
    * Takes note of what the catalog says before this node opens anything. Its partitions of a store
    * that exists by then may have a past: this member may have voted in them, and lost its disk. So
    * they are not taken for new. Those of later stores are, also if the others were faster and the
-   * store lives before this node looks. And so are those that this node has missed: it has no trace
-   * of them on a disk that is older than their store.
+   * store lives before this node looks. And so are those that this node has missed: its log, where
+   * all promises are, is older than their store and has nothing of them.
    */
   public void startWith(CatalogImage image) {
     firstSinceStart = image.nextStoreId();
@@ -167,7 +167,7 @@ public final class CatalogFollower {
         PartitionOptions options = optionsOf(store);
         boolean isCreating = store.state() == StoreState.CREATING;
         boolean isSinceStart = store.storeId() >= firstSinceStart;
-        if (!isSinceStart) {
+        if (!isSinceStart && !youngerThanDisk.contains(store.storeId())) {
           expectLostSuccessors(store);
         }
         for (PartitionDescriptor partition : due(store)) {
@@ -201,10 +201,9 @@ public final class CatalogFollower {
     }
   }
 
-  private boolean wasMissed(StoreDescriptor store, PartitionDescriptor partition)
-      throws IOException {
+  private boolean wasMissed(StoreDescriptor store, PartitionDescriptor partition) {
     return youngerThanDisk.contains(store.storeId())
-        && !partitions.hasTraceOf(partition.partitionId());
+        && !partitions.isInLog(partition.partitionId());
   }
 
   /** What is to run here of a store's partitions. */

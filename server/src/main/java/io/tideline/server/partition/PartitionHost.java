@@ -389,9 +389,9 @@ public final class PartitionHost {
     return context.groups().knows(partitionId) && resources.fileSystem().exists(path(partitionId));
   }
 
-  /** Whether its group is in the log here, or its files are. */
-  boolean hasTraceOf(long partitionId) throws IOException {
-    return context.groups().knows(partitionId) || resources.fileSystem().exists(path(partitionId));
+  /** Whether the log here has anything of its group, be it only a vote. */
+  boolean isInLog(long partitionId) {
+    return context.groups().knows(partitionId);
   }
 
   /**

@@ -9,7 +9,9 @@ import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -78,6 +80,20 @@ public final class JoinCall {
       }
     }
     return Optional.empty();
+  }
+
+  /** The id of the cluster of each node that answers, by its address. */
+  public static Map<String, String> clustersOf(List<String> addresses) {
+    JoinRequest question = JoinRequest.newBuilder().setConfigured(true).build();
+    Map<String, String> clusters = new TreeMap<>();
+    for (String address : addresses) {
+      try {
+        clusters.put(address, ask(address, question, QUESTION_MILLIS).getClusterId());
+      } catch (StatusRuntimeException e) {
+        LOG.debug("{} does not say of which cluster it is", address, e);
+      }
+    }
+    return clusters;
   }
 
   private static JoinResponse ask(String address, JoinRequest request, long millis) {

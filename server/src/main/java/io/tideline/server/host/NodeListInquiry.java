@@ -9,6 +9,7 @@ import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -44,6 +45,7 @@ final class NodeListInquiry {
    * @throws IOException if the others say so
    */
   void requireMember() throws IOException {
+    requireOwnCluster();
     String self = members.self().nodeId();
     boolean isGone =
         askForNodes(List.of())
@@ -62,6 +64,24 @@ final class NodeListInquiry {
               + self
               + " was removed from the cluster. Delete its data directory; to add it again, start it"
               + " with cluster.join and an empty one");
+    }
+  }
+
+  /** A node without any past that finds only another cluster would wait for ever. */
+  private void requireOwnCluster() throws NotAMemberException {
+    CatalogImage known = image.get();
+    if (!known.stores().isEmpty() || !known.nodes().equals(ClusterNodes.getDefaultInstance())) {
+      return;
+    }
+    Map<String, String> found =
+        JoinCall.clustersOf(members.others().stream().map(Member::grpcAddress).toList());
+    if (!found.isEmpty() && !found.containsValue(members.clusterId())) {
+      Map.Entry<String, String> other = found.entrySet().iterator().next();
+      throw new NotAMemberException(
+          ("%s is not a member of the cluster of %s: that was started with other cluster.members. Empty this node's data"
+                  + " directory, which has no stores yet. Then add the node with --join %2$s and without cluster.members;"
+                  + " or, if it is one of the first nodes, give it their cluster.members and cluster.id=%3$s")
+              .formatted(members.self().nodeId(), other.getKey(), other.getValue()));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.tideline.server.node;
 
+import com.google.common.net.InetAddresses;
 import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.server.cluster.JoinCall;
 import io.tideline.server.cluster.Member;
@@ -56,7 +57,45 @@ final class ClusterSetup {
               + told
               + ": set network.bind_address to that, or to 0.0.0.0");
     }
+    requireListeningAt(told, bound);
+    if (address != null && address.isLoopbackAddress() && (isLoopback || isLiteral(told))) {
+      requireAllOnLoopback(
+          members,
+          isLoopback
+              ? "network.bind_address is " + bound
+              : "cluster.members gives this node the host " + told);
+    }
     return bound;
+  }
+
+  /** A name may mean something else on other machines, and a foreign address may be translated. */
+  private static void requireListeningAt(String told, String bound) throws StartException {
+    InetAddress listening = Ports.address(bound, 0).getAddress();
+    if (!InetAddresses.isInetAddress(told) || listening.isAnyLocalAddress()) {
+      return;
+    }
+    InetAddress address = InetAddresses.forString(told);
+    if (!address.equals(listening) && Ports.isOfThisMachine(address)) {
+      throw new StartException(
+          "network.bind_address is %s, but cluster.members has the others call this node at %s: set network.bind_address to that, or to 0.0.0.0"
+              .formatted(bound, told));
+    }
+  }
+
+  private static boolean isLiteral(String host) {
+    return InetAddresses.isInetAddress(host) || host.equals("localhost");
+  }
+
+  private static void requireAllOnLoopback(List<ClusterMember> members, String why)
+      throws StartException {
+    for (ClusterMember member : members) {
+      InetAddress address = new InetSocketAddress(member.host(), 0).getAddress();
+      if (address != null && !Ports.isOfThisMachine(address)) {
+        throw new StartException(
+            "%s, where %s at %s cannot reach it; use an address of this machine in their network"
+                .formatted(why, member.nodeId(), member.host()));
+      }
+    }
   }
 
   /** The configured members with their addresses; none for a node on its own. */

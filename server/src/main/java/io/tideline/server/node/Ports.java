@@ -5,7 +5,9 @@ import io.tideline.server.config.ConfigKey;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
 import java.net.ServerSocket;
+import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.util.concurrent.ThreadLocalRandom;
 
@@ -34,6 +36,14 @@ final class Ports {
       throw new StartException(
           "the host \"" + host + "\" has no address; see network.bind_address and cluster.members",
           e);
+    }
+  }
+
+  static boolean isOfThisMachine(InetAddress address) throws StartException {
+    try {
+      return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
+    } catch (SocketException e) {
+      throw new StartException("the addresses of this machine cannot be listed: " + e, e);
     }
   }
 

@@ -2,6 +2,7 @@ package io.tideline.server.node;
 
 import io.tideline.server.config.ConfigException;
 import io.tideline.server.config.NodeConfig;
+import io.tideline.server.host.NotAMemberException;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -94,7 +95,7 @@ public final class ServerMain {
     try {
       server = start.start(config);
       started.complete(server);
-    } catch (ConfigException | StartException e) {
+    } catch (ConfigException | StartException | NotAMemberException e) {
       log.error("cannot start: {}", e.getMessage());
       return notStarted(onSignal, EXIT_CONFIG);
     } catch (IOException e) {

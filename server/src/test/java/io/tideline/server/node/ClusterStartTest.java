@@ -16,9 +16,11 @@ import io.tideline.proto.v1.ListStoresRequest;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.StoreServiceGrpc;
+import io.tideline.server.FreePorts;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
+import io.tideline.server.host.NotAMemberException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -28,6 +30,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A cluster of whole nodes that starts again with a majority of them. */
 class ClusterStartTest {
@@ -80,12 +84,50 @@ class ClusterStartTest {
     }
   }
 
+  @Tag("slow")
+  @Test
+  void aNodeThatOnlyNamesItselfAmongTheMembersIsToldToJoin() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 1)) {
+      int raft = FreePorts.take();
+      int grpc = FreePorts.take();
+      NodeConfig late =
+          TestNode.config(directory.resolve("late"))
+              .with(
+                  "node.id=late",
+                  "raft.port=" + raft,
+                  "grpc.port=" + grpc,
+                  "cluster.members=%s,late=127.0.0.1:%d/%d"
+                      .formatted(cluster.config(0).text(ConfigKey.CLUSTER_MEMBERS), raft, grpc));
+
+      assertThatThrownBy(() -> TestNode.start(late, InstantSource.system()))
+          .isInstanceOf(NotAMemberException.class)
+          .hasMessageContainingAll("late is not a member", "--join " + cluster.grpcAddress(0));
+    }
+  }
+
   @Test
   void aMemberThatListensWhereTheOthersCannotReachItIsRefused() throws Exception {
     NodeConfig config = withMembers("n1=10.9.8.7:7421/7420, n2=10.9.8.6:7421/7420");
     assertThatThrownBy(() -> ClusterSetup.raftHost(config, config.members()))
         .isInstanceOf(StartException.class)
         .hasMessageContainingAll("network.bind_address is 127.0.0.1", "the host 10.9.8.7");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "::1, 127.0.0.1, 127.0.0.1, call this node at 127.0.0.1",
+    "127.0.0.1, 127.0.0.2, 127.0.0.3, call this node at 127.0.0.2",
+    "0.0.0.0, localhost, 10.9.8.6, n2 at 10.9.8.6 cannot reach it",
+    "127.0.0.1, 127.0.0.1, 10.9.8.6, n2 at 10.9.8.6 cannot reach it"
+  })
+  void soIsOneThatListensElsewhereThanItIsCalled(String bound, String own, String other, String why)
+      throws Exception {
+    NodeConfig config =
+        withMembers("n1=%s:7421/7420, n2=%s:7431/7430".formatted(own, other))
+            .with("network.bind_address=" + bound);
+    assertThatThrownBy(() -> ClusterSetup.raftHost(config, config.members()))
+        .isInstanceOf(StartException.class)
+        .hasMessageContaining(why);
   }
 
   private static NodeConfig withMembers(String members) throws Exception {

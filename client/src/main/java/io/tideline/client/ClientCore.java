@@ -3,12 +3,14 @@ package io.tideline.client;
 import java.time.Instant;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** What all views of one client share, and close together. Thread-safe. */
 final class ClientCore {
 
   private final Caller caller;
+  private final Executor callbacks;
   private final LastingDamage damage;
   private final MessageKeys messageKeys;
   private final boolean autoMessageKeys;
@@ -18,11 +20,13 @@ final class ClientCore {
   private volatile Runnable onClose = () -> {};
 
   /**
+   * @param callbacks runs the code of the application
    * @param messageKeys where what has no message key gets one
    * @param autoMessageKeys whether single appends get one
    */
-  ClientCore(Caller caller, MessageKeys messageKeys, boolean autoMessageKeys) {
+  ClientCore(Caller caller, Executor callbacks, MessageKeys messageKeys, boolean autoMessageKeys) {
     this.caller = caller;
+    this.callbacks = callbacks;
     this.damage = new LastingDamage(caller.clock());
     this.messageKeys = messageKeys;
     this.autoMessageKeys = autoMessageKeys;
@@ -35,6 +39,10 @@ final class ClientCore {
 
   Caller caller() {
     return caller;
+  }
+
+  Executor callbacks() {
+    return callbacks;
   }
 
   LastingDamage damage() {

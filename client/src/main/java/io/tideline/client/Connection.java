@@ -1,6 +1,7 @@
 package io.tideline.client;
 
 import io.grpc.Attributes;
+import io.grpc.ClientInterceptor;
 import io.grpc.ClientTransportFilter;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
@@ -58,7 +59,7 @@ final class Connection implements Caller.Channels, AutoCloseable {
 
   private final ClientClock clock;
   private final ClientExecutor executor;
-  private final ClusterBinding binding;
+  private final List<ClientInterceptor> interceptors;
   private final Peers peers;
   private final List<ServerAddress> addresses;
   private final ManagedChannel channel;
@@ -86,12 +87,12 @@ final class Connection implements Caller.Channels, AutoCloseable {
   Connection(
       List<ServerAddress> addresses,
       String userAgent,
-      ClusterBinding binding,
+      List<ClientInterceptor> interceptors,
       ClientClock clock,
       ClientExecutor executor) {
     this.clock = clock;
     this.executor = executor;
-    this.binding = binding;
+    this.interceptors = List.copyOf(interceptors);
     this.peers = new Peers(clock);
     this.userAgent = userAgent(userAgent);
     this.addresses = List.copyOf(addresses);
@@ -117,7 +118,7 @@ final class Connection implements Caller.Channels, AutoCloseable {
         .offloadExecutor(executor)
         .defaultLoadBalancingPolicy(addresses.size() > 1 ? "round_robin" : "pick_first")
         .userAgent(userAgent)
-        .intercept(binding)
+        .intercept(interceptors)
         .addTransportFilter(
             new ClientTransportFilter() {
               @Override

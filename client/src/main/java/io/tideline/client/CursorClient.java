@@ -31,8 +31,10 @@ public final class CursorClient {
 
   private final Caller caller;
   private final CallSettings settings;
+  private final UnreadCheck.Sync sync;
 
-  CursorClient(Caller caller, CallSettings settings) {
+  CursorClient(Caller caller, CallSettings settings, UnreadCheck.Sync sync) {
+    this.sync = sync;
     this.caller = caller;
     this.settings = settings;
   }
@@ -167,7 +169,30 @@ public final class CursorClient {
     return Caller.await(unreadAsync(store, reader, timelines), false);
   }
 
-  /** As {@link #unread}, without waiting. */
+  /**
+   * As {@link #unread(String, String, Collection)}, but counts only messages that a filter lets
+   * through. For that the entries after the cursors are read, without their content: of each
+   * timeline until 100 have counted or 1,000 were read, in one further call for each 1,000 entries,
+   * all within one deadline. What comes after those counts {@linkplain Unread#uncheckedCount
+   * unchecked}.
+   */
+  public List<UnreadResult> unread(
+      String store, String reader, Collection<Identifier> timelines, UnreadFilter filter) {
+    return Caller.await(unreadAsync(store, reader, timelines, filter), false);
+  }
+
+  /** As {@link #unread(String, String, Collection, UnreadFilter)}, without waiting. */
+  public CompletableFuture<List<UnreadResult>> unreadAsync(
+      String store, String reader, Collection<Identifier> timelines, UnreadFilter filter) {
+    long end = caller.clock().nanoTime() + settings.deadlineNanos();
+    return Futures.then(
+        unreadAsync(store, reader, timelines),
+        byIds ->
+            new UnreadCheck(sync, () -> end - caller.clock().nanoTime(), store, filter, byIds)
+                .readOn());
+  }
+
+  /** As {@link #unread(String, String, Collection)}, without waiting. */
   public CompletableFuture<List<UnreadResult>> unreadAsync(
       String store, String reader, Collection<Identifier> timelines) {
     CountUnreadRequest.Builder request =

@@ -123,7 +123,10 @@ final class MultiRead {
               new TimelineKey(store, asked.get(i)),
               result.hasUnread()
                   ? new Unread(
-                      unread.getCount(), unread.getLastSequenceId(), unread.getCursorSequenceId())
+                      unread.getCount(),
+                      unread.getLastSequenceId(),
+                      unread.getCursorSequenceId(),
+                      unread.getCount())
                   : null,
               result.hasUnread() ? null : failure(result.getError(), store)));
     }

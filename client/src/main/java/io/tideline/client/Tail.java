@@ -12,16 +12,19 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Queue;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Follows timelines: what they have after their positions, then what comes, each id once and in
- * order. Get it from {@link TidelineClient#tail}.
+ * order. Get it from {@link TidelineClient#tail}; {@link AsyncTail} needs no thread that waits.
  *
  * <p>A stream that breaks is opened again, on whatever node answers, where this one stood; the
  * application sees a pause at most. No more than a few messages are fetched ahead of {@link #next}:
@@ -39,22 +42,53 @@ public final class Tail implements AutoCloseable {
 
   private static final Duration HEARTBEAT_DEFAULT = Duration.ofSeconds(15);
 
+  /** A stream lasts so long though the timelines change: its beginning reads all their heads. */
+  private static final long STREAM_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** A timeline, from when it is added until it is removed. Guarded by the tail. */
+  private static final class Followed {
+    /** Where a new stream begins: behind what was fetched. */
+    long fetched;
+
+    /** Behind what was handed to the application. */
+    long told;
+
+    /** Behind what it has finished with. */
+    long taken;
+
+    Followed(long position) {
+      fetched = position;
+      told = position;
+      taken = position;
+    }
+  }
+
+  /** An event for the application. */
+  static final class Fetched {
+    final TailEvent event;
+
+    /** Null unless the event brings a timeline on. */
+    private final @Nullable Followed timeline;
+
+    private final long through;
+
+    private Fetched(TailEvent event, @Nullable Followed timeline, long through) {
+      this.event = event;
+      this.timeline = timeline;
+      this.through = through;
+    }
+  }
+
   private final ClientCore core;
   private final Caller caller;
   private final CallSettings settings;
   private final TailSpec spec;
-  private final List<TimelineKey> timelines = new ArrayList<>();
   private final long silenceNanos;
 
   // Guarded by this.
-
-  /** Where a new stream begins: behind what was fetched. */
-  private final Map<TimelineKey, Long> after = new LinkedHashMap<>();
-
-  /** Behind what the application has taken. */
-  private final Map<TimelineKey, Long> taken = new LinkedHashMap<>();
-
-  private final Queue<TailEvent> events = new ArrayDeque<>();
+  private final Map<TimelineKey, Followed> timelines = new LinkedHashMap<>();
+  private final Queue<Fetched> events = new ArrayDeque<>();
+  private Runnable onNews = () -> {};
   private @Nullable Stream stream;
   private ClientClock.@Nullable Timer timer;
   private @Nullable TidelineException failure;
@@ -67,14 +101,18 @@ public final class Tail implements AutoCloseable {
     this.settings = settings;
     this.spec = spec;
     this.silenceNanos = SILENCES_MAX * spec.heartbeat().orElse(HEARTBEAT_DEFAULT).toNanos();
-    spec.positions()
-        .forEach(
-            (timeline, last) -> {
-              TimelineKey key = new TimelineKey(spec.store(), timeline);
-              timelines.add(key);
-              after.put(key, last);
-              taken.put(key, last);
-            });
+    spec.positions().forEach((timeline, last) -> timelines.put(key(timeline), new Followed(last)));
+  }
+
+  private TimelineKey key(Identifier timeline) {
+    return new TimelineKey(spec.store(), timeline);
+  }
+
+  /**
+   * @param told of each event, and of the end; with the lock held, so it must not block
+   */
+  synchronized void onNews(Runnable told) {
+    onNews = told;
   }
 
   Tail begin() {
@@ -99,20 +137,38 @@ public final class Tail implements AutoCloseable {
       // Rounded up, or the last millisecond would be waited for without a pause.
       wait(left / 1_000_000 + 1);
     }
-    TailEvent event = events.poll();
-    if (event != null) {
-      if (stream != null) {
-        stream.call.request(1);
-      }
-      if (event instanceof TailEvent.Entries news && news.result().error() == null) {
-        moveTo(taken, news.result());
-      }
-      return Optional.of(event);
+    Fetched next = poll();
+    if (next == null) {
+      return Optional.empty();
     }
-    if (failure != null) {
+    taken(next);
+    return Optional.of(next.event);
+  }
+
+  /** As {@link #next}, without waiting and without moving a position; null for none. */
+  synchronized @Nullable Fetched poll() {
+    Fetched next = events.poll();
+    if (next == null && failure != null) {
       throw failure.rethrown();
     }
-    return Optional.empty();
+    if (next != null && stream != null) {
+      stream.call.request(1);
+    }
+    if (next != null && next.timeline != null) {
+      next.timeline.told = Math.max(next.timeline.told, next.through);
+    }
+    return next;
+  }
+
+  /** Moves the position of the event's timeline behind it. */
+  synchronized void taken(Fetched event) {
+    if (event.timeline != null) {
+      event.timeline.taken = Math.max(event.timeline.taken, event.through);
+    }
+  }
+
+  synchronized boolean isClosed() {
+    return closed;
   }
 
   /**
@@ -120,11 +176,82 @@ public final class Tail implements AutoCloseable {
    * when the events that were taken have been handled.
    */
   public synchronized Map<TimelineKey, Long> positions() {
-    return Map.copyOf(taken);
+    Map<TimelineKey, Long> positions = new HashMap<>();
+    timelines.forEach((key, timeline) -> positions.put(key, timeline.taken));
+    return Map.copyOf(positions);
   }
 
-  private static void moveTo(Map<TimelineKey, Long> positions, SyncResult news) {
-    positions.merge(news.timeline(), news.coverage().nextSequenceId() - 1, Math::max);
+  /**
+   * Follows a further timeline of the store. For that a new stream begins, at most ten a second;
+   * the others pause for a round trip. Its history is over with the first heartbeat that names it.
+   * An identifier that does not fit the store fails the whole tail.
+   *
+   * @param afterSequenceId as in {@link TailSpec.Builder#after}
+   * @return false if it is followed already; it goes on where it stands then
+   * @throws IllegalArgumentException if it would be more than 1,000
+   */
+  public synchronized boolean add(Identifier timeline, long afterSequenceId) {
+    if (timelines.containsKey(key(timeline))) {
+      return false;
+    }
+    Limits.inRange("number of timelines", timelines.size() + 1, 1, Limits.ITEMS_MAX);
+    timelines.put(key(timeline), new Followed(afterSequenceId));
+    changed();
+    return true;
+  }
+
+  /**
+   * Stops following a timeline: none of its events is told from now on, also of those fetched.
+   *
+   * @return the last id that was told, after which to add it again; empty if it was not followed
+   */
+  public synchronized OptionalLong remove(Identifier timeline) {
+    TimelineKey key = key(timeline);
+    Followed removed = timelines.remove(key);
+    if (removed == null) {
+      return OptionalLong.empty();
+    }
+    int before = events.size();
+    events.removeIf(waiting -> names(waiting.event, key));
+    if (stream != null && events.size() < before) {
+      stream.call.request(before - events.size());
+    }
+    changed();
+    return OptionalLong.of(removed.told);
+  }
+
+  private static boolean names(TailEvent event, TimelineKey timeline) {
+    return event instanceof TailEvent.Entries news
+        ? news.result().timeline().equals(timeline)
+        : ((TailEvent.Heartbeat) event).coverages().containsKey(timeline);
+  }
+
+  private void changed() {
+    if (stream != null) {
+      stream.isOutdated = true;
+      replaceWhenDue(stream);
+    } else if (timer == null && failure == null) {
+      open();
+    }
+  }
+
+  /** Not before it has delivered, or frequent changes would leave no stream the time to. */
+  private void replaceWhenDue(Stream present) {
+    if (present.isOutdated && timer == null && (present.hasSpoken || timelines.isEmpty())) {
+      long age = caller.clock().nanoTime() - present.begunNanoTime;
+      timer = caller.clock().schedule(Math.max(0, STREAM_NANOS_MIN - age), this::open);
+    }
+  }
+
+  private static void end(@Nullable Stream stream, String why) {
+    if (stream != null) {
+      stream.call.cancel(why, null);
+    }
+  }
+
+  private void tell() {
+    notifyAll();
+    onNews.run();
   }
 
   /** Ends the stream; safe to call again. Events that were fetched can still be taken. */
@@ -138,12 +265,10 @@ public final class Tail implements AutoCloseable {
       if (timer != null) {
         timer.cancel();
       }
-      notifyAll();
+      tell();
     }
     core.closed(this);
-    if (ended != null) {
-      ended.call.cancel("the tail was closed", null);
-    }
+    end(ended, "the tail was closed");
   }
 
   /**
@@ -152,7 +277,10 @@ public final class Tail implements AutoCloseable {
    */
   private synchronized void open() {
     timer = null;
-    if (closed || caller.isClosed()) {
+    Stream outdated = stream;
+    stream = null;
+    end(outdated, "the tail has other timelines now");
+    if (closed || failure != null || caller.isClosed() || timelines.isEmpty()) {
       return;
     }
     Stream opened = new Stream(caller.channels().forTail());
@@ -168,11 +296,9 @@ public final class Tail implements AutoCloseable {
             .setProjection(WireValues.toWire(spec.projection()));
     spec.heartbeat()
         .ifPresent(interval -> request.setHeartbeatIntervalMs((int) interval.toMillis()));
-    for (TimelineKey timeline : timelines) {
-      request.addPositions(
-          WireEntries.position(
-              timeline.identifier(), after.getOrDefault(timeline, Limits.BEFORE_ALL_IDS)));
-    }
+    timelines.forEach(
+        (key, timeline) ->
+            request.addPositions(WireEntries.position(key.identifier(), timeline.fetched)));
     return request.build();
   }
 
@@ -180,7 +306,11 @@ public final class Tail implements AutoCloseable {
   private final class Stream extends ClientCall.Listener<TailResponse> {
     private final TailConnections.Place place;
     private final ClientCall<TailRequest, TailResponse> call;
-    private long heardNanoTime = caller.clock().nanoTime();
+    private final Map<TimelineKey, Followed> asked = new LinkedHashMap<>(timelines);
+    private final long begunNanoTime = caller.clock().nanoTime();
+    private long heardNanoTime = begunNanoTime;
+    private boolean hasSpoken;
+    private boolean isOutdated;
 
     Stream(TailConnections.Place place) {
       this.place = place;
@@ -198,6 +328,13 @@ public final class Tail implements AutoCloseable {
       call.sendMessage(request);
       call.halfClose();
       watch();
+    }
+
+    /** Null if it was removed since this began, even if it was added again. */
+    @SuppressWarnings("ReferenceEquality") // One that is added again is another one.
+    @Nullable Followed followed(TimelineKey timeline) {
+      Followed present = timelines.get(timeline);
+      return present == asked.get(timeline) ? present : null;
     }
 
     @Override
@@ -244,23 +381,32 @@ public final class Tail implements AutoCloseable {
       return;
     }
     from.heardNanoTime = caller.clock().nanoTime();
+    from.hasSpoken = true;
     failedAttempts = 0;
     switch (message.getEventCase()) {
-      case ENTRIES -> entries(message.getEntries());
-      case HEARTBEAT -> heartbeat(message.getHeartbeat());
+      case ENTRIES -> entries(from, message.getEntries());
+      case HEARTBEAT -> heartbeat(from, message.getHeartbeat());
       // The stream ends now; a new one goes on where this one stood, page by page.
       case FELL_BEHIND, EVENT_NOT_SET -> from.call.request(1);
     }
-    notifyAll();
+    replaceWhenDue(from);
+    tell();
   }
 
-  private void entries(io.tideline.proto.v1.SyncResult result) {
-    TimelineKey timeline = new TimelineKey(spec.store(), WireValues.fromWire(result.getTimeline()));
+  private void entries(Stream from, io.tideline.proto.v1.SyncResult result) {
+    TimelineKey timeline = key(WireValues.fromWire(result.getTimeline()));
+    Followed followed = from.followed(timeline);
+    if (followed == null) {
+      from.call.request(1);
+      return;
+    }
     if (result.hasError()) {
       // It stays where it stood, and comes when it can be read again.
       TidelineException error = MultiRead.failure(result.getError(), spec.store());
       Coverage none = WireEntries.fromWire(result.getCoverage());
-      events.add(new TailEvent.Entries(new SyncResult(timeline, List.of(), none, error)));
+      events.add(
+          new Fetched(
+              new TailEvent.Entries(new SyncResult(timeline, List.of(), none, error)), null, 0));
       return;
     }
     List<Entry> entries = new ArrayList<>(result.getEntriesCount());
@@ -269,17 +415,22 @@ public final class Tail implements AutoCloseable {
     }
     Coverage coverage = WireEntries.fromWire(result.getCoverage());
     SyncResult news = new SyncResult(timeline, entries, coverage, null);
-    moveTo(after, news);
-    events.add(new TailEvent.Entries(news));
+    long through = coverage.nextSequenceId() - 1;
+    followed.fetched = Math.max(followed.fetched, through);
+    events.add(new Fetched(new TailEvent.Entries(news), followed, through));
   }
 
-  private void heartbeat(TailHeartbeat heartbeat) {
+  private void heartbeat(Stream from, TailHeartbeat heartbeat) {
     Map<TimelineKey, Coverage> coverages = new LinkedHashMap<>();
-    int count = Math.min(timelines.size(), heartbeat.getCoveragesCount());
+    List<TimelineKey> asked = List.copyOf(from.asked.keySet());
+    int count = Math.min(asked.size(), heartbeat.getCoveragesCount());
     for (int i = 0; i < count; i++) {
-      coverages.put(timelines.get(i), WireEntries.fromWire(heartbeat.getCoverages(i)));
+      if (from.followed(asked.get(i)) != null) {
+        coverages.put(asked.get(i), WireEntries.fromWire(heartbeat.getCoverages(i)));
+      }
     }
-    events.add(new TailEvent.Heartbeat(Instant.ofEpochMilli(heartbeat.getTimeMs()), coverages));
+    Instant time = Instant.ofEpochMilli(heartbeat.getTimeMs());
+    events.add(new Fetched(new TailEvent.Heartbeat(time, coverages), null, 0));
   }
 
   private synchronized void ended(Stream from, Status status, Metadata trailers) {
@@ -294,7 +445,7 @@ public final class Tail implements AutoCloseable {
               ErrorDecoder.ofCall(status, trailers, spec.store()), WriteKind.READ, true);
       if (!why.isRetryable() || caller.isClosed()) {
         failure = (caller.isClosed() ? Caller.closedFailure() : why).toException();
-        notifyAll();
+        tell();
         return;
       }
       failedAttempts++;
@@ -303,6 +454,8 @@ public final class Tail implements AutoCloseable {
               .retryPolicy()
               .delayNanos(failedAttempts, why.retryAfterMillis(), caller.clock().random());
     }
-    timer = caller.clock().schedule(delay, this::open);
+    if (timer == null) { // Else it was about to be replaced.
+      timer = caller.clock().schedule(delay, this::open);
+    }
   }
 }

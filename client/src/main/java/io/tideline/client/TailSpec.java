@@ -7,7 +7,10 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Which timelines of a store to tail, each from its own position. Immutable. */
+/**
+ * Which timelines of a store to tail, each from its own position; more can be added while it runs.
+ * Immutable.
+ */
 public final class TailSpec {
 
   private static final Duration HEARTBEAT_MIN = Duration.ofSeconds(1);
@@ -93,10 +96,10 @@ public final class TailSpec {
     }
 
     /**
-     * @throws IllegalArgumentException if there are none or more than 1,000 positions
+     * @throws IllegalArgumentException if there are more than 1,000 positions
      */
     public TailSpec build() {
-      Limits.inRange("number of positions", positions.size(), 1, Limits.ITEMS_MAX);
+      Limits.inRange("number of positions", positions.size(), 0, Limits.ITEMS_MAX);
       return new TailSpec(this);
     }
   }

@@ -124,7 +124,8 @@ public final class TidelineClient implements AutoCloseable {
 
   /** Keeps how far readers have come, and counts what is unread. */
   public CursorClient cursors() {
-    return new CursorClient(core.caller(), settings);
+    return new CursorClient(
+        core.caller(), settings, (spec, deadline) -> withDeadline(deadline).syncAsync(spec));
   }
 
   /** Looks at nodes and partitions. */
@@ -580,6 +581,15 @@ public final class TidelineClient implements AutoCloseable {
    */
   public Tail tail(TailSpec spec) {
     return core.open(new Tail(core, settings, spec)).begin();
+  }
+
+  /**
+   * As {@link #tail}, without a thread that waits: events go to a callback, one after the other.
+   *
+   * @param handler returns a stage that completes when it is ready for the next event
+   */
+  public AsyncTail tailAsync(TailSpec spec, AsyncTail.Handler handler) {
+    return AsyncTail.begin(core.open(new Tail(core, settings, spec)), handler, core.callbacks());
   }
 
   /** As {@link #sync}, without waiting. */

@@ -1,9 +1,11 @@
 package io.tideline.client;
 
+import io.grpc.ClientInterceptor;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +19,7 @@ public final class TidelineClientBuilder {
   private static final Duration DEADLINE_DEFAULT = Duration.ofSeconds(10);
 
   private final List<ServerAddress> addresses = new ArrayList<>();
+  private final List<RequestListener> listeners = new ArrayList<>();
   private Duration deadline = DEADLINE_DEFAULT;
   private RetryPolicy retryPolicy = RetryPolicy.defaults();
   private boolean autoMessageKeys = true;
@@ -88,6 +91,12 @@ public final class TidelineClientBuilder {
     return this;
   }
 
+  /** Adds one who is told of each request, for metrics. */
+  public TidelineClientBuilder requestListener(RequestListener listener) {
+    listeners.add(Objects.requireNonNull(listener, "listener"));
+    return this;
+  }
+
   /**
    * The client. Connects at the first call and whenever it must, so a server that is not there yet
    * is not an error here.
@@ -113,10 +122,13 @@ public final class TidelineClientBuilder {
   }
 
   private TidelineClient build(ClientClock clock, ClientExecutor executor, Runnable release) {
-    Connection connection =
-        new Connection(addresses, userAgent, new ClusterBinding(clusterId), clock, executor);
+    List<ClientInterceptor> interceptors = new ArrayList<>();
+    interceptors.add(new ClusterBinding(clusterId));
+    listeners.forEach(listener -> interceptors.add(new ListenedRequests(listener, clock)));
+    Connection connection = new Connection(addresses, userAgent, interceptors, clock, executor);
     MessageKeys keys = new MessageKeys(new SecureRandom());
-    ClientCore core = new ClientCore(new Caller(connection, clock), keys, autoMessageKeys);
+    ClientCore core =
+        new ClientCore(new Caller(connection, clock), executor, keys, autoMessageKeys);
     core.onClose(
         () -> {
           connection.close();

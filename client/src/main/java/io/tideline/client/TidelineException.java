@@ -1,6 +1,5 @@
 package io.tideline.client;
 
-import io.grpc.Status;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -40,9 +39,12 @@ public final class TidelineException extends RuntimeException {
     return failure.code();
   }
 
-  /** The gRPC status code it came with, or that fits best if the client itself refused. */
-  public Status.Code status() {
-    return failure.status();
+  /**
+   * Name of the gRPC status code it came with, like "NOT_FOUND", or of the one that fits best if
+   * the client itself refused. No type of gRPC is part of this API.
+   */
+  public String status() {
+    return failure.status().name();
   }
 
   /**

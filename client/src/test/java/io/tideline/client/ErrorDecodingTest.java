@@ -72,7 +72,7 @@ class ErrorDecodingTest {
     TidelineException e = appendFailure();
 
     assertThat(e.code()).isEqualTo(ErrorCode.TOO_LARGE);
-    assertThat(e.status()).isEqualTo(Status.Code.INVALID_ARGUMENT);
+    assertThat(e.status()).isEqualTo("INVALID_ARGUMENT");
     assertThat(e.store()).isEqualTo("chat");
     assertThat(e.timeline()).contains(ROOM);
     assertThat(e.field()).isEqualTo("message.fields[\"text\"]");

@@ -74,7 +74,7 @@ class InboxSyncModelTest {
       try {
         batch = sync.pull();
       } catch (TidelineException e) {
-        assertThat(e.status()).isEqualTo(Status.Code.INTERNAL);
+        assertThat(e.status()).isEqualTo("INTERNAL");
         return true;
       }
       if (devicesStop && random.nextInt(8) == 0) {

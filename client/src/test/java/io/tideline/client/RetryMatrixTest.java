@@ -208,7 +208,7 @@ class RetryMatrixTest {
     assertThat(e.attempts()).isEqualTo(retried ? 3 : 1);
     assertThat(e.isRetryable()).isEqualTo(retried);
     assertThat(e.isOutcomeUnknown()).isEqualTo(outcomeUnknown);
-    assertThat(e.status()).isEqualTo(status);
+    assertThat(e.status()).isEqualTo(status.name());
     assertThat(clock.delays()).hasSize(retried ? 2 : 0);
   }
 

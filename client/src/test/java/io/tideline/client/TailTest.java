@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -172,8 +173,13 @@ class TailTest {
 
   @Test
   void whatCannotBeTailedIsRefusedBeforeItIsSent() {
-    assertThatThrownBy(() -> TailSpec.builder("inbox").build())
-        .isInstanceOf(IllegalArgumentException.class);
+    TailSpec.Builder most = TailSpec.builder("inbox");
+    IntStream.range(0, Limits.ITEMS_MAX).forEach(i -> most.after(Identifier.of(i), 0));
+    try (Tail tail = client.tail(most.build())) {
+      assertThatThrownBy(() -> tail.add(ANA, 0)).hasMessageContaining("number of timelines");
+    }
+    assertThatThrownBy(() -> most.after(ANA, 0).build())
+        .hasMessageContaining("number of positions");
     assertThatThrownBy(() -> TailSpec.builder("inbox").heartbeat(Duration.ofMillis(1)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("heartbeat");

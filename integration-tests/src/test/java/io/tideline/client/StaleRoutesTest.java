@@ -174,11 +174,11 @@ final class StaleRoutesTest {
             .map(ReplicaDescriptor::getGrpcAddress)
             .map(ServerAddress::parse)
             .toList();
-    return new Connection(addresses, "", new ClusterBinding(null), clock, executor);
+    return new Connection(addresses, "", List.of(new ClusterBinding(null)), clock, executor);
   }
 
   private static ClientCore client(Caller caller) {
-    return new ClientCore(caller, new MessageKeys(new SecureRandom()), true);
+    return new ClientCore(caller, Runnable::run, new MessageKeys(new SecureRandom()), true);
   }
 
   /** Whether all know the leader. The others ask again: on a busy machine a question times out. */

@@ -2,6 +2,7 @@ package io.tideline.it.imday;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.client.EntryKind;
 import io.tideline.client.Message;
 import io.tideline.client.Meta;
 import io.tideline.client.TidelineClient;
@@ -199,16 +200,28 @@ final class DayCheck {
         (conversation, membership) -> {
           long last = membership.through();
           long read = Math.max(record.readThrough(membership.place()), membership.after());
-          expected.put(conversation, Math.max(0, last - read) + " unread of " + last);
+          Timeline timeline = timelines.get(conversation);
+          long unread =
+              ids(read, last).stream()
+                  .map(timeline::entry)
+                  .filter(entry -> entry.kind() == EntryKind.MESSAGE && !entry.recalled())
+                  .filter(entry -> !Timeline.senderOf(entry).equals(user))
+                  .count();
+          expected.put(conversation, badge(unread) + " unread of " + last);
         });
     Map<String, String> found = new HashMap<>();
     for (ConversationSummary summary : im.conversations(user)) {
       found.put(
-          summary.conversation(), summary.unread() + " unread of " + summary.lastSequenceId());
+          summary.conversation(),
+          badge(summary.unread()) + " unread of " + summary.lastSequenceId());
     }
     if (!found.equals(expected)) {
       differences.add(user + " has " + found + ", not " + expected);
     }
+  }
+
+  private static String badge(long unread) {
+    return unread > 99 ? "99+" : Long.toString(unread);
   }
 
   /** All ids in {@code (after, through]}. */

@@ -3,8 +3,10 @@ package io.tideline.tools.data;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.Cursor;
 import io.tideline.client.CursorResult;
+import io.tideline.client.Identifier;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.Unread;
+import io.tideline.client.UnreadFilter;
 import io.tideline.client.UnreadResult;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
@@ -13,10 +15,14 @@ import io.tideline.tools.cli.ToolContext;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** {@code tideline cursor}: how far readers have come. */
 public final class CursorCommands {
@@ -157,11 +163,33 @@ public final class CursorCommands {
   @Command(
       name = "unread",
       description = "Count what a reader has not consumed of many timelines, in one call.",
-      footer = {"", "Examples:", "  tideline cursor unread conversations group:42 --reader ana"})
+      footer = {
+        "",
+        "Without a filter ids are counted, whatever their entries are.",
+        "",
+        "Examples:",
+        "  tideline cursor unread conversations group:42 --reader ana",
+        "  tideline cursor unread conversations group:42 --reader ana --not-from sender=ana"
+      })
   public static final class CountUnread implements Callable<Integer> {
     private final ToolContext context;
     @Mixin private TimelinesTarget target;
     @Mixin private ReaderOption reader;
+
+    @Option(
+        names = "--messages",
+        description =
+            "Count only messages that can be read: no announced changes, nothing recalled or gone.")
+    private boolean messagesOnly;
+
+    @Option(
+        names = "--not-from",
+        paramLabel = "FIELD=TEXT",
+        description =
+            "As --messages, and leave out those with this text in this field: the reader's own.")
+    private @Nullable String notFrom;
+
+    @Spec private CommandSpec spec;
 
     public CountUnread(ToolContext context) {
       this.context = context;
@@ -169,12 +197,29 @@ public final class CursorCommands {
 
     @Override
     public Integer call() {
+      UnreadFilter filter = filter();
       try (TidelineClient client = target.connect()) {
+        List<Identifier> timelines = target.identifiers(client);
         List<UnreadResult> results =
-            client.cursors().unread(target.store(), reader.reader, target.identifiers(client));
+            filter == null
+                ? client.cursors().unread(target.store(), reader.reader, timelines)
+                : client.cursors().unread(target.store(), reader.reader, timelines, filter);
         target.output(context).list(UNREAD_COLUMNS, results.stream().map(CursorCommands::json), "");
         return ExitCode.okIf(results.stream().allMatch(result -> result.error() == null));
       }
+    }
+
+    private @Nullable UnreadFilter filter() {
+      if (notFrom == null) {
+        return messagesOnly ? UnreadFilter.messages() : null;
+      }
+      int equals = notFrom.indexOf('=');
+      if (equals < 1) {
+        throw new ParameterException(
+            spec.commandLine(), "--not-from '" + notFrom + "' is not FIELD=TEXT, like sender=ana");
+      }
+      return UnreadFilter.messages()
+          .notFrom(notFrom.substring(0, equals), notFrom.substring(equals + 1));
     }
   }
 
@@ -196,6 +241,7 @@ public final class CursorCommands {
     return Json.object()
         .put("timeline", IdentifierText.write(result.timeline().identifier()))
         .put("unread", unread.count())
+        .put("unchecked", unread.uncheckedCount())
         .put("last_sequence_id", unread.lastSequenceId())
         .put("cursor_sequence_id", unread.cursorSequenceId());
   }

@@ -7,7 +7,7 @@ import java.time.Instant;
  *
  * @param conversation its id
  * @param lastSequenceId the last id that belongs to the user
- * @param unread ids after his cursor, changes included
+ * @param unread messages of others after his cursor; from 100 on it may be too high
  * @param lastActivity when the conversation last got an entry
  */
 public record ConversationSummary(

@@ -17,6 +17,7 @@ import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineHead;
 import io.tideline.client.Unread;
+import io.tideline.client.UnreadFilter;
 import io.tideline.client.UnreadResult;
 import io.tideline.client.search.MessageHit;
 import io.tideline.client.search.Query;
@@ -318,7 +319,7 @@ public final class Im {
   /** A user's conversations, those with the latest activity first, with what is unread. */
   public List<ConversationSummary> conversations(String user) {
     Map<String, Membership> memberships = members.memberships(user);
-    Map<String, Unread> unread = unread(memberships.keySet(), user);
+    Map<String, Unread> unread = unread(memberships, user);
     List<ConversationSummary> summaries = new ArrayList<>();
     heads(memberships.keySet())
         .forEach(
@@ -340,16 +341,17 @@ public final class Im {
       String conversation, TimelineHead head, Membership membership, Unread unread) {
     long last = head.lastSequenceId();
     return new ConversationSummary(
-        conversation,
-        membership.lastThrough(last),
-        membership.count(unread.cursorSequenceId(), last),
-        head.lastAppendTime());
+        conversation, membership.lastThrough(last), unread.count(), head.lastAppendTime());
   }
 
-  private Map<String, Unread> unread(Collection<String> conversations, String user) {
+  private Map<String, Unread> unread(Map<String, Membership> memberships, String user) {
+    Map<Identifier, Membership> his = new HashMap<>();
+    memberships.forEach((conversation, ids) -> his.put(Identifier.of(conversation), ids));
+    UnreadFilter filter = UnreadFilter.messages().notFrom(ImMessage.SENDER, user).within(his);
     Map<String, Unread> unread = new HashMap<>();
-    for (List<Identifier> part : parts(conversations)) {
-      for (UnreadResult result : client.cursors().unread(ImStores.CONVERSATIONS, user, part)) {
+    for (List<Identifier> part : parts(memberships.keySet())) {
+      for (UnreadResult result :
+          client.cursors().unread(ImStores.CONVERSATIONS, user, part, filter)) {
         unread.put(ImStores.text(result.timeline().identifier(), 0), result.orThrow());
       }
     }

@@ -44,7 +44,7 @@ final class ImTerminal {
 
   private static final List<String> HELP =
       List.of(
-          "text             say it in the open conversation",
+          "text             say it in the open conversation; without one, answer the last message",
           "/to USER         open the conversation with a user",
           "/group NAME      open a group; made if there is none, else you join it",
           "/add USER        make a user a member of the open group",
@@ -67,6 +67,9 @@ final class ImTerminal {
 
   /** Set by the thread that reads lines; the other one looks whether to mark messages as read. */
   private volatile @Nullable String open;
+
+  /** Of the last message of another that was shown; null before there is one. */
+  private volatile @Nullable String lastHeard;
 
   private volatile boolean ending;
 
@@ -150,6 +153,10 @@ final class ImTerminal {
         String[] words = line.split("\\s+", 3);
         command(words[0], words.length > 1 ? words[1] : "", words.length > 2 ? words[2] : "");
       } else {
+        String heard = lastHeard;
+        if (open == null && heard != null) {
+          openKnown(heard);
+        }
         requireOpen().ifPresent(in -> send(new Unsent(in, line, Im.newKey())));
       }
     } catch (TidelineException | IllegalArgumentException e) {
@@ -263,6 +270,7 @@ final class ImTerminal {
     if (conversation.startsWith("group:")) {
       im.leave(conversation, user);
       open = null;
+      lastHeard = null;
       say("You left " + conversation + ".");
     } else {
       say("! a conversation of two cannot be left");
@@ -374,7 +382,12 @@ final class ImTerminal {
 
   private void show(ImUpdate update) {
     switch (update) {
-      case ImUpdate.Received received -> say(line(received.conversation(), received.message()));
+      case ImUpdate.Received(String conversation, ImMessage message) -> {
+        if (message.kind() == ImMessage.Kind.TEXT && !message.sender().equals(user)) {
+          lastHeard = conversation;
+        }
+        say(line(conversation, message));
+      }
       case ImUpdate.Changed changed -> say(line(changed.conversation(), changed.message()));
       case ImUpdate.Removed removed ->
           say(removed.conversation() + " #" + removed.id() + " was deleted");

@@ -100,7 +100,6 @@ class ImTerminalTest {
     bob.awaitShown("single:alice:bob");
     alice.type("hello bob");
     bob.awaitShown("single:alice:bob #1 alice: hello bob");
-    bob.type("/to alice");
     bob.type("你好");
     alice.awaitShown("#2 bob: 你好");
     alice.type("/edit 1 hello, Bob");

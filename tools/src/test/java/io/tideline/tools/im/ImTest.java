@@ -178,7 +178,19 @@ class ImTest {
     im.markRead(group, "v2", 1);
     assertThat(im.conversations("v2"))
         .containsExactly(
-            new ConversationSummary(group, 6, 4, im.conversations("v2").get(0).lastActivity()));
+            new ConversationSummary(group, 6, 2, im.conversations("v2").get(0).lastActivity()));
+  }
+
+  @Test
+  void ownMessagesEditsAndWhatWasRecalledAreNotUnread() {
+    String chat = im.single("u1", "u2");
+    im.send(chat, "u1", "mine", Im.newKey());
+    im.edit(chat, im.send(chat, "u2", "one", Im.newKey()), "one, edited");
+    im.recall(chat, im.send(chat, "u2", "two", Im.newKey()));
+    im.send(chat, "u2", "three", Im.newKey());
+
+    assertThat(im.conversations("u1")).extracting(ConversationSummary::unread).containsExactly(2L);
+    assertThat(im.conversations("u2")).extracting(ConversationSummary::unread).containsExactly(1L);
   }
 
   @Test

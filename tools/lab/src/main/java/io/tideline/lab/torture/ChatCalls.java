@@ -1,6 +1,5 @@
 package io.tideline.lab.torture;
 
-import io.grpc.Status;
 import io.tideline.client.AppendItem;
 import io.tideline.client.Entry;
 import io.tideline.client.RetryPolicy;
@@ -15,7 +14,6 @@ import io.tideline.lab.torture.History.Value;
 import io.tideline.lab.torture.TortureWorld.Keys;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -39,12 +37,8 @@ final class ChatCalls {
   static final long OPEN_END = Long.MAX_VALUE - 1;
 
   /** What a read may fail with while nodes are in trouble. Anything else is a finding. */
-  private static final Set<Status.Code> TROUBLE =
-      EnumSet.of(
-          Status.Code.UNAVAILABLE,
-          Status.Code.DEADLINE_EXCEEDED,
-          Status.Code.RESOURCE_EXHAUSTED,
-          Status.Code.ABORTED);
+  private static final Set<String> TROUBLE =
+      Set.of("UNAVAILABLE", "DEADLINE_EXCEEDED", "RESOURCE_EXHAUSTED", "ABORTED");
 
   private final TortureWorld world;
   private final History history;

@@ -1,0 +1,162 @@
+package io.tideline.client;
+
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the entries after a reader's cursors, and counts those that an {@link UnreadFilter} lets
+ * through. Used once; its calls follow one another.
+ */
+final class UnreadCheck {
+
+  /** As {@link TidelineClient#syncAsync}, with a deadline. */
+  interface Sync {
+    CompletableFuture<List<SyncResult>> read(SyncSpec spec, Duration deadline);
+  }
+
+  /** A badge shows "99+". */
+  private static final int COUNTED_MAX = 100;
+
+  /** Of one timeline, however few of them count: one full page. */
+  private static final int READ_MAX = 1_000;
+
+  private final Sync sync;
+  private final LongSupplier nanosLeft;
+  private final String store;
+  private final UnreadFilter filter;
+  private final List<UnreadResult> byIds;
+  private final Map<Identifier, Tally> tallies = new LinkedHashMap<>();
+
+  /** How far one timeline is. What is appended meanwhile does not count. */
+  private final class Tally {
+    private final Unread ids;
+    private final @Nullable Membership membership;
+    private long position;
+    private int read;
+    private long counted;
+    private @Nullable TidelineException error;
+
+    Tally(Identifier timeline, Unread ids) {
+      this.ids = ids;
+      this.membership = filter.membership(timeline);
+      this.position = seek(ids.lastSequenceId() - ids.count());
+    }
+
+    private long seek(long after) {
+      return membership == null ? after : membership.seek(after);
+    }
+
+    boolean goesOn() {
+      return error == null && unchecked() > 0 && counted < COUNTED_MAX && read < READ_MAX;
+    }
+
+    long unchecked() {
+      long last = ids.lastSequenceId();
+      if (position >= last) {
+        return 0;
+      }
+      return membership == null ? last - position : membership.count(position, last);
+    }
+
+    void add(SyncResult page) {
+      error = page.error();
+      if (error != null) {
+        return;
+      }
+      read += page.entries().size();
+      counted +=
+          page.entries().stream()
+              .filter(entry -> entry.sequenceId() <= ids.lastSequenceId())
+              .filter(entry -> filter.counts(page.timeline().identifier(), entry))
+              .count();
+      position =
+          page.coverage().hasMore()
+              ? seek(Math.max(position, page.coverage().nextSequenceId() - 1))
+              : Membership.NONE;
+    }
+
+    UnreadResult result(TimelineKey timeline) {
+      long unchecked = unchecked();
+      Unread unread =
+          new Unread(counted + unchecked, ids.lastSequenceId(), ids.cursorSequenceId(), unchecked);
+      return new UnreadResult(timeline, error == null ? unread : null, error);
+    }
+  }
+
+  /**
+   * @param nanosLeft until the deadline of the whole call
+   * @param byIds what the server has counted
+   */
+  UnreadCheck(
+      Sync sync,
+      LongSupplier nanosLeft,
+      String store,
+      UnreadFilter filter,
+      List<UnreadResult> byIds) {
+    this.sync = sync;
+    this.nanosLeft = nanosLeft;
+    this.store = store;
+    this.filter = filter;
+    this.byIds = byIds;
+    for (UnreadResult result : byIds) {
+      if (result.error() == null) {
+        Identifier timeline = result.timeline().identifier();
+        tallies.put(timeline, new Tally(timeline, result.orThrow()));
+      }
+    }
+  }
+
+  /** Completes with one result for each of those given, in their order. */
+  CompletableFuture<List<UnreadResult>> readOn() {
+    long left = nanosLeft.getAsLong();
+    if (left <= 0 || tallies.values().stream().noneMatch(Tally::goesOn)) {
+      return CompletableFuture.completedFuture(byIds.stream().map(this::checked).toList());
+    }
+    SyncSpec.Builder next =
+        SyncSpec.builder(store)
+            .limit(READ_MAX)
+            .limitPerTimeline(COUNTED_MAX)
+            .projection(filter.projection());
+    tallies.forEach(
+        (timeline, tally) -> {
+          if (tally.goesOn()) {
+            next.after(timeline, tally.position);
+          }
+        });
+    return Futures.then(
+        Futures.handle(sync.read(next.build(), Duration.ofNanos(left)), this::add, this::fail),
+        defect -> defect.isPresent() ? CompletableFuture.failedFuture(defect.get()) : readOn());
+  }
+
+  private Optional<Throwable> add(List<SyncResult> pages) {
+    pages.forEach(this::add);
+    return Optional.empty();
+  }
+
+  /** A call that fails costs only the timelines that it was for. Returns any other failure. */
+  private Optional<Throwable> fail(Throwable failure) {
+    if (!(failure instanceof TidelineException error)) {
+      return Optional.of(failure);
+    }
+    tallies.values().stream().filter(Tally::goesOn).forEach(tally -> tally.error = error);
+    return Optional.empty();
+  }
+
+  private void add(SyncResult page) {
+    Tally tally = tallies.get(page.timeline().identifier());
+    if (tally != null) {
+      tally.add(page);
+    }
+  }
+
+  private UnreadResult checked(UnreadResult result) {
+    Tally tally = tallies.get(result.timeline().identifier());
+    return tally == null ? result : tally.result(result.timeline());
+  }
+}

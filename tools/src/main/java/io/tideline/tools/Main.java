@@ -32,6 +32,7 @@ import io.tideline.tools.node.DevCommand;
 import io.tideline.tools.node.ServerCommand;
 import io.tideline.tools.transfer.ExportCommand;
 import io.tideline.tools.transfer.ImportCommand;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import org.slf4j.bridge.SLF4JBridgeHandler;
@@ -63,6 +64,8 @@ public final class Main implements Runnable {
   /** Help is written for lines of this many characters; narrower terminals wrap them. */
   private static final int HELP_COLUMNS = 100;
 
+  private static final String COMPLETION = "generate-completion";
+
   @Spec private CommandSpec spec;
 
   @Option(
@@ -85,7 +88,7 @@ public final class Main implements Runnable {
     ToolContext context = ToolContext.ofProcess();
     int exitCode;
     try {
-      exitCode = commandLine(context, lab.apply(context)).execute(args);
+      exitCode = commandLine(context, lab.apply(context), List.of(args)).execute(args);
       context.out().flush();
     } catch (Throwable defect) {
       // Commands' exceptions have their handler; this is what none may handle: an Error.
@@ -115,56 +118,43 @@ public final class Main implements Runnable {
 
   /** The whole command line, wired to {@code context}. */
   public static CommandLine commandLine(ToolContext context, List<CommandLine> lab) {
+    return commandLine(context, lab, List.of());
+  }
+
+  /** As much of it as it takes to run these arguments. */
+  static CommandLine commandLine(
+      ToolContext context, List<CommandLine> lab, List<String> arguments) {
     Main main = new Main();
-    CommandLine root = new CommandLine(main);
-    root.addSubcommand(new DemoCommand(context));
-    root.addSubcommand(new DevCommand(context, Main.class.getName()));
-    root.addSubcommand(new ServerCommand(context));
-    root.addSubcommand(storeCommands(context));
-    root.addSubcommand(timelineCommands(context));
-    root.addSubcommand(metaCommands(context));
-    root.addSubcommand(cursorCommands(context));
-    // In a query "-today" is a negated word, which must not pass for "-t oday".
-    root.addSubcommand(
-        new CommandLine(new SearchCommand(context)).setPosixClusteredShortOptionsAllowed(false));
-    root.addSubcommand(
-        new CommandLine(new NodeCommands.Group())
-            .addSubcommand(new NodeCommands.ListNodes(context))
-            .addSubcommand(new NodeCommands.Show(context))
-            .addSubcommand(new NodeCommands.Drain(context))
-            .addSubcommand(new NodeCommands.Undrain(context))
-            .addSubcommand(new NodeCommands.Remove(context)));
-    root.addSubcommand(
-        new CommandLine(new PartitionCommands.Group())
-            .addSubcommand(new PartitionCommands.ListPartitions(context))
-            .addSubcommand(new PartitionCommands.Show(context))
-            .addSubcommand(new PartitionCommands.Split(context))
-            .addSubcommand(new PartitionCommands.Merge(context))
-            .addSubcommand(new PartitionCommands.Move(context))
-            .addSubcommand(new PartitionCommands.TransferLeader(context)));
-    root.addSubcommand(
-        new CommandLine(new ClusterCommands.Group())
-            .addSubcommand(new StatusCommand(context))
-            .addSubcommand(new ClusterCommands.Health(context))
-            .addSubcommand(new ClusterCommands.Plan(context))
-            .addSubcommand(new ClusterCommands.Balance(context)));
-    root.addSubcommand(
-        new CommandLine(new OperatorCommands.Group())
-            .addSubcommand(new OperatorCommands.ListOperators(context))
-            .addSubcommand(new OperatorCommands.Show(context))
-            .addSubcommand(new OperatorCommands.Cancel(context)));
-    root.addSubcommand(new TopCommand(context));
-    root.addSubcommand(new ImCommand(context));
-    root.addSubcommand(new ImportCommand(context));
-    root.addSubcommand(new ExportCommand(context));
-    lab.forEach(root::addSubcommand);
-    root.addSubcommand(new InspectCommand(context));
-    root.addSubcommand(new DoctorCommand(context));
-    root.addSubcommand(new VersionCommand(context));
-    root.addSubcommand(new HelpCommand());
-    CommandLine completion = new CommandLine(new AutoComplete.GenerateCompletion());
-    completion.getCommandSpec().usageMessage().hidden(true);
-    root.addSubcommand(completion);
+    List<Object> commands =
+        new ArrayList<>(
+            List.of(
+                new DemoCommand(context),
+                new DevCommand(context, Main.class.getName()),
+                new ServerCommand(context),
+                storeCommands(context),
+                timelineCommands(context),
+                metaCommands(context),
+                cursorCommands(context),
+                new SearchCommand(context)));
+    commands.addAll(clusterCommands(context));
+    commands.addAll(
+        List.of(
+            new TopCommand(context),
+            new ImCommand(context),
+            new ImportCommand(context),
+            new ExportCommand(context)));
+    commands.addAll(lab);
+    commands.addAll(
+        List.of(
+            new InspectCommand(context),
+            new DoctorCommand(context),
+            new VersionCommand(context),
+            new HelpCommand(),
+            new AutoComplete.GenerateCompletion()));
+    // These two tell of all others.
+    boolean needsAll = arguments.contains("help") || arguments.contains(COMPLETION);
+    CommandLine root =
+        CommandTree.of(main, commands.toArray()).toCommandLine(needsAll ? List.of() : arguments);
     configure(root, context);
     root.setExpandAtFiles(false); // "@alice" is somebody, not a file of arguments.
     ErrorReports errors = new ErrorReports(context, ClientErrors::translate, () -> main.verbose);
@@ -173,54 +163,88 @@ public final class Main implements Runnable {
     return root;
   }
 
-  private static CommandLine storeCommands(ToolContext context) {
-    return new CommandLine(new StoreCommands.Group())
-        .addSubcommand(new StoreCommands.Create(context))
-        .addSubcommand(new StoreCommands.ListStores(context))
-        .addSubcommand(new StoreCommands.Describe(context))
-        .addSubcommand(new StoreCommands.Alter(context))
-        .addSubcommand(new StoreCommands.Drop(context))
-        .addSubcommand(
-            new CommandLine(new IndexCommands.Group())
-                .addSubcommand(new IndexCommands.Add(context))
-                .addSubcommand(new IndexCommands.Rebuild(context))
-                .addSubcommand(new IndexCommands.Drop(context))
-                .addSubcommand(new IndexCommands.Show(context)));
+  private static CommandTree storeCommands(ToolContext context) {
+    return CommandTree.of(
+        new StoreCommands.Group(),
+        new StoreCommands.Create(context),
+        new StoreCommands.ListStores(context),
+        new StoreCommands.Describe(context),
+        new StoreCommands.Alter(context),
+        new StoreCommands.Drop(context),
+        CommandTree.of(
+            new IndexCommands.Group(),
+            new IndexCommands.Add(context),
+            new IndexCommands.Rebuild(context),
+            new IndexCommands.Drop(context),
+            new IndexCommands.Show(context)));
   }
 
-  private static CommandLine timelineCommands(ToolContext context) {
-    return new CommandLine(new TimelineCommands.Group())
-        .addSubcommand(new WriteCommands.Append(context))
-        .addSubcommand(new FanOutCommand(context))
-        .addSubcommand(new TimelineCommands.Get(context))
-        .addSubcommand(new ScanCommand(context))
-        .addSubcommand(new LatestCommand(context))
-        .addSubcommand(new HeadsCommand(context))
-        .addSubcommand(new SyncCommand(context))
-        .addSubcommand(new TailCommand(context))
-        .addSubcommand(new WriteCommands.Trim(context))
-        .addSubcommand(new WriteCommands.Put(context))
-        .addSubcommand(new EditCommands.Update(context))
-        .addSubcommand(new EditCommands.Recall(context))
-        .addSubcommand(new EditCommands.Delete(context))
-        .addSubcommand(new EditCommands.Drop(context));
+  private static CommandTree timelineCommands(ToolContext context) {
+    return CommandTree.of(
+        new TimelineCommands.Group(),
+        new WriteCommands.Append(context),
+        new FanOutCommand(context),
+        new TimelineCommands.Get(context),
+        new ScanCommand(context),
+        new LatestCommand(context),
+        new HeadsCommand(context),
+        new SyncCommand(context),
+        new TailCommand(context),
+        new WriteCommands.Trim(context),
+        new WriteCommands.Put(context),
+        new EditCommands.Update(context),
+        new EditCommands.Recall(context),
+        new EditCommands.Delete(context),
+        new EditCommands.Drop(context));
   }
 
-  private static CommandLine metaCommands(ToolContext context) {
-    return new CommandLine(new MetaCommands.Group())
-        .addSubcommand(new MetaCommands.Put(context))
-        .addSubcommand(new MetaCommands.Update(context))
-        .addSubcommand(new MetaCommands.Get(context))
-        .addSubcommand(new MetaCommands.Delete(context))
-        .addSubcommand(new MetaCommands.ListMeta(context));
+  private static CommandTree metaCommands(ToolContext context) {
+    return CommandTree.of(
+        new MetaCommands.Group(),
+        new MetaCommands.Put(context),
+        new MetaCommands.Update(context),
+        new MetaCommands.Get(context),
+        new MetaCommands.Delete(context),
+        new MetaCommands.ListMeta(context));
   }
 
-  private static CommandLine cursorCommands(ToolContext context) {
-    return new CommandLine(new CursorCommands.Group())
-        .addSubcommand(new CursorCommands.Commit(context))
-        .addSubcommand(new CursorCommands.Get(context))
-        .addSubcommand(new CursorCommands.ListCursors(context))
-        .addSubcommand(new CursorCommands.CountUnread(context));
+  private static CommandTree cursorCommands(ToolContext context) {
+    return CommandTree.of(
+        new CursorCommands.Group(),
+        new CursorCommands.Commit(context),
+        new CursorCommands.Get(context),
+        new CursorCommands.ListCursors(context),
+        new CursorCommands.CountUnread(context));
+  }
+
+  private static List<CommandTree> clusterCommands(ToolContext context) {
+    return List.of(
+        CommandTree.of(
+            new NodeCommands.Group(),
+            new NodeCommands.ListNodes(context),
+            new NodeCommands.Show(context),
+            new NodeCommands.Drain(context),
+            new NodeCommands.Undrain(context),
+            new NodeCommands.Remove(context)),
+        CommandTree.of(
+            new PartitionCommands.Group(),
+            new PartitionCommands.ListPartitions(context),
+            new PartitionCommands.Show(context),
+            new PartitionCommands.Split(context),
+            new PartitionCommands.Merge(context),
+            new PartitionCommands.Move(context),
+            new PartitionCommands.TransferLeader(context)),
+        CommandTree.of(
+            new ClusterCommands.Group(),
+            new StatusCommand(context),
+            new ClusterCommands.Health(context),
+            new ClusterCommands.Plan(context),
+            new ClusterCommands.Balance(context)),
+        CommandTree.of(
+            new OperatorCommands.Group(),
+            new OperatorCommands.ListOperators(context),
+            new OperatorCommands.Show(context),
+            new OperatorCommands.Cancel(context)));
   }
 
   /** What holds for every command: help, exit codes, layout, streams. */
@@ -229,6 +253,13 @@ public final class Main implements Runnable {
     boolean helpsItself = spec.userObject() instanceof HelpCommand;
     if (!helpsItself && spec.findOption("--help") == null) {
       spec.mixinStandardHelpOptions(true);
+    }
+    if (spec.name().equals(COMPLETION)) {
+      spec.usageMessage().hidden(true);
+    }
+    if (spec.userObject() instanceof SearchCommand) {
+      // In a query "-today" is a negated word, which must not pass for "-t oday".
+      command.setPosixClusteredShortOptionsAllowed(false);
     }
     spec.versionProvider(VersionCommand::lines);
     spec.usageMessage()

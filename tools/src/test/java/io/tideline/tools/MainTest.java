@@ -7,9 +7,12 @@ import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.HelpCheck;
 import io.tideline.tools.cli.TestSurroundings;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -64,7 +67,7 @@ class MainTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"http://db1:7420", "db1:7420,db2:grpc", "db1:70000"})
+  @ValueSource(strings = {"http://db1:7420", "db1:7420,db2:grpc", "db1:70000", ",db1"})
   void aWrongEndpointIsWrongUsage(String endpoint) {
     for (String command : List.of("store list", "doctor")) {
       String[] words = (command + " --endpoint " + endpoint).split(" ");
@@ -103,6 +106,36 @@ class MainTest {
   }
 
   @Test
+  void whereNothingListensIsSaidWithoutWaiting() {
+    int exitCode = run("store", "list", "--endpoint", "localhost:1,[::1]:1");
+
+    assertThat(exitCode).isEqualTo(ExitCode.UNAVAILABLE);
+    assertThat(surroundings.err().lines())
+        .hasSize(2)
+        .first()
+        .asString()
+        .startsWith("error: nothing listens at localhost:1");
+  }
+
+  @Test
+  void contentWithoutAFieldIsShownItsForm() {
+    assertThat(run("timeline", "append", "inbox", "ana", "hello", "all")).isEqualTo(ExitCode.USAGE);
+    assertThat(surroundings.err()).contains("--field 'text=hello all'");
+  }
+
+  @Test
+  void devDoesNotBeginEmptyBesideTheDataOfAnotherNumberOfNodes(
+      @TempDir Path one, @TempDir Path three) throws IOException {
+    Files.createDirectory(one.resolve("log"));
+    Files.writeString(three.resolve("ports"), "1 2 3\n4 5 6\n7 8 9\n");
+
+    assertThat(run("dev", "--nodes", "3", "--data", one.toString())).isEqualTo(ExitCode.CONFIG);
+    assertThat(run("dev", "--data", three.toString())).isEqualTo(ExitCode.CONFIG);
+    assertThat(surroundings.err())
+        .contains("data of one node, not of 3", "data of 3 nodes, not of 1");
+  }
+
+  @Test
   void verboseShowsTheStackTrace() {
     run("store", "list", "--endpoint", "localhost:1", "--timeout", "300ms", "--verbose");
 
@@ -130,6 +163,7 @@ class MainTest {
   }
 
   private int run(String... arguments) {
-    return Main.commandLine(surroundings.context()).execute(arguments);
+    return Main.commandLine(surroundings.context(), CheckoutCommand.all(), List.of(arguments))
+        .execute(arguments);
   }
 }

@@ -56,6 +56,14 @@ public final class ErrorReports implements IExecutionExceptionHandler, IParamete
     if (!near.isEmpty()) {
       err.println("  Did you mean: " + String.join(", ", near) + "?");
     }
+    if (failure instanceof UnmatchedArgumentException unmatched
+        && !unmatched.isUnknownOption()
+        && command.getCommandSpec().findOption("--field") != null) {
+      err.println(
+          "  Content goes into named fields: --field 'text="
+              + String.join(" ", unmatched.getUnmatched())
+              + "'");
+    }
     err.println("  Try '" + command.getCommandSpec().qualifiedName() + " --help'.");
     err.flush();
     return ExitCode.USAGE;

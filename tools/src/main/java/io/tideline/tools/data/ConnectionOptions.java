@@ -1,8 +1,11 @@
 package io.tideline.tools.data;
 
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineClientBuilder;
 import io.tideline.tools.cli.Humans;
 import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
@@ -23,14 +26,19 @@ public final class ConnectionOptions {
   @Option(
       names = "--timeout",
       paramLabel = "DURATION",
-      defaultValue = "10s",
       converter = TimeoutConverter.class,
-      description = "How long one call may take, retries included (default: ${DEFAULT-VALUE}).")
-  private Duration timeout;
+      description =
+          "How long one call may take, retries included (default: 10s). If it is given, a node that is not there yet is waited for.")
+  private @Nullable Duration timeout;
 
   /** A client; the caller closes it. */
   public TidelineClient connect() {
-    return TidelineClient.builder().addresses(endpoints).deadline(timeout).build();
+    TidelineClientBuilder client = TidelineClient.builder().addresses(endpoints);
+    if (timeout != null) {
+      return client.deadline(timeout).build();
+    }
+    Reachability.requireAny(List.of(endpoints));
+    return client.build();
   }
 
   /** Reads durations such as {@code 14d}. */
@@ -61,6 +69,10 @@ public final class ConnectionOptions {
   public static final class EndpointConverter implements ITypeConverter<String> {
     @Override
     public String convert(String text) {
+      if (text.isBlank()) {
+        throw new TypeConversionException(
+            "it is empty; write HOST:PORT, or unset TIDELINE_ENDPOINT for localhost:7420");
+      }
       if (text.contains("://")) {
         throw new TypeConversionException(
             "'" + text + "' is a URL; write HOST:PORT, like localhost:7420");

@@ -13,6 +13,7 @@ import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.OutputOptions;
+import io.tideline.tools.cli.PathHint;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.node.JavaLaunch;
@@ -243,6 +244,7 @@ public final class DemoCommand implements Callable<Integer> {
     String option = node.endpoint().endsWith(":7420") ? "" : " --endpoint " + node.endpoint();
     narrator.say("The node goes on serving on " + node.endpoint() + "; data in " + home + ".");
     narrator.say("Look around:");
+    PathHint.lines().forEach(narrator::say);
     narrator.say("  tideline store list" + option);
     narrator.say("  tideline meta list conversations -n 10" + option);
     narrator.say("  tideline timeline scan conversations channel:lobby --backward -n 10" + option);

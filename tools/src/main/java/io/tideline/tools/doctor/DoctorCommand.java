@@ -11,8 +11,11 @@ import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.OutputOptions;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.data.ConnectionOptions;
+import io.tideline.tools.node.DevDirectory;
 import io.tideline.tools.node.ServerCommand;
+import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,7 +62,8 @@ public final class DoctorCommand implements Callable<Integer> {
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "Data directory (default: that of the configuration).")
+      description =
+          "Data directory (default: that of the configuration, else that of 'tideline dev').")
   private @Nullable Path data;
 
   @Option(
@@ -98,7 +102,14 @@ public final class DoctorCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() {
+  public Integer call() throws IOException {
+    Path configured = configCheck().load().orElseGet(NodeConfig::defaults).dataDirectory();
+    if (isNothingNamed()
+        && configured.equals(NodeConfig.defaults().dataDirectory())
+        && isUnused(configured)
+        && DevDirectory.nodesOf(DevDirectory.DEFAULT) == 1) {
+      data = DevDirectory.DEFAULT;
+    }
     Output output = outputOptions.output(context);
     List<Finding> findings = new ArrayList<>();
     for (Check check : checks()) {
@@ -112,14 +123,25 @@ public final class DoctorCommand implements Callable<Integer> {
     return failed ? ExitCode.FAILED : ExitCode.OK;
   }
 
-  private List<Check> checks() {
-    Machine machine = Machine.ofProcess();
+  private boolean isNothingNamed() {
+    return data == null && config == null && settings.isEmpty();
+  }
+
+  private static boolean isUnused(Path directory) {
+    return !Files.exists(directory);
+  }
+
+  private ConfigCheck configCheck() {
     List<String> all = new ArrayList<>(settings);
     if (data != null) {
       all.add("node.data_directory=" + data);
     }
-    ConfigCheck configCheck =
-        new ConfigCheck(ServerCommand.configurationFile(config), context.environment(), all);
+    return new ConfigCheck(ServerCommand.configurationFile(config), context.environment(), all);
+  }
+
+  private List<Check> checks() {
+    Machine machine = Machine.ofProcess();
+    ConfigCheck configCheck = configCheck();
     // With a configuration that is wrong, the rest is looked at as if there were none.
     NodeConfig effective = configCheck.load().orElseGet(NodeConfig::defaults);
     Path directory = data == null ? effective.dataDirectory() : data;
@@ -184,17 +206,19 @@ public final class DoctorCommand implements Callable<Integer> {
     if (endpoints.isEmpty() && grpcPort != 0) {
       checks.add(new EndpointCheck(local, false, context.wallClock()));
     }
-    checks.add(portCheck("gRPC", ConfigKey.GRPC_PORT, effective, owners));
-    checks.add(portCheck("Raft", ConfigKey.RAFT_PORT, effective, owners));
-    checks.add(portCheck("HTTP", ConfigKey.HTTP_PORT, effective, owners));
+    // Who names no node, and has none here, may well mean the one that runs.
+    boolean mayBeMeant = isNothingNamed() && isUnused(directory);
+    checks.add(portCheck("gRPC", ConfigKey.GRPC_PORT, effective, owners, mayBeMeant));
+    checks.add(portCheck("Raft", ConfigKey.RAFT_PORT, effective, owners, mayBeMeant));
+    checks.add(portCheck("HTTP", ConfigKey.HTTP_PORT, effective, owners, mayBeMeant));
     return checks;
   }
 
   private static Check portCheck(
-      String purpose, ConfigKey key, NodeConfig effective, PortOwners owners) {
+      String purpose, ConfigKey key, NodeConfig effective, PortOwners owners, boolean mayBeMeant) {
     InetSocketAddress address =
         new InetSocketAddress(effective.text(ConfigKey.BIND_ADDRESS), effective.count(key));
-    return new PortCheck(purpose, key, address, owners);
+    return new PortCheck(purpose, key, address, owners, mayBeMeant);
   }
 
   private void advise(List<Finding> findings, boolean failed) {

@@ -16,8 +16,10 @@ import java.util.Locale;
  * @param key where it is configured
  * @param address host and port the node would listen on; port 0 takes a free one
  * @param owners tells who has it
+ * @param mayBeMeant whether another Tideline node that has it may be the one that is asked about
  */
-record PortCheck(String purpose, ConfigKey key, InetSocketAddress address, PortOwners owners)
+record PortCheck(
+    String purpose, ConfigKey key, InetSocketAddress address, PortOwners owners, boolean mayBeMeant)
     implements Check {
 
   @Override
@@ -67,6 +69,13 @@ record PortCheck(String purpose, ConfigKey key, InetSocketAddress address, PortO
                 name(),
                 "used for " + purpose + " by " + own.description() + ", which does not answer",
                 "It may be starting or stopping; if it stays silent, look at its log.");
+        case PortOwners.Owner.Other other when mayBeMeant ->
+            Finding.ok(
+                name(),
+                "used by "
+                    + other.description()
+                    + ", whose data --data would name; a further node needs another "
+                    + key.key());
         case PortOwners.Owner.Other other ->
             Finding.fail(
                 name(),

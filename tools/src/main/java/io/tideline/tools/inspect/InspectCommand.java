@@ -20,6 +20,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -249,8 +250,8 @@ public final class InspectCommand implements Callable<Integer> {
         .put("groups", table.groups())
         .put("rows", table.rows())
         .put("raw_bytes", table.rawBytes())
-        .put("min_time_ms", table.minMillis())
-        .put("max_time_ms", table.maxMillis())
+        .put("min_time_ms", time(table.minMillis()))
+        .put("max_time_ms", time(table.maxMillis()))
         .put("min_log_index", table.minLogIndex())
         .put("max_log_index", table.maxLogIndex())
         .put("first_key", table.firstKey())
@@ -358,5 +359,10 @@ public final class InspectCommand implements Callable<Integer> {
             .put("offset", problem.offset())
             .put("expected", problem.expected())
             .put("found", problem.found()));
+  }
+
+  /** Null for the bounds of a table that has no entry, or only what never expires. */
+  private static @Nullable Long time(long millis) {
+    return millis == Long.MIN_VALUE || millis == Long.MAX_VALUE ? null : millis;
   }
 }

@@ -6,6 +6,7 @@ import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.FileTrees;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
+import io.tideline.tools.cli.PathHint;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
@@ -22,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 final class DevCluster {
 
   private static final String HEAP = "512m";
-  private static final String PORTS_FILE = "ports";
+
   private static final Duration STOP_MAX = Duration.ofSeconds(20);
   private static final long LOOK_MILLIS = 500;
 
@@ -50,7 +51,7 @@ final class DevCluster {
             JavaLaunch.likeThisProcess(mainClass, HEAP),
             this.directory,
             LocalCluster.Hosts.loopback(nodes),
-            NodePorts.kept(directory.resolve(PORTS_FILE), nodes),
+            NodePorts.kept(DevDirectory.portsFile(directory), nodes),
             settings,
             context.nanoClock());
   }
@@ -58,7 +59,8 @@ final class DevCluster {
   /** Runs until this process is told to stop, or no node is left. */
   void run() throws IOException, InterruptedException {
     try {
-      cluster.startAll();
+      output.note("Starting " + cluster.size() + " nodes; their logs are in " + directory + " ...");
+      var _ = cluster.startAll(node -> output.note("  " + LocalCluster.nodeId(node) + " serves"));
     } catch (IOException | RuntimeException e) {
       cluster.close();
       throw e;
@@ -124,8 +126,9 @@ final class DevCluster {
     }
     String first = " --endpoint " + cluster.endpoint(0);
     String second = " --endpoint " + cluster.endpoint(1);
-    text.append("\nIn another terminal:\n")
-        .append("  tideline store create inbox --id user:string --ttl 14d" + first + "\n")
+    text.append("\nIn another terminal:\n");
+    PathHint.lines().forEach(line -> text.append(line).append('\n'));
+    text.append("  tideline store create inbox --id user:string --ttl 14d" + first + "\n")
         .append("  tideline timeline append inbox ana --field text=hello" + first + "\n")
         .append("  tideline timeline scan inbox ana" + second + "\n")
         .append("  tideline partition list" + second + "\n")

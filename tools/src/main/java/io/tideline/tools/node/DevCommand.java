@@ -1,12 +1,14 @@
 package io.tideline.tools.node;
 
 import io.tideline.server.config.ConfigException;
+import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.StartException;
 import io.tideline.server.node.TidelineServer;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.FileTrees;
 import io.tideline.tools.cli.OutputOptions;
+import io.tideline.tools.cli.PathHint;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
@@ -41,7 +43,6 @@ import picocli.CommandLine.Spec;
       "  tideline dev --data /tmp/t1 --set grpc.port=7430 --set raft.port=0 --set http.port=0",
     })
 public final class DevCommand implements Callable<Integer> {
-  private static final Path DATA_DEFAULT = Path.of("tideline-data");
 
   private final ToolContext context;
   private final String mainClass;
@@ -85,13 +86,17 @@ public final class DevCommand implements Callable<Integer> {
     if (ephemeral && data != null) {
       throw new ParameterException(spec.commandLine(), "give --data or --ephemeral, not both");
     }
+    if (nodes != 1 && nodes != 3 && nodes != 5) {
+      throw new ParameterException(
+          spec.commandLine(), "--nodes " + nodes + " is neither 1 nor 3 nor 5");
+    }
     Path directory =
-        ephemeral ? Files.createTempDirectory("tideline-dev-") : data == null ? DATA_DEFAULT : data;
+        ephemeral
+            ? Files.createTempDirectory("tideline-dev-")
+            : data == null ? DevDirectory.DEFAULT : data;
+    DevDirectory.requireFor(nodes, directory);
     if (nodes != 1) {
-      if (nodes != 3 && nodes != 5) {
-        throw new ParameterException(
-            spec.commandLine(), "--nodes " + nodes + " is neither 1 nor 3 nor 5");
-      }
+
       new DevCluster(
               context,
               outputOptions.output(context),
@@ -123,7 +128,11 @@ public final class DevCommand implements Callable<Integer> {
       throw new ToolException(
           ExitCode.CONFIG,
           String.valueOf(cannotStart.getMessage()),
-          "'tideline doctor --data " + config.dataDirectory() + "' looks at ports and directories.",
+          LeftNodes.at(config.count(ConfigKey.GRPC_PORT))
+              .orElse(
+                  "'tideline doctor --data "
+                      + config.dataDirectory()
+                      + "' looks at ports and directories."),
           cannotStart);
     }
   }
@@ -141,6 +150,7 @@ public final class DevCommand implements Callable<Integer> {
     out.println("Tideline serves on " + endpoint + "; data in " + directory.toAbsolutePath() + ".");
     out.println();
     out.println("In another terminal:");
+    PathHint.lines().forEach(out::println);
     out.println("  tideline store create inbox --id user:string --ttl 14d" + option);
     out.println("  tideline timeline append inbox ana --field text=hello" + option);
     out.println("  tideline timeline scan inbox ana" + option);

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -199,12 +200,18 @@ public final class LocalCluster implements AutoCloseable {
 
   /** Starts all nodes at once; returns once each answers, with how long the last one took. */
   public Duration startAll() throws IOException {
+    return startAll(node -> {});
+  }
+
+  /** The same, and tells of each node that answers. */
+  Duration startAll(IntConsumer serves) throws IOException {
     for (int i = 0; i < size(); i++) {
       start(i);
     }
     Duration longest = Duration.ZERO;
     for (int i = 0; i < size(); i++) {
       Duration took = awaitServing(i);
+      serves.accept(i);
       longest = took.compareTo(longest) > 0 ? took : longest;
     }
     return longest;

@@ -2,12 +2,14 @@ package io.tideline.tools.node;
 
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
+import io.tideline.tools.data.Reachability;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -20,6 +22,7 @@ import java.util.function.BooleanSupplier;
 public final class NodeProcess implements AutoCloseable {
   private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration PROBE = Duration.ofMillis(500);
+  private static final Duration PORT_LOOK = Duration.ofMillis(25);
   private static final int LOG_LINES_SHOWN = 15;
 
   private final Process process;
@@ -71,6 +74,13 @@ public final class NodeProcess implements AutoCloseable {
    * @param endpoint where it takes calls
    */
   public boolean awaitAnswer(String endpoint, BooleanSupplier isTooLate) {
+    // A client that was refused comes back only after up to a second.
+    while (Reachability.whyAbsent(endpoint).isPresent()) {
+      if (!isAlive() || isTooLate.getAsBoolean()) {
+        return false;
+      }
+      LockSupport.parkNanos(PORT_LOOK.toNanos());
+    }
     try (TidelineClient probe =
         TidelineClient.builder().addresses(endpoint).deadline(PROBE).build()) {
       while (!answers(probe)) {

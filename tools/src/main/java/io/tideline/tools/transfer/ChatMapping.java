@@ -8,6 +8,7 @@ import io.tideline.client.Value;
 import io.tideline.tools.chat.ChatFormat;
 import io.tideline.tools.chat.ChatMessage;
 import io.tideline.tools.cli.Json;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -61,12 +62,17 @@ public final class ChatMapping {
   /**
    * The chat message an entry of a conversation's timeline holds; extra fields sorted by name.
    *
+   * @param appendTime stands in for the time of a message that has none
    * @throws IllegalArgumentException if the entry is none; the message names the field
    */
-  public static ChatMessage toChat(String conversation, Message message) {
+  public static ChatMessage toChat(String conversation, Message message, Instant appendTime) {
     String sender = text(message, ChatFormat.SENDER);
     long timeMillis =
-        message.getLong(ChatFormat.TIME_MILLIS).orElseThrow(() -> missing(ChatFormat.TIME_MILLIS));
+        message.get(ChatFormat.TIME_MILLIS) == null
+            ? appendTime.toEpochMilli()
+            : message
+                .getLong(ChatFormat.TIME_MILLIS)
+                .orElseThrow(() -> missing(ChatFormat.TIME_MILLIS));
     ObjectNode extra = Json.object();
     Map<String, Value> others = new TreeMap<>(message.fields());
     others.remove(ChatFormat.SENDER);

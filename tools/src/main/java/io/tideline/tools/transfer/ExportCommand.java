@@ -42,7 +42,7 @@ import picocli.CommandLine.Spec;
       "",
       "Conversations come one after another, each in the order of its ids. What import read comes out",
       "equal, byte for byte if the file had fields in the order conversation, sender, ts_ms, text and at",
-      "most one more (more are sorted by name).",
+      "most one more (more are sorted by name). A message without ts_ms gets the time of its append.",
       "",
       "Checked on the way: ids rise, and nothing was trimmed or has expired; otherwise the export fails",
       "and leaves no file. Entries that were deleted one by one are counted. Without --conversation all",

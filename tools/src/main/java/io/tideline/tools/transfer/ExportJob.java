@@ -152,12 +152,12 @@ final class ExportJob {
     }
     String line;
     try {
-      line = ChatMapping.toChat(conversation, entry.message()).toJson();
+      line = ChatMapping.toChat(conversation, entry.message(), entry.appendTime()).toJson();
     } catch (IllegalArgumentException notChat) {
       throw new ToolException(
           ExitCode.DATA,
           "entry " + entry.sequenceId() + " of '" + conversation + "': " + notChat.getMessage(),
-          "Only messages as import writes them can be exported; select others with --conversation.",
+          "Only messages with the texts sender and text can be exported; select others with --conversation.",
           notChat);
     }
     out.write((line + "\n").getBytes(StandardCharsets.UTF_8));

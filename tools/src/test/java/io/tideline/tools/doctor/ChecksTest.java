@@ -235,7 +235,7 @@ class ChecksTest {
   private PortCheck raftPort(int port) {
     PortOwners owners = new PortOwners(directory, Optional.empty(), "localhost", port);
     InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
-    return new PortCheck("Raft", ConfigKey.RAFT_PORT, address, owners);
+    return new PortCheck("Raft", ConfigKey.RAFT_PORT, address, owners, false);
   }
 
   @Test

@@ -9,6 +9,7 @@ import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -108,9 +109,12 @@ class ChatWriterTest {
             "你好",
             Json.parseObject("{\"a\":1,\"b\":2.5,\"c\":true,\"d\":[\"x\"],\"e\":\"y\"}"));
 
-    assertThat(ChatMapping.toChat("c", ChatMapping.forConversation(chat)).toJson())
+    assertThat(ChatMapping.toChat("c", ChatMapping.forConversation(chat), Instant.EPOCH).toJson())
         .isEqualTo(chat.toJson());
-    assertThatThrownBy(() -> ChatMapping.toChat("c", Message.of("text", "x")))
+    Message withoutTime = Message.builder().put("sender", "ana").put("text", "x").build();
+    assertThat(ChatMapping.toChat("c", withoutTime, Instant.ofEpochMilli(7)).timeMillis())
+        .isEqualTo(7);
+    assertThatThrownBy(() -> ChatMapping.toChat("c", Message.of("text", "x"), Instant.EPOCH))
         .hasMessageContaining("'sender'");
   }
 

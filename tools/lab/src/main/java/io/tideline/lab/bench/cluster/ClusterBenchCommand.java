@@ -1,6 +1,7 @@
 package io.tideline.lab.bench.cluster;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
 import io.tideline.lab.LabCommand;
 import io.tideline.lab.LabMain;
@@ -14,6 +15,7 @@ import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
+import io.tideline.tools.data.ConnectionOptions;
 import io.tideline.tools.node.JavaLaunch;
 import io.tideline.tools.node.LocalCluster;
 import io.tideline.tools.node.NodePorts;
@@ -31,6 +33,7 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -51,6 +54,7 @@ import picocli.CommandLine.Option;
       "  tideline bench cluster --nodes 1",
       "  tideline bench cluster --nodes 3 --partitions 30 --value 200 --output json",
       "  tideline bench cluster --nodes 3 --world 7",
+      "  tideline bench cluster --endpoint db1:7420,db2:7420,db3:7420 --partitions 6 --warm-up 20",
     })
 public final class ClusterBenchCommand extends LabCommand {
 
@@ -60,6 +64,10 @@ public final class ClusterBenchCommand extends LabCommand {
   private static final int ECHO_WARM_UP_SECONDS_MAX = 20;
 
   private static final Duration CONNECT_MAX = Duration.ofSeconds(30);
+
+  /** Figures that are read of processes on this machine. */
+  private static final List<String> OF_SERVERS =
+      List.of("server_cpu_us", "disk_bytes_per_append", "fsyncs_per_second");
 
   private static final List<Column> COLUMNS =
       List.of(
@@ -169,6 +177,15 @@ public final class ClusterBenchCommand extends LabCommand {
           "A key of the nodes' configuration, for example engine.memtable_bytes=64MiB; repeat.")
   private List<String> settings = new ArrayList<>();
 
+  @Option(
+      names = {"-e", "--endpoint"},
+      paramLabel = "HOST:PORT",
+      split = ",",
+      converter = ConnectionOptions.EndpointConverter.class,
+      description =
+          "Measure a cluster that runs, in a store 'bench' with --nodes copies that is made and dropped. What its servers use is not measured. It gets all the load that it takes.")
+  private List<String> endpoints = new ArrayList<>();
+
   public ClusterBenchCommand(ToolContext context) {
     super(context);
   }
@@ -182,6 +199,22 @@ public final class ClusterBenchCommand extends LabCommand {
     requireInRange("--partitions", partitions, 1, Math.min(PARTITIONS_MAX, timelines));
     require(seconds >= 1 && warmUpSeconds >= 0, "--seconds and --warm-up must not be negative");
     Output output = output();
+    if (!endpoints.isEmpty()) {
+      require(
+          settings.isEmpty() && directory == null, "--set and --directory are not for --endpoint");
+      output.note(
+          "measuring "
+              + String.join(", ", endpoints)
+              + " for "
+              + (warmUpSeconds + seconds)
+              + " s ...");
+      ObjectNode figures = json("running cluster", running()).remove(OF_SERVERS);
+      output.list(
+          COLUMNS.stream().filter(column -> !column.cell().apply(figures).isEmpty()).toList(),
+          Stream.of(figures),
+          "");
+      return ExitCode.OK;
+    }
     try (WorkDirectory where = new WorkDirectory(context, directory)) {
       output.note("measuring " + nodes + " nodes, " + partitions + " partitions ...");
       Figures cluster = cluster(where);
@@ -240,6 +273,19 @@ public final class ClusterBenchCommand extends LabCommand {
       cluster.startAll();
       createStore(cluster.endpoints());
       return measure(cluster.endpoints(), warmUpSeconds, () -> ProcessUse.of(cluster));
+    }
+  }
+
+  /** A store of that name that is there already is refused, and stays. */
+  private Figures running() throws IOException, InterruptedException {
+    try (TidelineClient client = TidelineClient.connect(endpoints.toArray(String[]::new))) {
+      var _ = client.admin().nodeStatus(); // Creating would wait for minutes.
+      createStore(endpoints);
+      try {
+        return measure(endpoints, warmUpSeconds, () -> new ProcessUse(0, 0, 0, 0));
+      } finally {
+        var _ = client.stores().drop(BenchStore.NAME);
+      }
     }
   }
 

@@ -1,0 +1,43 @@
+package io.tideline.tools.node;
+
+import io.tideline.server.host.ReplicaHost;
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.ToolException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** Where {@code tideline dev} keeps its data: that of one node, or a directory for each. */
+public final class DevDirectory {
+
+  /** Unless another one is named. */
+  public static final Path DEFAULT = Path.of("tideline-data");
+
+  private DevDirectory() {}
+
+  /** Has a line for each node of a cluster. */
+  static Path portsFile(Path directory) {
+    return directory.resolve("ports");
+  }
+
+  /** How many nodes have run on a directory; 0 if none has. */
+  public static int nodesOf(Path directory) throws IOException {
+    if (Files.exists(portsFile(directory))) {
+      return Files.readAllLines(portsFile(directory)).size();
+    }
+    return Files.exists(directory.resolve(ReplicaHost.LOG_DIRECTORY)) ? 1 : 0;
+  }
+
+  /** Other nodes would begin empty beside the data, as if all stores were gone. */
+  static void requireFor(int nodes, Path directory) throws IOException {
+    int had = nodesOf(directory);
+    if (had != 0 && had != nodes) {
+      throw new ToolException(
+          ExitCode.CONFIG,
+          "%s has the data of %s, not of %d"
+              .formatted(directory, had == 1 ? "one node" : had + " nodes", nodes),
+          "Go on with it: 'tideline dev --nodes %d'. Or begin empty, with --ephemeral or another --data."
+              .formatted(had));
+    }
+  }
+}

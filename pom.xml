@@ -21,12 +21,16 @@
   <modules>
     <module>proto</module>
     <module>client</module>
+    <module>client/shaded</module>
+    <module>client/spring-boot-starter</module>
+    <module>client/bom</module>
     <module>tools/worlds</module>
     <module>lsm-engine</module>
     <module>partition-manager</module>
     <module>server</module>
     <module>tools</module>
     <module>tools/lab</module>
+    <module>client/testing</module>
     <module>integration-tests</module>
   </modules>
 
@@ -37,6 +41,10 @@
     <!-- The JDK that compiles and tests everything, whatever JVM runs Maven; proto and client emit Java 17. -->
     <tideline.jdk.range>[25,26)</tideline.jdk.range>
     <maven.compiler.release>25</maven.compiler.release>
+
+    <!-- False in the modules that are published for applications. -->
+    <tideline.internal>true</tideline.internal>
+    <maven.deploy.skip>${tideline.internal}</maven.deploy.skip>
 
     <!-- Libraries. -->
     <!-- What JRaft ${jraft.version} is built with; declared because our transport names its classes. -->
@@ -66,6 +74,9 @@
     <protobuf.version>4.36.2</protobuf.version>
     <rocksdbjni.version>11.8.1</rocksdbjni.version>
     <slf4j.version>2.0.20</slf4j.version>
+    <!-- The oldest of each line that the starter is for. -->
+    <spring-boot-3.version>3.5.16</spring-boot-3.version>
+    <spring-boot-4.version>4.0.10</spring-boot-4.version>
     <zstd.version>1.5.7-28</zstd.version>
 
     <!-- Test libraries. -->
@@ -93,6 +104,7 @@
     <errorprone.unused>-Xep:UnusedMethod:ERROR -Xep:UnusedNestedClass:ERROR -Xep:UnusedVariable:ERROR</errorprone.unused>
 
     <!-- Plugins. -->
+    <assembly.plugin.version>3.8.0</assembly.plugin.version>
     <clean.plugin.version>3.5.0</clean.plugin.version>
     <!-- Held below 3.16, which warns in every build of a module without main code. -->
     <compiler.plugin.version>3.15.0</compiler.plugin.version>
@@ -100,12 +112,17 @@
     <deploy.plugin.version>3.2.0</deploy.plugin.version>
     <enforcer.plugin.version>3.7.0</enforcer.plugin.version>
     <exec.plugin.version>3.6.4</exec.plugin.version>
+    <gpg.plugin.version>3.2.8</gpg.plugin.version>
     <install.plugin.version>3.2.0</install.plugin.version>
     <jar.plugin.version>3.5.1</jar.plugin.version>
+    <javadoc.plugin.version>3.12.0</javadoc.plugin.version>
+    <jdeb.plugin.version>1.15</jdeb.plugin.version>
     <!-- Held at 3.x: from 4.0 on the plugin needs Maven 3.9.6, and Debian and Ubuntu ship 3.8. -->
     <protobuf.plugin.version>3.10.3</protobuf.plugin.version>
     <resources.plugin.version>3.5.0</resources.plugin.version>
+    <shade.plugin.version>3.6.2</shade.plugin.version>
     <site.plugin.version>3.22.0</site.plugin.version>
+    <source.plugin.version>3.4.0</source.plugin.version>
     <spotless.plugin.version>3.11.0</spotless.plugin.version>
     <surefire.plugin.version>3.6.1</surefire.plugin.version>
     <toolchains.plugin.version>3.3.0</toolchains.plugin.version>
@@ -148,6 +165,11 @@
       <dependency>
         <groupId>io.tideline</groupId>
         <artifactId>tideline-client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tideline</groupId>
+        <artifactId>tideline-client-core</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -534,8 +556,26 @@
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-shade-plugin</artifactId>
+          <version>${shade.plugin.version}</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-site-plugin</artifactId>
           <version>${site.plugin.version}</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-source-plugin</artifactId>
+          <version>${source.plugin.version}</version>
+          <executions>
+            <execution>
+              <id>sources</id>
+              <goals>
+                <goal>jar-no-fork</goal>
+              </goals>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -569,6 +609,15 @@
     </pluginManagement>
 
     <plugins>
+      <!-- Published modules name this POM as their parent. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-deploy-plugin</artifactId>
+        <inherited>false</inherited>
+        <configuration>
+          <skip>false</skip>
+        </configuration>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
@@ -724,6 +773,53 @@
         <mdep.analyze.skip>true</mdep.analyze.skip>
         <spotless.check.skip>true</spotless.check.skip>
       </properties>
+    </profile>
+
+    <!-- What a release has beside jars: their Javadoc here, the packages of the program in tools. -->
+    <profile>
+      <id>packages</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>${javadoc.plugin.version}</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+                <configuration>
+                  <skip>${tideline.internal}</skip>
+                  <doclint>all,-missing</doclint>
+                  <quiet>true</quiet>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
+    <!-- Signs what is deployed, with the default key of gpg. -->
+    <profile>
+      <id>sign</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-gpg-plugin</artifactId>
+            <version>${gpg.plugin.version}</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>sign</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
 
     <!-- At the full size tests run long enough for the second compiler. -->

@@ -10,9 +10,9 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
 
-  <artifactId>tideline-client</artifactId>
-  <name>Tideline client</name>
-  <description>The Java client: routes, batches and retries against a Tideline cluster.</description>
+  <artifactId>tideline-client-core</artifactId>
+  <name>Tideline client core</name>
+  <description>The Java client with its libraries as dependencies, for the command line. Applications use tideline-client.</description>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>

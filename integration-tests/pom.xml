@@ -17,12 +17,38 @@
   <properties>
     <!-- It has tests only, so there is nothing to install. -->
     <maven.install.skip>true</maven.install.skip>
-    <maven.deploy.skip>true</maven.deploy.skip>
     <!-- Many whole nodes one after another, also on a machine that has other work. -->
     <tideline.test.timeoutSeconds>3600</tideline.test.timeoutSeconds>
   </properties>
 
   <dependencies>
+    <!-- Built before, for programs that tests start; not on this class path. -->
+    <dependency>
+      <groupId>io.tideline</groupId>
+      <artifactId>tideline-spring-boot-starter</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.tideline</groupId>
+      <artifactId>tideline-testing</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <dependency>
       <groupId>io.tideline</groupId>
       <artifactId>tideline-proto</artifactId>
@@ -30,7 +56,7 @@
     </dependency>
     <dependency>
       <groupId>io.tideline</groupId>
-      <artifactId>tideline-client</artifactId>
+      <artifactId>tideline-client-core</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -186,6 +212,9 @@
         <configuration>
           <!-- They wait for processes to start and members to be elected more than they compute. -->
           <forkCount>2</forkCount>
+          <systemPropertyVariables>
+            <tideline.version>${project.version}</tideline.version>
+          </systemPropertyVariables>
         </configuration>
       </plugin>
     </plugins>

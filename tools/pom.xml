@@ -17,12 +17,13 @@
   <properties>
     <!-- For a second build of the same sources: the distribution is not cleared, nor its AOT cache recorded again. -->
     <tideline.dist.keep>false</tideline.dist.keep>
+    <tideline.deb.architecture>amd64</tideline.deb.architecture>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.tideline</groupId>
-      <artifactId>tideline-client</artifactId>
+      <artifactId>tideline-client-core</artifactId>
     </dependency>
     <dependency>
       <groupId>io.tideline</groupId>
@@ -158,6 +159,7 @@
                   <directory>${project.build.directory}</directory>
                   <includes>
                     <include>dist/**</include>
+                    <include>runtime/**</include>
                     <include>tideline.aot</include>
                   </includes>
                 </fileset>
@@ -227,6 +229,20 @@
                     <include>conf/**</include>
                   </includes>
                 </resource>
+                <resource>
+                  <directory>${project.basedir}/packages</directory>
+                  <targetPath>lib</targetPath>
+                  <includes>
+                    <include>aot.options</include>
+                  </includes>
+                </resource>
+                <resource>
+                  <directory>${project.basedir}/../proto/src/main/proto</directory>
+                  <targetPath>proto</targetPath>
+                  <includes>
+                    <include>tideline/v1/**</include>
+                  </includes>
+                </resource>
               </resources>
             </configuration>
           </execution>
@@ -249,19 +265,7 @@
               <executable>java</executable>
               <arguments>
                 <argument>-XX:AOTCacheOutput=${project.build.directory}/tideline.aot</argument>
-                <argument>-XX:+UseCompactObjectHeaders</argument>
-                <argument>-Xmx512m</argument>
-                <argument>-Xlog:aot=error,cds=error</argument>
-                <!-- No machine code: the JVM does not check whether it fits the processor (JDK-8388703). -->
-                <argument>-XX:+UnlockDiagnosticVMOptions</argument>
-                <argument>-XX:-AOTAdapterCaching</argument>
-                <argument>-XX:-AOTStubCaching</argument>
-                <!-- No profiles of methods: code compiled by those of a short training costs a busy node twice the
-                     CPU per call in its first minute ("bench sync", empty polls), and gains it nothing at its start. -->
-                <argument>-XX:-AOTRecordTraining</argument>
-                <argument>--enable-native-access=ALL-UNNAMED</argument>
-                <argument>--sun-misc-unsafe-memory-access=allow</argument>
-                <argument>-Dsofa.middleware.log.disable=true</argument>
+                <argument>@${project.basedir}/packages/aot.options</argument>
                 <argument>-cp</argument>
                 <argument>${project.build.directory}/dist/lib/${project.build.finalName}.jar</argument>
                 <argument>io.tideline.tools.StartupTraining</argument>
@@ -273,4 +277,190 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- A tar.gz and a .deb with a Java runtime, for Linux on the processor of the JDK that builds them. -->
+    <profile>
+      <id>packages</id>
+      <properties>
+        <tideline.platform>linux-${os.arch}</tideline.platform>
+        <!-- What jdeps finds that the jars use, and the tools for a node in trouble. -->
+        <tideline.runtime.modules>java.base,java.desktop,java.logging,java.management,java.naming,java.sql,java.xml,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.net,jdk.unsupported</tideline.runtime.modules>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>runtime</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>jlink</executable>
+                  <arguments>
+                    <argument>--add-modules=${tideline.runtime.modules}</argument>
+                    <argument>--no-header-files</argument>
+                    <argument>--no-man-pages</argument>
+                    <argument>--output=${project.build.directory}/runtime</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-resources-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>container-file</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>copy-resources</goal>
+                </goals>
+                <configuration>
+                  <outputDirectory>${project.build.directory}</outputDirectory>
+                  <resources>
+                    <resource>
+                      <directory>${project.basedir}/packages</directory>
+                      <includes>
+                        <include>Containerfile</include>
+                      </includes>
+                    </resource>
+                  </resources>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-assembly-plugin</artifactId>
+            <version>${assembly.plugin.version}</version>
+            <executions>
+              <execution>
+                <phase>package</phase>
+                <goals>
+                  <goal>single</goal>
+                </goals>
+                <configuration>
+                  <descriptors>
+                    <descriptor>packages/tar.xml</descriptor>
+                  </descriptors>
+                  <finalName>tideline-${project.version}</finalName>
+                  <tarLongFileMode>posix</tarLongFileMode>
+                  <attach>false</attach>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.vafer</groupId>
+            <artifactId>jdeb</artifactId>
+            <version>${jdeb.plugin.version}</version>
+            <executions>
+              <execution>
+                <phase>package</phase>
+                <goals>
+                  <goal>jdeb</goal>
+                </goals>
+                <configuration>
+                  <deb>${project.build.directory}/tideline_${project.version}_${tideline.deb.architecture}.deb</deb>
+                  <controlDir>${project.basedir}/packages/debian</controlDir>
+                  <attach>false</attach>
+                  <dataSet>
+                    <data>
+                      <src>${project.build.directory}/dist</src>
+                      <type>directory</type>
+                      <excludes>bin/**,conf/**</excludes>
+                      <mapper>
+                        <type>perm</type>
+                        <prefix>/usr/lib/tideline</prefix>
+                      </mapper>
+                    </data>
+                    <data>
+                      <src>${project.build.directory}/dist/bin</src>
+                      <type>directory</type>
+                      <mapper>
+                        <type>perm</type>
+                        <prefix>/usr/lib/tideline/bin</prefix>
+                        <filemode>755</filemode>
+                      </mapper>
+                    </data>
+                    <data>
+                      <src>${project.build.directory}/runtime</src>
+                      <type>directory</type>
+                      <excludes>bin/*,lib/jspawnhelper</excludes>
+                      <mapper>
+                        <type>perm</type>
+                        <prefix>/usr/lib/tideline/runtime</prefix>
+                      </mapper>
+                    </data>
+                    <data>
+                      <src>${project.build.directory}/runtime</src>
+                      <type>directory</type>
+                      <includes>bin/*,lib/jspawnhelper</includes>
+                      <mapper>
+                        <type>perm</type>
+                        <prefix>/usr/lib/tideline/runtime</prefix>
+                        <filemode>755</filemode>
+                      </mapper>
+                    </data>
+                    <data>
+                      <src>${project.build.directory}/dist/conf/tideline.yaml</src>
+                      <type>file</type>
+                      <mapper>
+                        <type>perm</type>
+                        <prefix>/etc/tideline</prefix>
+                      </mapper>
+                    </data>
+                    <data>
+                      <src>${project.basedir}/packages/tideline.default</src>
+                      <type>file</type>
+                      <dst>tideline</dst>
+                      <mapper>
+                        <type>perm</type>
+                        <prefix>/etc/default</prefix>
+                      </mapper>
+                    </data>
+                    <data>
+                      <src>${project.basedir}/packages/tideline.service</src>
+                      <type>file</type>
+                      <mapper>
+                        <type>perm</type>
+                        <prefix>/lib/systemd/system</prefix>
+                      </mapper>
+                    </data>
+                    <data>
+                      <type>link</type>
+                      <linkName>/usr/bin/tideline</linkName>
+                      <linkTarget>/usr/lib/tideline/bin/tideline</linkTarget>
+                    </data>
+                    <data>
+                      <type>link</type>
+                      <linkName>/usr/lib/tideline/conf</linkName>
+                      <linkTarget>/etc/tideline</linkTarget>
+                    </data>
+                  </dataSet>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <id>arm</id>
+      <activation>
+        <os>
+          <arch>aarch64</arch>
+        </os>
+      </activation>
+      <properties>
+        <tideline.deb.architecture>arm64</tideline.deb.architecture>
+      </properties>
+    </profile>
+  </profiles>
 </project>

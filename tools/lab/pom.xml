@@ -32,7 +32,7 @@
     </dependency>
     <dependency>
       <groupId>io.tideline</groupId>
-      <artifactId>tideline-client</artifactId>
+      <artifactId>tideline-client-core</artifactId>
       <scope>provided</scope>
     </dependency>
     <dependency>

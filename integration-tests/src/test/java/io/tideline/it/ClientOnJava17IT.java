@@ -34,10 +34,6 @@ class ClientOnJava17IT {
   private static final String PROGRAM = "Java17Program";
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-  /** Modules of ours that need a newer Java and that no application has on its class path. */
-  private static final List<String> NOT_THE_CLIENTS =
-      List.of("server", "lsm-engine", "partition-manager", "tools", "worlds", "integration-tests");
-
   @RegisterExtension final Nodes nodes = new Nodes();
 
   @Test
@@ -121,14 +117,14 @@ class ClientOnJava17IT {
     return classes;
   }
 
+  /** The jar for applications, and the two libraries that it does not have inside. */
   private static String clientClassPath() {
+    String client =
+        "../client/shaded/target/tideline-client-"
+            + System.getProperty("tideline.version")
+            + ".jar";
     return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
-        .filter(entry -> !entry.endsWith("test-classes") && !entry.endsWith("-tests.jar"))
-        .filter(entry -> NOT_THE_CLIENTS.stream().noneMatch(name -> isOfModule(entry, name)))
-        .collect(Collectors.joining(File.pathSeparator));
-  }
-
-  private static boolean isOfModule(String entry, String module) {
-    return entry.contains("/" + module + "/target/") || entry.contains("/tideline-" + module + "-");
+        .filter(entry -> entry.contains("/slf4j-api-") || entry.contains("/jspecify-"))
+        .collect(Collectors.joining(File.pathSeparator, client + File.pathSeparator, ""));
   }
 }

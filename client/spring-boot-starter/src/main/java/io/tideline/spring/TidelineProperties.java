@@ -1,0 +1,44 @@
+package io.tideline.spring;
+
+import io.tideline.client.ReadConsistency;
+import io.tideline.client.TidelineClientBuilder;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+
+/**
+ * The properties {@code tideline.*}. Each is the setting of {@link TidelineClientBuilder} of that
+ * name; what is null keeps its default.
+ *
+ * @param addresses nodes of the cluster, each "host:port"
+ * @param deadline of a call with its retries
+ * @param readConsistency how fresh reads must be
+ * @param autoMessageKeys whether appends without a message key get one
+ * @param clusterId the only cluster whose nodes are used
+ */
+@ConfigurationProperties("tideline")
+public record TidelineProperties(
+    @DefaultValue("localhost:7420") List<String> addresses,
+    @Nullable Duration deadline,
+    @Nullable ReadConsistency readConsistency,
+    @Nullable Boolean autoMessageKeys,
+    @Nullable String clusterId) {
+
+  void applyTo(TidelineClientBuilder builder) {
+    builder.addresses(addresses.toArray(String[]::new));
+    if (deadline != null) {
+      builder.deadline(deadline);
+    }
+    if (readConsistency != null) {
+      builder.readConsistency(readConsistency);
+    }
+    if (autoMessageKeys != null) {
+      builder.autoMessageKeys(autoMessageKeys);
+    }
+    if (clusterId != null && !clusterId.isEmpty()) {
+      builder.clusterId(clusterId);
+    }
+  }
+}

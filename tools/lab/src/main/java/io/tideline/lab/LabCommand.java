@@ -73,4 +73,9 @@ public abstract class LabCommand implements Callable<Integer> {
         row ->
             row.has(field) ? String.format(Locale.ROOT, "%.2f", row.path(field).asDouble()) : "-");
   }
+
+  /** Whether the command line names this option, be it with its default value. */
+  protected final boolean given(String option) {
+    return commandSpec.commandLine().getParseResult().hasMatchedOption(option);
+  }
 }

@@ -60,6 +60,9 @@ public final class ClusterBenchCommand extends LabCommand {
 
   private static final int PARTITIONS_MAX = 1_000;
 
+  /** Leaves the number of copies to the cluster. */
+  private static final int DEFAULT_REPLICAS = 0;
+
   /** The echo does so little that it is compiled soon. */
   private static final int ECHO_WARM_UP_SECONDS_MAX = 20;
 
@@ -183,7 +186,7 @@ public final class ClusterBenchCommand extends LabCommand {
       split = ",",
       converter = ConnectionOptions.EndpointConverter.class,
       description =
-          "Measure a cluster that runs, in a store 'bench' with --nodes copies that is made and dropped. What its servers use is not measured. It gets all the load that it takes.")
+          "Measure a cluster that runs, in a store 'bench' that is made, with the cluster's default number of copies, and dropped. What its servers use is not measured. It gets all the load that it takes.")
   private List<String> endpoints = new ArrayList<>();
 
   public ClusterBenchCommand(ToolContext context) {
@@ -201,7 +204,8 @@ public final class ClusterBenchCommand extends LabCommand {
     Output output = output();
     if (!endpoints.isEmpty()) {
       require(
-          settings.isEmpty() && directory == null, "--set and --directory are not for --endpoint");
+          Stream.of("--nodes", "--set", "--directory").noneMatch(this::given),
+          "--nodes, --set and --directory are not for --endpoint");
       output.note(
           "measuring "
               + String.join(", ", endpoints)
@@ -258,20 +262,20 @@ public final class ClusterBenchCommand extends LabCommand {
     return value;
   }
 
-  private void createStore(List<String> endpoints) {
+  private void createStore(List<String> endpoints, int replicas) {
     World world = world();
     if (world == null) {
-      var _ = BenchStore.create(endpoints, nodes, partitions, timelines);
+      var _ = BenchStore.create(endpoints, replicas, partitions, timelines);
     } else {
       WorldStore store = new WorldStore(BenchStore.NAME, world.names(), timelines);
-      var _ = BenchStore.create(endpoints, store.spec(partitions).replicas(nodes).build());
+      var _ = BenchStore.create(endpoints, store.spec(partitions).replicas(replicas).build());
     }
   }
 
   private Figures cluster(WorkDirectory where) throws IOException, InterruptedException {
     try (LocalCluster cluster = where.cluster(nodes, settings)) {
       cluster.startAll();
-      createStore(cluster.endpoints());
+      createStore(cluster.endpoints(), nodes);
       return measure(cluster.endpoints(), warmUpSeconds, () -> ProcessUse.of(cluster));
     }
   }
@@ -280,7 +284,7 @@ public final class ClusterBenchCommand extends LabCommand {
   private Figures running() throws IOException, InterruptedException {
     try (TidelineClient client = TidelineClient.connect(endpoints.toArray(String[]::new))) {
       var _ = client.admin().nodeStatus(); // Creating would wait for minutes.
-      createStore(endpoints);
+      createStore(endpoints, DEFAULT_REPLICAS);
       try {
         return measure(endpoints, warmUpSeconds, () -> new ProcessUse(0, 0, 0, 0));
       } finally {

@@ -106,7 +106,9 @@ public final class SplitBenchCommand extends LabCommand {
   @Option(
       names = "--splits",
       paramLabel = "N",
-      defaultValue = "100", description = "Splits, each followed by a merge; with fewer the p99 is the first one, in a cold JVM (default: ${DEFAULT-VALUE}).")
+      defaultValue = "100",
+      description =
+          "Splits, each followed by a merge; with fewer the p99 is the first one, in a cold JVM (default: ${DEFAULT-VALUE}).")
   private int splits;
 
   @Option(

@@ -119,6 +119,9 @@ class MoveTest {
   @ParameterizedTest(name = "a move was cancelled meanwhile: {0}")
   @ValueSource(booleans = {false, true})
   void ofTwoCopiesOneGoesOnWhenTheOtherHasLostItsDisk(boolean isCancelled) throws Exception {
+    if (isCancelled) {
+      stopBalancing();
+    }
     WrittenRows pair = new WrittenRows(cluster, "pair");
     long id = pair.create(HostFixture.DENSE.toBuilder().setReplicas(2).build());
     List<String> copies = pair.store(0).partitions().getFirst().replicas();
@@ -171,11 +174,7 @@ class MoveTest {
   @Tag("slow")
   @Test
   void aMoveOfAnOnlyCopyThatIsCancelledWhileBothCopiesVoteGoesForward() throws Exception {
-    // Or the balancer may move the copy first, to the node that has none.
-    await()
-        .atMost(LONG)
-        .until(
-            () -> cluster.host(0).catalog().balance(false).get() instanceof WriteOutcome.Applied);
+    stopBalancing();
     rows = new WrittenRows(cluster, "single");
     partition = rows.create(HostFixture.DENSE.toBuilder().setReplicas(1).build());
     int from = holders().getFirst();
@@ -214,6 +213,14 @@ class MoveTest {
                 .createStore(HostFixture.creation("next", HostFixture.THREE, "h", "p")));
     assertThat(next.partitions()).noneMatch(part -> part.isOn(name(drained)));
     holders().forEach(rows::assertAllThere);
+  }
+
+  /** Or the balancer may move a copy before the test does, to the node that has none. */
+  private void stopBalancing() {
+    await()
+        .atMost(LONG)
+        .until(
+            () -> cluster.host(0).catalog().balance(false).get() instanceof WriteOutcome.Applied);
   }
 
   private void begin(int asked, int from, int to) throws Exception {

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 public final class Java17Program {
   private Java17Program() {}
 
-  public static void main(String[] args) {
+  public static void main(String[] args) throws InterruptedException {
     System.out.println("runtime " + Runtime.version().feature());
     try (TidelineClient client = TidelineClient.connect(args[0])) {
       client
@@ -52,7 +52,17 @@ public final class Java17Program {
       } catch (TidelineException refused) {
         System.out.println("refused " + refused.code());
       }
+      System.out.println("open, network threads " + !networkThreads().isEmpty());
+    }
+    for (Thread thread : networkThreads()) {
+      thread.join(); // Or the JVM would wait for them as it ends.
     }
     System.out.println("done");
+  }
+
+  private static List<Thread> networkThreads() {
+    return Thread.getAllStackTraces().keySet().stream()
+        .filter(thread -> thread.getName().startsWith("tideline-client-network"))
+        .toList();
   }
 }

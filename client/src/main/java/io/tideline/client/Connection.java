@@ -60,6 +60,7 @@ final class Connection implements Caller.Channels, AutoCloseable {
   private final ClientClock clock;
   private final ClientExecutor executor;
   private final List<ClientInterceptor> interceptors;
+  private final NetworkThreads network = NetworkThreads.acquire();
   private final Peers peers;
   private final List<ServerAddress> addresses;
   private final ManagedChannel channel;
@@ -112,7 +113,8 @@ final class Connection implements Caller.Channels, AutoCloseable {
 
   private NettyChannelBuilder builder(
       List<ServerAddress> addresses, Consumer<Peers.Peer> connected) {
-    return NettyChannelBuilder.forTarget(StaticAddresses.target(addresses))
+    return network
+        .usedBy(NettyChannelBuilder.forTarget(StaticAddresses.target(addresses)))
         .usePlaintext()
         .executor(executor)
         .offloadExecutor(executor)
@@ -288,8 +290,10 @@ final class Connection implements Caller.Channels, AutoCloseable {
     all.addAll(tails.all());
     all.add(channel);
     all.forEach(ManagedChannel::shutdown);
+    boolean ended = false;
     try {
-      if (!awaitTermination(all)) {
+      ended = awaitTermination(all);
+      if (!ended) {
         all.forEach(ManagedChannel::shutdownNow);
         if (!awaitTermination(all)) {
           LOG.warn("connections to {} did not close in time", channel.authority());
@@ -298,6 +302,8 @@ final class Connection implements Caller.Channels, AutoCloseable {
     } catch (InterruptedException e) {
       all.forEach(ManagedChannel::shutdownNow);
       Thread.currentThread().interrupt();
+    } finally {
+      network.release(ended);
     }
   }
 

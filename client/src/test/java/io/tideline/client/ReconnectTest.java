@@ -41,6 +41,21 @@ class ReconnectTest {
     }
   }
 
+  @Test
+  void closingOneClientTwiceLeavesTheNetworkThreadsToTheOther() {
+    try (FakeServer server = FakeServer.started();
+        TidelineClient staying = TidelineClient.connect(server.address())) {
+      assertThat(staying.append(ROOM, HELLO).sequenceId()).isEqualTo(1);
+      TidelineClient leaving = TidelineClient.connect(server.address());
+      leaving.close();
+      leaving.close();
+
+      server.kill();
+      server.start();
+      assertThat(staying.append(ROOM, HELLO).sequenceId()).isEqualTo(2);
+    }
+  }
+
   @Tag("slow")
   @Test
   void aServerThatCameBackAfterLongIsFoundWithinTwoSeconds() {

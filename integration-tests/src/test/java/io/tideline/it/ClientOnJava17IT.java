@@ -57,7 +57,8 @@ class ClientOnJava17IT {
       assertThat(exitCode).as(program.output()).isZero();
       assertThat(program.output())
           .contains("runtime 17\n", "append 1\n", "batched 500\n", "scanned 500\n")
-          .contains("get number 500\n", "latest 1\n", "refused STORE_NOT_FOUND\n", "done\n");
+          .contains("get number 500\n", "latest 1\n", "refused STORE_NOT_FOUND\n")
+          .contains("open, network threads true\n", "done\n");
     }
     node.stop();
   }

@@ -17,6 +17,17 @@
       <url>https://www.apache.org/licenses/LICENSE-2.0</url>
     </license>
   </licenses>
+  <!-- Maven Central asks for these three. The profile `sign` refuses to work until the addresses are real. -->
+  <url>https://example.org/tideline</url>
+  <scm>
+    <url>https://example.org/tideline</url>
+    <connection>scm:git:https://example.org/tideline.git</connection>
+  </scm>
+  <developers>
+    <developer>
+      <name>The Tideline authors</name>
+    </developer>
+  </developers>
 
   <modules>
     <module>proto</module>
@@ -806,6 +817,27 @@
       <id>sign</id>
       <build>
         <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>has-a-home</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <requireProperty>
+                      <property>project.url</property>
+                      <regex>(?!.*example\.org).*</regex>
+                      <regexMessage>Write the project's addresses into url and scm of pom.xml and client/bom/pom.xml first.</regexMessage>
+                    </requireProperty>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-gpg-plugin</artifactId>

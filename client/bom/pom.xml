@@ -18,6 +18,16 @@
       <url>https://www.apache.org/licenses/LICENSE-2.0</url>
     </license>
   </licenses>
+  <url>https://example.org/tideline</url>
+  <scm>
+    <url>https://example.org/tideline</url>
+    <connection>scm:git:https://example.org/tideline.git</connection>
+  </scm>
+  <developers>
+    <developer>
+      <name>The Tideline authors</name>
+    </developer>
+  </developers>
 
   <dependencyManagement>
     <dependencies>
@@ -38,4 +48,27 @@
       </dependency>
     </dependencies>
   </dependencyManagement>
+
+  <profiles>
+    <!-- As in the POM at the top. -->
+    <profile>
+      <id>sign</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-gpg-plugin</artifactId>
+            <version>3.2.8</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>sign</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -8,6 +8,7 @@ import io.tideline.lab.bench.engine.EngineBenchCommand;
 import io.tideline.lab.bench.fanout.FanOutBenchCommand;
 import io.tideline.lab.bench.idle.IdleBenchCommand;
 import io.tideline.lab.bench.replication.CatchUpBenchCommand;
+import io.tideline.lab.bench.replication.CreateBenchCommand;
 import io.tideline.lab.bench.replication.FailoverBenchCommand;
 import io.tideline.lab.bench.replication.HotRangeBenchCommand;
 import io.tideline.lab.bench.replication.HotTimelineBenchCommand;
@@ -49,6 +50,7 @@ public final class LabMain {
         .addSubcommand(new SyncBenchCommand(context))
         .addSubcommand(new SearchBenchCommand(context))
         .addSubcommand(new FailoverBenchCommand(context))
+        .addSubcommand(new CreateBenchCommand(context))
         .addSubcommand(new SplitBenchCommand(context))
         .addSubcommand(new HotRangeBenchCommand(context))
         .addSubcommand(new HotTimelineBenchCommand(context))

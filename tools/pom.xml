@@ -160,7 +160,7 @@
                   <includes>
                     <include>dist/**</include>
                     <include>runtime/**</include>
-                    <include>tideline.aot</include>
+                    <include>*.aot</include>
                   </includes>
                 </fileset>
               </filesets>
@@ -248,14 +248,14 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Classes as the JVM keeps them after linking: a node takes half the CPU until it serves. It fits this JDK and
-           these very files only, so it is beside the distribution, not in it. -->
+      <!-- Classes as the JVM keeps them after linking: a node takes half the CPU until it serves. They fit this JDK and
+           these very files only, so they are beside the distribution, not in it. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
-            <id>aot-cache</id>
+            <id>commands-cache</id>
             <phase>package</phase>
             <goals>
               <goal>exec</goal>
@@ -264,11 +264,33 @@
               <skip>${tideline.dist.keep}</skip>
               <executable>java</executable>
               <arguments>
-                <argument>-XX:AOTCacheOutput=${project.build.directory}/tideline.aot</argument>
+                <argument>-XX:AOTCacheOutput=${project.build.directory}/commands.aot</argument>
                 <argument>@${project.basedir}/packages/aot.options</argument>
                 <argument>-cp</argument>
                 <argument>${project.build.directory}/dist/lib/${project.build.finalName}.jar</argument>
-                <argument>io.tideline.tools.StartupTraining</argument>
+                <argument>io.tideline.tools.training.StartupTraining</argument>
+                <argument>commands</argument>
+                <argument>${project.build.directory}/training</argument>
+              </arguments>
+            </configuration>
+          </execution>
+          <!-- The last file of the build: the launcher takes it for the sign of a whole one. -->
+          <execution>
+            <id>node-cache</id>
+            <phase>package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <skip>${tideline.dist.keep}</skip>
+              <executable>java</executable>
+              <arguments>
+                <argument>-XX:AOTCacheOutput=${project.build.directory}/node.aot</argument>
+                <argument>@${project.basedir}/packages/aot.options</argument>
+                <argument>-cp</argument>
+                <argument>${project.build.directory}/dist/lib/${project.build.finalName}.jar</argument>
+                <argument>io.tideline.tools.training.StartupTraining</argument>
+                <argument>node</argument>
                 <argument>${project.build.directory}/training</argument>
               </arguments>
             </configuration>

@@ -11,7 +11,7 @@
   </appender>
   <!-- Bolt, the transport of JRaft, warns of every port it opens and closes. -->
   <logger name="com.alipay" level="ERROR"/>
-  <root level="WARN">
+  <root level="${tideline.commands.log.level:-WARN}">
     <appender-ref ref="stderr"/>
   </root>
 </configuration>

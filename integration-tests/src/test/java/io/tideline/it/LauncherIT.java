@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code tools/bin/tideline}: it starts, explains itself, and says what a machine lacks. */
@@ -83,12 +84,20 @@ class LauncherIT {
   }
 
   /** Where there is none or it does not fit, the JVM says nothing and starts more slowly. */
-  @Test
-  void theCacheOfTheBuildFitsTheJvm() {
-    assertThat(Launcher.aotCache()).isRegularFile();
-    Cli.Result version = launcher.withJavaOptions("-XX:AOTMode=on").run("--version");
+  @ParameterizedTest
+  @CsvSource({
+    "version, io.tideline.tools.data.StoreCommands$ListStores, true",
+    "version, io.tideline.server.node.TidelineServer, false",
+    "server, io.tideline.server.node.TidelineServer, true",
+    // The last step of the training.
+    "server, io.tideline.server.partition.MergedFiles, true"
+  })
+  void theCachesOfTheBuildFitTheJvmAndHaveWhatIsNeeded(String command, String name, boolean has) {
+    Cli.Result help =
+        launcher.withJavaOptions("-XX:AOTMode=on -Xlog:class+load").run(command, "--help");
 
-    assertThat(version.exitCode()).as(version.output()).isZero();
+    assertThat(help.exitCode()).isZero();
+    assertThat(help.output().contains(name + " source: shared objects file")).isEqualTo(has);
   }
 
   @Test
@@ -215,7 +224,7 @@ class LauncherIT {
     Path tools = nodes.directory().resolve("machine/tools");
     Path dist = Files.createDirectories(tools.resolve("target/dist"));
     Files.createSymbolicLink(dist.resolve("lib"), Launcher.distribution());
-    Path lastBuild = Files.createFile(tools.resolve("target/tideline.aot"));
+    Path lastBuild = Files.createFile(tools.resolve("target/node.aot"));
     Files.setLastModifiedTime(lastBuild, FileTime.fromMillis(0));
     Path sources = Path.of("../tools/src/main");
     try (Stream<Path> files = Files.walk(sources)) {

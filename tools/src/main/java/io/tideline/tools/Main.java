@@ -84,7 +84,7 @@ public final class Main implements Runnable {
    * @param lab makes the commands that are not shipped, or what stands for them
    */
   public static void run(String[] args, Function<ToolContext, List<CommandLine>> lab) {
-    logWithSlf4j();
+    setUpProcess();
     ToolContext context = ToolContext.ofProcess();
     int exitCode;
     try {
@@ -99,8 +99,18 @@ public final class Main implements Runnable {
     System.exit(exitCode);
   }
 
-  /** gRPC logs with java.util.logging; with everybody else's it has one place and one level. */
-  private static void logWithSlf4j() {
+  /** Runs a command of the shipped command line, and returns its exit code. */
+  public static int execute(ToolContext context, String... args) {
+    return commandLine(context, CheckoutCommand.all(), List.of(args)).execute(args);
+  }
+
+  /** What a process does before its first command. */
+  public static void setUpProcess() {
+    // Netty's events for the flight recorder cost each start a tenth of a second, recorded or not.
+    for (String netty : List.of("io.netty", "io.grpc.netty.shaded.io.netty")) {
+      System.getProperties().putIfAbsent(netty + ".jfr.enabled", "false");
+    }
+    // gRPC logs with java.util.logging; with everybody else's it has one place and one level.
     SLF4JBridgeHandler.removeHandlersForRootLogger();
     SLF4JBridgeHandler.install();
   }

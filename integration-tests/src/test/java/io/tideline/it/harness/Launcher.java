@@ -50,7 +50,7 @@ public final class Launcher {
 
   /** What the build recorded for a fast start of these jars. */
   public static Path aotCache() {
-    return distribution().resolve("../../tideline.aot").normalize();
+    return distribution().resolve("../../node.aot").normalize();
   }
 
   public Path script() {

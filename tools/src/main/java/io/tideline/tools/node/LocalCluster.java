@@ -151,11 +151,7 @@ public final class LocalCluster implements AutoCloseable {
     List<String> arguments = new ArrayList<>(List.of("server", "--data", data(node).toString()));
     arguments.add("--parent");
     arguments.add(Long.toString(ProcessHandle.current().pid()));
-    List<String> all = new ArrayList<>();
-    all.add("node.id=" + nodeId(node));
-    if (size() > 1) {
-      all.add("cluster.members=" + members());
-    }
+    List<String> all = new ArrayList<>(place(node, hosts, ports));
     if (joins[node]) {
       all.add(
           "cluster.join="
@@ -163,10 +159,6 @@ public final class LocalCluster implements AutoCloseable {
                   .filter(other -> !other.equals(endpoint(node)))
                   .collect(Collectors.joining(",")));
     }
-    all.add("network.bind_address=" + hosts.addresses().get(node));
-    all.add("grpc.port=" + ports.get(node).grpc());
-    all.add("raft.port=" + ports.get(node).raft());
-    all.add("http.port=" + ports.get(node).http());
     all.addAll(settings);
     for (String setting : all) {
       arguments.add("--set");
@@ -176,8 +168,22 @@ public final class LocalCluster implements AutoCloseable {
     processes[node] = NodeProcess.start(launchOf(node), arguments, log(node));
   }
 
-  private String members() {
-    return IntStream.range(0, size())
+  /** The settings, each "key=value", that tell a node who and where it is, and the others are. */
+  public static List<String> place(int node, Hosts hosts, List<NodePorts> ports) {
+    List<String> settings = new ArrayList<>();
+    settings.add("node.id=" + nodeId(node));
+    if (hosts.addresses().size() > 1) {
+      settings.add("cluster.members=" + members(hosts, ports));
+    }
+    settings.add("network.bind_address=" + hosts.addresses().get(node));
+    settings.add("grpc.port=" + ports.get(node).grpc());
+    settings.add("raft.port=" + ports.get(node).raft());
+    settings.add("http.port=" + ports.get(node).http());
+    return settings;
+  }
+
+  private static String members(Hosts hosts, List<NodePorts> ports) {
+    return IntStream.range(0, hosts.addresses().size())
         .mapToObj(
             i ->
                 "node-%d=%s:%d/%d"

@@ -26,6 +26,9 @@ import java.util.concurrent.TimeUnit;
  */
 final class OptionsDelivery {
 
+  /** A new partition is led within tens of milliseconds, a thousand take longer: pauses grow. */
+  private static final long RETRY_STEP_MILLIS = 5;
+
   private final StoreCatalog catalog;
   private final PartitionHost partitions;
   private final Members members;
@@ -80,7 +83,7 @@ final class OptionsDelivery {
   private void await(PartitionDescriptor partition, Command command, Deadline deadline)
       throws IOException, InterruptedException, ExecutionException {
     WriteOutcome<CommandResult> outcome = catalog.routed(partition).execute(command).get();
-    while (!(outcome instanceof WriteOutcome.Applied)) {
+    for (int failed = 1; !(outcome instanceof WriteOutcome.Applied); failed++) {
       if (isSplit(outcome)) {
         List<PartitionDescriptor> successors = successors(partition.partitionId());
         for (PartitionDescriptor successor : successors) {
@@ -94,7 +97,8 @@ final class OptionsDelivery {
         throw new IOException(
             "partition " + partition.partitionId() + " takes no writes: " + outcome);
       }
-      TimeUnit.MILLISECONDS.sleep(StoreCatalog.READY_RETRY_MILLIS);
+      TimeUnit.MILLISECONDS.sleep(
+          Math.min(failed * RETRY_STEP_MILLIS, StoreCatalog.READY_RETRY_MILLIS));
       outcome = catalog.routed(partition).execute(command).get();
     }
   }

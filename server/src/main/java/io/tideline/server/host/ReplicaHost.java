@@ -6,6 +6,7 @@ import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.manager.CatalogImage;
+import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.CatalogReplica;
 import io.tideline.server.catalog.StoreCatalog;
@@ -593,17 +594,36 @@ public final class ReplicaHost implements AutoCloseable {
 
   /** The catalog has changed: what it asks for need not wait for the next maintenance. */
   private void followSoon() {
-    if (catalog.get() != null && following.compareAndSet(false, true)) {
-      try {
-        var _ = timer.schedule(this::follow, FOLLOW_MILLIS, TimeUnit.MILLISECONDS);
-      } catch (RejectedExecutionException e) {
-        LOG.debug("the catalog is not followed any more: the node stops", e);
+    if (catalog.get() == null) {
+      return;
+    }
+    try {
+      timer.execute(this::followIfAwaited);
+      if (following.compareAndSet(false, true)) {
+        var _ =
+            timer.schedule(
+                () -> {
+                  following.set(false);
+                  follow();
+                },
+                FOLLOW_MILLIS,
+                TimeUnit.MILLISECONDS);
       }
+    } catch (RejectedExecutionException e) {
+      LOG.debug("the catalog is not followed any more: the node stops", e);
+    }
+  }
+
+  /** Whoever creates a store waits until its copies are opened. */
+  private void followIfAwaited() {
+    CatalogImage present = stores.image();
+    if (present != followed
+        && present.stores().stream().anyMatch(store -> store.state() == StoreState.CREATING)) {
+      follow();
     }
   }
 
   private void follow() {
-    following.set(false);
     try {
       CatalogImage present = stores.image();
       Optional<CatalogImage.Changed> changed = present.changedSince(followed);

@@ -6,6 +6,7 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.command.PartitionOptions;
 import io.tideline.server.replica.PartitionReplica;
+import io.tideline.server.replica.RaftGroup.FirstElection;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -43,6 +44,12 @@ public final class CatalogFollower {
 
   /** Partitions opened at the same time: enough to share syncs, few enough for one disk. */
   private static final int OPEN_PARALLEL = 16;
+
+  /**
+   * Partitions of a new store that elect their leaders without a timeout. Each asks the other nodes
+   * again and again whether they have opened it; with more, that would only slow the opening.
+   */
+  private static final int ELECTED_AT_ONCE_MAX = OPEN_PARALLEL;
 
   private static final long STOP_SECONDS = 10;
   private static final Logger LOG = LoggerFactory.getLogger(CatalogFollower.class);
@@ -184,6 +191,9 @@ public final class CatalogFollower {
                   () -> {
                     try {
                       opening.open(partition, options, isNew);
+                      if (isCreating && store.partitions().size() <= ELECTED_AT_ONCE_MAX) {
+                        electIfFirst(partition);
+                      }
                       return null;
                     } finally {
                       slots.release();
@@ -198,6 +208,15 @@ public final class CatalogFollower {
       } catch (ExecutionException e) {
         throw e.getCause() instanceof IOException io ? io : new IOException(e.getCause());
       }
+    }
+  }
+
+  /** The others stand after a timeout, if this one does not. */
+  private void electIfFirst(PartitionDescriptor created) {
+    if (created.replicas().getFirst().equals(nodeId)) {
+      partitions
+          .find(created.partitionId())
+          .ifPresent(replica -> replica.elect(new FirstElection(nodeId, 0)));
     }
   }
 

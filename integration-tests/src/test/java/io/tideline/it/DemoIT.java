@@ -21,33 +21,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The first command of the README, small: it works end to end and says what it found. */
+/**
+ * The demo when it is interrupted, and with a real log. {@code PagesIT} runs it as in the README.
+ */
 @Tag("slow")
 class DemoIT {
 
   @RegisterExtension final Nodes nodes = new Nodes();
-
-  @Test
-  void theNodeIsLeftRunningAndSaysHowToReachAndStopIt() throws IOException {
-    Path home = nodes.directory().resolve("demo");
-
-    Cli.Result demo = nodes.cli().run("demo", "--messages", "200", "--dir", home.toString());
-
-    assertThat(demo.exitCode()).as(demo.output()).isZero();
-    ProcessHandle node = ProcessHandle.of(nodePid(demo.output())).orElseThrow();
-    try {
-      assertThat(demo.output())
-          .contains("goes on serving on", "tideline store list", "rm -r " + home);
-      String endpoint = match("goes on serving on (\\S+);", demo.output());
-      Cli.Result stores = nodes.cli().run("store", "list", "--endpoint", endpoint);
-      assertThat(stores.exitCode()).as(stores.output()).isZero();
-      assertThat(stores.output()).contains("conversations", "inbox");
-    } finally {
-      node.destroy();
-      node.onExit().orTimeout(60, TimeUnit.SECONDS).join();
-    }
-    assertThat(Files.exists(home.resolve("data/tideline.ready"))).as("stopped in order").isFalse();
-  }
 
   @Test
   void anInterruptedDemoLeavesNoNodeAndNoTemporaryData() throws IOException {
@@ -71,10 +51,6 @@ class DemoIT {
       assertThat(left.filter(file -> file.getFileName().toString().startsWith("tideline-demo")))
           .isEmpty();
     }
-  }
-
-  private static long nodePid(String output) {
-    return Long.parseLong(match("(?m)^ +kill (\\d+)$", output));
   }
 
   private static String match(String pattern, String output) {

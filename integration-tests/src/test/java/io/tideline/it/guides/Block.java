@@ -8,22 +8,24 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A fenced block of a guide: commands ({@code sh}), what the last ones print ({@code text}), or a
- * file, which the text before names as {@code `path`:}.
+ * A fenced block of a page. In a guide it is commands ({@code sh}), what the last ones print
+ * ({@code text}), or a file, which the text before names as {@code `path`:}. {@link Kind} says what
+ * it is on other pages.
  *
  * @param marks words after the language, which readers do not see: {@code setup} for commands that
  *     install, and are not run; {@code serves} for one that stays running; {@code on=1,2} for the
  *     machines
  * @param file empty unless it is one
  */
-record Block(String language, List<String> marks, String file, String text) {
+public record Block(String language, List<String> marks, String file, String text) {
 
   private static final Pattern FENCED =
-      Pattern.compile("(?ms)(?:`([^`\\n]+)`:\\n\\n)?^```(\\w+)([^\\n]*)\\n(.*?)^```$");
+      Pattern.compile("(?ms)(?:`([^`\\n]+)`:\\n\\n)?^```(\\w*)([^\\n]*)\\n(.*?)^```$");
 
   private static final String ON = "on=";
 
-  static List<Block> of(String page) {
+  /** Those of this Markdown, in its order. */
+  public static List<Block> of(String page) {
     List<Block> blocks = new ArrayList<>();
     for (Matcher found = FENCED.matcher(page); found.find(); ) {
       blocks.add(
@@ -46,7 +48,11 @@ record Block(String language, List<String> marks, String file, String text) {
   }
 
   /** Matches output that has these lines in this order; "…" stands for any part of a line. */
-  Pattern printed() {
+  public Pattern printed() {
+    return printed(text);
+  }
+
+  static Pattern printed(String text) {
     return Pattern.compile(
         text.lines()
             .map(line -> Arrays.stream(line.split("…", -1)).map(Pattern::quote))

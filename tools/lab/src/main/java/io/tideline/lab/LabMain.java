@@ -32,7 +32,8 @@ public final class LabMain {
     Main.run(args, LabMain::commands);
   }
 
-  static List<CommandLine> commands(ToolContext context) {
+  /** What a checkout has beyond the shipped commands, wired to {@code context}. */
+  public static List<CommandLine> commands(ToolContext context) {
     return List.of(
         benchCommands(context),
         new CommandLine(new TortureCommand(context)),

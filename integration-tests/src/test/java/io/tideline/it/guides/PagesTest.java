@@ -117,7 +117,6 @@ class PagesTest {
   }
 
   private void checkAll() {
-    System.out.println(checks.size() + " checks");
     assertThat(checks).isNotEmpty();
     Assertions.assertAll(checks);
   }

@@ -179,7 +179,15 @@ final class Scenes {
           terminal.parse(command);
           cluster.set(terminal.startNodes(3));
         });
-    terminal.instead("kill -9", _ -> cluster.get().stop(2));
+    terminal.instead(
+        "kill -9",
+        _ -> {
+          // Else the split before it would wait for that node.
+          try (TidelineClient client = terminal.connect()) {
+            await().atMost(Terminal.PATIENCE).until(() -> client.admin().operators().isEmpty());
+          }
+          cluster.get().stop(2);
+        });
     terminal.instead(
         "tideline operator list",
         command -> {

@@ -61,7 +61,8 @@ final class Placements {
     return new GroupMembers(
         name(placed, members.self()),
         voters.stream().map(voter -> voter(placed, voter)).toList(),
-        isPair);
+        isPair,
+        placed.nodes().isEmpty() ? null : placed.nodes().getFirst());
   }
 
   /** The node that should lead the partition stands first, and the next one if that does not. */

@@ -297,6 +297,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
       // for; an empty member withholds its vote until it knows that.
       loss.opened(
           isNew || isEmpty ? 0 : 2 * electionTimeout.toMillis() / HEARTBEATS,
+          members.firstChoice(),
           () ->
               (isNew || !leaseReads)
                   && !rejoin.withholdsVotes()

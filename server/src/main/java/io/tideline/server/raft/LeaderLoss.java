@@ -3,6 +3,8 @@ package io.tideline.server.raft;
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -126,7 +128,7 @@ final class LeaderLoss implements SharedClient.LossWatch {
     PeerId leader = node.get().getLeaderId();
     if (leader != null && leader.getEndpoint().equals(member) && mayStand.getAsBoolean()) {
       LOG.info("{}: the leader's process {} has ended", group, member);
-      elect(member);
+      elect(inLine.get(), member);
     }
   }
 
@@ -135,31 +137,36 @@ final class LeaderLoss implements SharedClient.LossWatch {
    * once.
    *
    * @param patienceMillis a leader that there is has been heard by then
+   * @param firstChoice the node at which the line begins, so that the leadership need not be handed
+   *     to it later; null if there is none
    * @param canElect whether this member may stand and a majority is connected
    */
-  void opened(long patienceMillis, BooleanSupplier canElect) {
+  void opened(long patienceMillis, @Nullable String firstChoice, BooleanSupplier canElect) {
     if (inLine.get().size() > 1) {
-      delays.after(patienceMillis, () -> electFirst(canElect, LOOKS));
+      delays.after(patienceMillis, () -> electFirst(firstChoice, canElect, LOOKS));
     }
   }
 
-  private void electFirst(BooleanSupplier canElect, int looks) {
+  private void electFirst(@Nullable String firstChoice, BooleanSupplier canElect, int looks) {
     if (looks == 0 || isLedWithout(null)) {
       return;
     }
     if (canElect.getAsBoolean()) {
-      elect(null);
+      List<PeerId> line = new ArrayList<>(inLine.get());
+      int first = line.stream().map(PeerId::getIp).toList().indexOf(firstChoice);
+      Collections.rotate(line, -Math.max(0, first));
+      elect(line, null);
     } else {
-      delays.after(LOOK_MILLIS, () -> electFirst(canElect, looks - 1));
+      delays.after(LOOK_MILLIS, () -> electFirst(firstChoice, canElect, looks - 1));
     }
   }
 
-  private void elect(@Nullable Endpoint gone) {
+  private void elect(List<PeerId> line, @Nullable Endpoint gone) {
     if (timeoutMillis <= HURRIED_MILLIS) {
       return;
     }
     int place =
-        inLine.get().stream()
+        line.stream()
             .filter(voter -> !Objects.equals(voter.getEndpoint(), gone))
             .toList()
             .indexOf(self);

@@ -1,6 +1,7 @@
 package io.tideline.server.replica;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Who is in a replication group, as a node is told that joins it. The group's own log knows better,
@@ -10,8 +11,10 @@ import java.util.List;
  * @param voters all members that vote; without {@code self} while it only copies the others
  * @param isPair whether these two have been the only voters since this node could lose its disk:
  *     all that was ever committed is on both then
+ * @param firstChoice the node that should lead, which stands first if nobody does; null if any may
  */
-public record GroupMembers(Name self, List<Name> voters, boolean isPair) {
+public record GroupMembers(
+    Name self, List<Name> voters, boolean isPair, @Nullable String firstChoice) {
 
   /** Of a node that has not been in the group before. */
   public static final int FIRST_INCARNATION = 1;
@@ -33,7 +36,7 @@ public record GroupMembers(Name self, List<Name> voters, boolean isPair) {
 
   /** Of whom it is not known whether they are a settled pair. */
   public GroupMembers(Name self, List<Name> voters) {
-    this(self, voters, false);
+    this(self, voters, false, null);
   }
 
   /** Members of which none has left the group and returned. */

@@ -13,6 +13,7 @@ import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyChannelBuilder;
 import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.ListStoresRequest;
+import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.StoreServiceGrpc;
@@ -47,6 +48,23 @@ class ClusterStartTest {
   private static final ListStoresRequest LIST = ListStoresRequest.getDefaultInstance();
 
   @TempDir Path directory;
+
+  /**
+   * Or they would be handed over a minute later, under the writers' feet. By chance a third would
+   * be right; on a busy machine some first choices are late.
+   */
+  @Test
+  void theManyPartitionsOfANewStoreAreLedByThoseThatShould() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 3)) {
+      cluster.node(0).createStore("chat", THREE, "abcdefghijklmnopq".split(""));
+
+      assertThat(cluster.node(0).partitions("chat"))
+          .hasSize(18)
+          .map(PartitionStatus::getPartition)
+          .filteredOn(one -> one.getLeaderNodeId().equals(one.getReplicas(0).getNodeId()))
+          .hasSizeGreaterThan(9);
+    }
+  }
 
   /**
    * The one that is up to date leads and can commit nothing before the other has copied its

@@ -134,7 +134,7 @@ final class LeaderLossTest {
     leader = PeerId.emptyPeer();
     AtomicBoolean canElect = new AtomicBoolean();
     LeaderLoss loss = lossOf(C);
-    loss.opened(0, canElect::get);
+    loss.opened(0, null, canElect::get);
     pass(1_000);
     assertThat(timers).isEmpty();
     canElect.set(true);
@@ -145,7 +145,7 @@ final class LeaderLossTest {
   @Test
   void aLeaderThatIsHeardInTimeStays() {
     leader = PeerId.emptyPeer();
-    lossOf(C).opened(400, () -> true);
+    lossOf(C).opened(400, null, () -> true);
     pass(399);
     leader = A;
     pass(20_000);

@@ -10,7 +10,7 @@
     </encoder>
   </appender>
   <!-- Bolt, the transport of JRaft, warns of every port it opens and closes. -->
-  <logger name="com.alipay" level="ERROR"/>
+  <logger name="com.alipay" level="${tideline.commands.log.level:-ERROR}"/>
   <root level="${tideline.commands.log.level:-WARN}">
     <appender-ref ref="stderr"/>
   </root>

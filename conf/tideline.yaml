@@ -35,20 +35,36 @@ cluster:
   # The others reach it at network.advertised_address and the ports below; leave cluster.members empty. It counts
   # only while the data directory is empty. Keep it: later starts take the node's own address from the same keys.
   join: ""
-  # UUID of the cluster this node must belong to. Empty: that of the data directory. An empty directory gets a
-  # new one; nodes with the same members create the same one. Set it to refuse data of another cluster, or if
+  # UUID of the cluster this node must belong to. Empty: that of its certificate, or of the data directory. An empty
+  # directory gets a new one; nodes with the same members create the same one. Set it to refuse data of another cluster, or if
   # another cluster has or had the same names and Raft addresses. A member that lost its disk and does not
   # find the others may need their id, which they log at each start.
   id: ""
 
 network:
-  # Address the ports below are opened on. Loopback, because there is no authentication yet: open it to
-  # a network (0.0.0.0) only where everyone may read and write. Write an IPv6 address without brackets;
+  # Address the ports below are opened on. For any other than loopback (0.0.0.0: all) a node needs
+  # tls.directory, or security.mode: open. Write an IPv6 address without brackets;
   # clients get it with them: ::1 becomes [::1]:7420. The Raft port of a node on its own stays on loopback.
   bind_address: 127.0.0.1
   # Address that clients get from a node on its own. Set it if bind_address is 0.0.0.0. Empty: bind_address.
   # In a cluster, clients get the hosts in cluster.members.
   advertised_address: ""
+
+security:
+  # enforce: TLS on all ports, and callers must say who they are. open: plain text, and whoever reaches a port may
+  # do everything. Empty: enforce if tls.directory is set; else open on loopback, and on any other
+  # network.bind_address the node does not start. The same on all nodes. See docs/security.md.
+  mode: ""
+
+tls:
+  # This node's folder as `tideline certs create` makes it, for example certs/nodes/node-1: its certificate
+  # (tls.crt), its key (tls.key) and the CAs that it trusts (ca.crt). Relative to the working directory.
+  directory: ""
+  # A folder with tls.crt and tls.key from a public CA, for phones and browsers. Clients get that certificate if
+  # they call the node by one of its host names.
+  public_directory: ""
+  # How often the node looks for new files in these folders. It takes them without a restart, if they are in order.
+  reload_ms: 30s
 
 grpc:
   # Port for clients; in a cluster the one that cluster.members gives this node. On a node on its own 0 takes

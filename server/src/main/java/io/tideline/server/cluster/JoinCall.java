@@ -1,5 +1,7 @@
 package io.tideline.server.cluster;
 
+import javax.net.ssl.SSLException;
+import io.tideline.server.tls.PeerTransport;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -31,7 +33,11 @@ public final class JoinCall {
   private static final long PAUSE_MILLIS = 1_000;
   private static final Logger LOG = LoggerFactory.getLogger(JoinCall.class);
 
-  private JoinCall() {}
+  private final PeerTransport transport;
+
+  public JoinCall(PeerTransport transport) {
+    this.transport = transport;
+  }
 
   /**
    * Asks one address after the other, again and again.
@@ -39,7 +45,7 @@ public final class JoinCall {
    * @param addresses gRPC addresses, {@code host:port}
    * @throws IOException with a text for the operator if the node cannot join, or nobody answers
    */
-  public static JoinResponse ask(List<String> addresses, JoinRequest request)
+  public JoinResponse ask(List<String> addresses, JoinRequest request)
       throws IOException, InterruptedException {
     String last = "";
     for (int round = 0; round < ROUNDS; round++) {
@@ -49,6 +55,9 @@ public final class JoinCall {
         } catch (StatusRuntimeException e) {
           Status status = e.getStatus();
           last = address + " says " + status.getCode() + ": " + status.getDescription();
+          if (status.getCause() instanceof SSLException tls) {
+            last += " (" + tls.getMessage() + ")";
+          }
           if (status.getCode() == Status.Code.FAILED_PRECONDITION) {
             throw new IOException("cannot join the cluster: " + status.getDescription(), e);
           }
@@ -60,14 +69,14 @@ public final class JoinCall {
     throw new IOException(
         "no node of the cluster accepted this node: "
             + last
-            + ". Check that cluster.join names gRPC addresses of running nodes");
+            + ". Check that cluster.join names gRPC addresses of running nodes, and that all have certificates of one CA or none has any");
   }
 
   /**
    * Asks each address once whether nodes have joined the cluster or left it since it was
    * configured. Empty if nobody knows of any.
    */
-  public static Optional<JoinResponse> askOnce(List<String> addresses, JoinRequest request) {
+  public Optional<JoinResponse> askOnce(List<String> addresses, JoinRequest request) {
     for (String address : addresses) {
       try {
         JoinResponse answer =
@@ -83,7 +92,7 @@ public final class JoinCall {
   }
 
   /** The id of the cluster of each node that answers, by its address. */
-  public static Map<String, String> clustersOf(List<String> addresses) {
+  public Map<String, String> clustersOf(List<String> addresses) {
     JoinRequest question = JoinRequest.newBuilder().setConfigured(true).build();
     Map<String, String> clusters = new TreeMap<>();
     for (String address : addresses) {
@@ -96,9 +105,9 @@ public final class JoinCall {
     return clusters;
   }
 
-  private static JoinResponse ask(String address, JoinRequest request, long millis) {
+  private JoinResponse ask(String address, JoinRequest request, long millis) {
     ManagedChannel channel =
-        NettyChannelBuilder.forTarget("dns:///" + address).usePlaintext().build();
+        transport.toAnyNode(address).build();
     try {
       return ReplicaServiceGrpc.newBlockingStub(channel)
           .withDeadlineAfter(millis, TimeUnit.MILLISECONDS)

@@ -1,5 +1,6 @@
 package io.tideline.server.cluster;
 
+import io.tideline.server.tls.PeerTransport;
 import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.JoinResponse;
@@ -30,6 +31,7 @@ public final class Members {
   private final String clusterId;
   private final Member self;
   private final MemberBook book;
+  private final PeerTransport transport;
   private volatile List<Member> all;
 
   /** The last one that has called and is not known; null if there is none. */
@@ -40,12 +42,14 @@ public final class Members {
    * @param self this node
    * @param all every node once, {@code self} among them, in any order
    * @param book told of what changes, by the thread that learns of it
+   * @param transport how the others are called
    * @throws IllegalArgumentException if an id is there twice, or {@code self} is not
    */
-  public Members(String clusterId, Member self, List<Member> all, MemberBook book) {
+  public Members(String clusterId, Member self, List<Member> all, MemberBook book, PeerTransport transport) {
     this.clusterId = Objects.requireNonNull(clusterId, "clusterId");
     this.self = self;
     this.book = book;
+    this.transport = transport;
     this.all = all.stream().sorted(Comparator.comparing(Member::nodeId)).toList();
     if (!this.all.contains(self)) {
       throw new IllegalArgumentException(self + " is not among " + all);
@@ -53,6 +57,11 @@ public final class Members {
     if (all.stream().distinct().count() < all.size()) {
       throw new IllegalArgumentException("an id twice in " + all);
     }
+  }
+
+  /** Members that talk in plain text. */
+  public Members(String clusterId, Member self, List<Member> all, MemberBook book) {
+    this(clusterId, self, all, book, PeerTransport.PLAIN);
   }
 
   /** Members of whom nobody needs to know after a restart. */
@@ -71,6 +80,11 @@ public final class Members {
 
   public Member self() {
     return self;
+  }
+
+  /** How this node calls the others, and is called by them. */
+  public PeerTransport transport() {
+    return transport;
   }
 
   /** Every node, by id. */

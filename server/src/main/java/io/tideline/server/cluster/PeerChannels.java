@@ -101,8 +101,7 @@ final class PeerChannels implements AutoCloseable {
 
   private ManagedChannel open(Member member, String address) {
     ManagedChannel channel =
-        NettyChannelBuilder.forTarget("dns:///" + address)
-            .usePlaintext()
+        members.transport().toNode(member.nodeId(), address)
             .intercept(bound)
             .maxInboundMessageSize(MESSAGE_BYTES_MAX)
             .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)

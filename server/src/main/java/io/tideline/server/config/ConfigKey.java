@@ -26,6 +26,12 @@ public enum ConfigKey {
   BIND_ADDRESS("network.bind_address", "127.0.0.1", "[0-9A-Za-z.:%_-]+"),
   ADVERTISED_ADDRESS("network.advertised_address", "", "[0-9A-Za-z.:%_-]*"),
 
+  SECURITY_MODE("security.mode", "", "|open|enforce"),
+
+  TLS_DIRECTORY("tls.directory", "", ".*"),
+  TLS_PUBLIC_DIRECTORY("tls.public_directory", "", ".*"),
+  TLS_RELOAD("tls.reload_ms", ConfigType.MILLIS, 30_000, 50, 3_600_000),
+
   GRPC_PORT("grpc.port", ConfigType.NUMBER, 7420, 0, 65_535),
   GRPC_KEEPALIVE_TIME("grpc.keepalive_time_ms", ConfigType.MILLIS, 60_000, 1_000, 3_600_000),
   GRPC_KEEPALIVE_TIMEOUT("grpc.keepalive_timeout_ms", ConfigType.MILLIS, 20_000, 1_000, 600_000),

@@ -276,6 +276,50 @@ public final class NodeConfig {
     return Optional.of(text(ConfigKey.CLUSTER_ID)).filter(id -> !id.isEmpty());
   }
 
+  /**
+   * Whom the node lets in; if that is not said, it follows from whether it has certificates.
+   *
+   * @throws ConfigException if the mode and {@code tls.*} contradict each other
+   */
+  public SecurityMode securityMode() throws ConfigException {
+    String mode = text(ConfigKey.SECURITY_MODE);
+    boolean hasCertificates = tlsDirectory().isPresent();
+    if (!hasCertificates && publicTlsDirectory().isPresent()) {
+      throw new ConfigException(
+          "tls.public_directory is set, but tls.directory is not: a node needs a certificate of its"
+              + " cluster, too; `tideline certs create` makes one");
+    }
+    if (mode.isEmpty()) {
+      return hasCertificates ? SecurityMode.ENFORCE : SecurityMode.OPEN;
+    }
+    if (mode.equals("open") == hasCertificates) {
+      throw new ConfigException(
+          hasCertificates
+              ? "security.mode is open, which is without TLS, but tls.directory is set; remove one"
+              : "security.mode is "
+                  + mode
+                  + ", but tls.directory is not set; `tideline certs create` makes that folder");
+    }
+    return SecurityMode.valueOf(mode.toUpperCase(Locale.ROOT));
+  }
+
+  /** The folder with the node's certificate, if it has one. */
+  public Optional<Path> tlsDirectory() {
+    return folder(ConfigKey.TLS_DIRECTORY);
+  }
+
+  /** The folder with its certificate from a public CA, if it has one. */
+  public Optional<Path> publicTlsDirectory() {
+    return folder(ConfigKey.TLS_PUBLIC_DIRECTORY);
+  }
+
+  private Optional<Path> folder(ConfigKey key) {
+    String text = text(key);
+    return text.isEmpty()
+        ? Optional.empty()
+        : Optional.of(Path.of(text).toAbsolutePath().normalize());
+  }
+
   /** The host name or address that clients reach a node on its own by. */
   public String advertisedAddress() {
     String advertised = text(ConfigKey.ADVERTISED_ADDRESS);

@@ -74,7 +74,7 @@ final class NodeListInquiry {
       return;
     }
     Map<String, String> found =
-        JoinCall.clustersOf(members.others().stream().map(Member::grpcAddress).toList());
+        new JoinCall(members.transport()).clustersOf(members.others().stream().map(Member::grpcAddress).toList());
     if (!found.isEmpty() && !found.containsValue(members.clusterId())) {
       Map.Entry<String, String> other = found.entrySet().iterator().next();
       throw new NotAMemberException(
@@ -111,7 +111,7 @@ final class NodeListInquiry {
   private Optional<JoinResponse> askForNodes(List<Member> more) {
     ClusterNodes before = image.get().nodes();
     Optional<JoinResponse> answer =
-        JoinCall.askOnce(
+        new JoinCall(members.transport()).askOnce(
                 Stream.concat(members.others().stream(), more.stream())
                     .map(Member::grpcAddress)
                     .toList(),

@@ -184,6 +184,7 @@ public final class ReplicaHost implements AutoCloseable {
               settings.members().self().nodeId(),
               id -> settings.members().byId(id).map(Member::raftAddress),
               settings.raftAddress(),
+              settings.members().transport(),
               settings.electionTimeout(),
               settings.reads().leaseReads());
       try {
@@ -335,6 +336,7 @@ public final class ReplicaHost implements AutoCloseable {
             .toList(),
         members.self().grpcAddress(),
         address -> members.others().stream().anyMatch(m -> m.grpcAddress().equals(address)),
+        members.transport(),
         TransferLimits.DEFAULTS.withReserveBytes(settings.diskReserveBytes()));
   }
 

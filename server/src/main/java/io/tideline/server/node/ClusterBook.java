@@ -1,5 +1,6 @@
 package io.tideline.server.node;
 
+import io.tideline.server.tls.PeerTransport;
 import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.JoinRequest;
 import io.tideline.proto.internal.v1.JoinResponse;
@@ -20,12 +21,14 @@ final class ClusterBook implements MemberBook {
 
   private final DataDirectory directory;
   private final List<String> joinAddresses;
+  private final JoinCall call;
 
   /**
    * @param joinAddresses gRPC addresses of nodes to ask; none if the configuration names the
    *     members
    */
-  ClusterBook(DataDirectory directory, List<String> joinAddresses) {
+  ClusterBook(DataDirectory directory, List<String> joinAddresses, PeerTransport transport) {
+    this.call = new JoinCall(transport);
     this.directory = directory;
     this.joinAddresses = joinAddresses;
   }
@@ -71,7 +74,7 @@ final class ClusterBook implements MemberBook {
             .toList();
     if (identity.nodes().isEmpty() && joinAddresses.isEmpty()) {
       // At the first start of all members nobody may be there yet.
-      Optional<JoinResponse> changed = JoinCall.askOnce(others, request);
+      Optional<JoinResponse> changed = call.askOnce(others, request);
       if (changed.isPresent() && !changed.get().getNodesList().stream().anyMatch(this::isSelf)) {
         throw new IOException(
             "node "
@@ -85,7 +88,7 @@ final class ClusterBook implements MemberBook {
       // Whoever answered may be behind, and who votes must be known for sure.
     }
     return noted(
-        JoinCall.ask(Stream.concat(joinAddresses.stream(), others.stream()).toList(), request));
+        call.ask(Stream.concat(joinAddresses.stream(), others.stream()).toList(), request));
   }
 
   /** Before the group is opened: the node must find its name in it also after a crash. */

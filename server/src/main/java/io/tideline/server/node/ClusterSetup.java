@@ -1,5 +1,6 @@
 package io.tideline.server.node;
 
+import io.tideline.server.tls.PeerTransport;
 import com.google.common.net.InetAddresses;
 import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.server.cluster.JoinCall;
@@ -148,20 +149,22 @@ final class ClusterSetup {
    *
    * @param members as configured
    */
-  static NodeIdentity begin(NodeConfig config, List<Member> members)
+  static NodeIdentity begin(NodeConfig config, List<Member> members, PeerTransport transport)
       throws StartException, InterruptedException {
     String nodeId = config.text(ConfigKey.NODE_ID);
     String dataId = DataDirectory.newDataId();
+    Optional<String> clusterId =
+        transport.tls().map(tls -> tls.identity().clusterId()).or(config::clusterId);
     if (config.joinAddresses().isEmpty()) {
       return NodeIdentity.first(
-          config.clusterId().orElseGet(() -> newClusterId(members)), nodeId, dataId, members);
+          clusterId.orElseGet(() -> newClusterId(members)), nodeId, dataId, members);
     }
     Member self = members.stream().filter(m -> m.nodeId().equals(nodeId)).findFirst().orElseThrow();
     try {
       JoinResponse joined =
-          JoinCall.ask(
+          new JoinCall(transport).ask(
               config.joinAddresses(),
-              ClusterBook.request(config.clusterId().orElse(""), self, dataId));
+              ClusterBook.request(clusterId.orElse(""), self, dataId));
       return NodeIdentity.first(joined.getClusterId(), nodeId, dataId, members)
           .withNodes(
               joined.getNodesList().stream()
@@ -191,15 +194,16 @@ final class ClusterSetup {
    * @param raftAddress of this node, if it is on its own
    * @param book told of what changes
    */
-  static Members members(NodeIdentity identity, String raftAddress, MemberBook book) {
+  static Members members(NodeIdentity identity, String raftAddress, MemberBook book, PeerTransport transport) {
     if (identity.members().isEmpty()) {
-      return Members.alone(identity.clusterId(), new Member(identity.nodeId(), raftAddress, ""));
+      Member alone = new Member(identity.nodeId(), raftAddress, "");
+      return new Members(identity.clusterId(), alone, List.of(alone), MemberBook.NONE, transport);
     }
     Member self =
         identity.members().stream()
             .filter(member -> member.nodeId().equals(identity.nodeId()))
             .findFirst()
             .orElseThrow();
-    return new Members(identity.clusterId(), self, identity.all(), book);
+    return new Members(identity.clusterId(), self, identity.all(), book, transport);
   }
 }

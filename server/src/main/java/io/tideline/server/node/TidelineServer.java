@@ -1,5 +1,9 @@
 package io.tideline.server.node;
 
+import java.util.stream.Stream;
+import io.tideline.server.tls.GrpcTls;
+import io.tideline.server.tls.NodeTls;
+import io.tideline.server.tls.PeerTransport;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
@@ -194,14 +198,17 @@ public final class TidelineServer implements AutoCloseable {
         ProcessHandle.current().pid());
     log.info("memory: {}", memory.describe());
 
+    Optional<NodeTls> tls = SecuritySetup.open(config, files).map(it -> opened("certificates", it));
+    PeerTransport transport = new PeerTransport(tls);
     NodeMetrics metrics = opened("metrics", new NodeMetrics());
+    tls.ifPresent(it -> it.bindTo(metrics));
     HttpEndpoint http = openHttp(metrics);
     InetSocketAddress grpcAddress = bindAddress(ConfigKey.GRPC_PORT);
     if (grpcAddress.getPort() != 0) {
       Ports.requireFree(grpcAddress, ConfigKey.GRPC_PORT);
     }
 
-    DataDirectory directory = opened("data directory", openDirectory());
+    DataDirectory directory = opened("data directory", openDirectory(transport));
     ReadyFile ready = new ReadyFile(directory.path());
     ready.delete();
     EngineResources resources =
@@ -215,7 +222,7 @@ public final class TidelineServer implements AutoCloseable {
     resources.setCompactionBytesPerSecond(config.number(ConfigKey.ENGINE_COMPACTION_RATE));
     resources.setScrubPeriodMillis(config.number(ConfigKey.ENGINE_SCRUB_PERIOD));
     resources.setBackgroundReadBytesPerSecond(config.number(ConfigKey.ENGINE_SCRUB_RATE));
-    ReplicaHost host = openHost(directory, resources, memory);
+    ReplicaHost host = openHost(directory, resources, memory, transport);
     opened("flush before the stop", () -> flush(host, directory));
 
     CallMemory callMemory = new CallMemory(memory.callBytes());
@@ -272,7 +279,7 @@ public final class TidelineServer implements AutoCloseable {
     }
   }
 
-  private DataDirectory openDirectory()
+  private DataDirectory openDirectory(PeerTransport transport)
       throws ConfigException, StartException, InterruptedException {
     List<Member> members = ClusterSetup.members(config);
     DataDirectory directory =
@@ -282,7 +289,7 @@ public final class TidelineServer implements AutoCloseable {
             config.text(ConfigKey.NODE_ID),
             config.clusterId(),
             config.disks().stream().map(DataDisk::directory).toList(),
-            () -> ClusterSetup.begin(config, members));
+            () -> ClusterSetup.begin(config, members, transport));
     try {
       requireSameCluster(directory, members);
       directory.configured(members);
@@ -311,7 +318,7 @@ public final class TidelineServer implements AutoCloseable {
           "this member starts with an empty data directory. If its disk is just not mounted, stop"
               + " the node now. Once it has joined, the data on that disk is outdated and must be"
               + " deleted before it is used again");
-      if (config.clusterId().isEmpty() && config.joinAddresses().isEmpty()) {
+      if (config.clusterId().isEmpty() && config.joinAddresses().isEmpty() && config.tlsDirectory().isEmpty()) {
         log.warn(
             "the cluster's id is derived from cluster.members. Set cluster.id if a member has moved"
                 + " since the others started, or if another cluster has or had the same members:"
@@ -325,7 +332,7 @@ public final class TidelineServer implements AutoCloseable {
   }
 
   private ReplicaHost openHost(
-      DataDirectory directory, EngineResources resources, MemoryPlan memory)
+      DataDirectory directory, EngineResources resources, MemoryPlan memory, PeerTransport transport)
       throws InterruptedException, ConfigException, StartException, IOException {
     String raftHost = ClusterSetup.raftHost(config, config.members());
     InetSocketAddress raftAddress = Ports.address(raftHost, config.count(ConfigKey.RAFT_PORT));
@@ -337,7 +344,7 @@ public final class TidelineServer implements AutoCloseable {
         ClusterSetup.members(
             directory.identity(),
             Ports.join(raftHost, raftAddress.getPort()),
-            new ClusterBook(directory, config.joinAddresses()));
+            new ClusterBook(directory, config.joinAddresses(), transport), transport);
     HostSettings settings =
         new HostSettings(
             directory.path(),
@@ -476,6 +483,8 @@ public final class TidelineServer implements AutoCloseable {
             .addService(
                 ServerInterceptors.intercept(
                     ProtoReflectionServiceV1.newInstance(), new InboundGuard()));
+    Optional<NodeTls> tls = host.catalog().members().transport().tls();
+    tls.ifPresent(it -> builder.sslContext(GrpcTls.server(it)));
     CallThreads.use(builder, threads);
     ScheduledThreadPoolExecutor heartbeats =
         new ScheduledThreadPoolExecutor(
@@ -494,7 +503,7 @@ public final class TidelineServer implements AutoCloseable {
             info::join,
             host::logBytes,
             host::replayedEntries,
-            host::warnings);
+            () -> Stream.concat(host.warnings().stream(), tls.stream().flatMap(it -> it.warnings().stream())).toList());
     services.definitions().forEach(builder::addService);
     services.bindTo(metrics);
     Server server = builder.build();

@@ -1,5 +1,11 @@
 package io.tideline.server.raft;
 
+import java.util.concurrent.Executor;
+import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
+import io.tideline.server.tls.PeerTransport;
 import com.alipay.remoting.rpc.protocol.RpcCommandCode;
 import com.alipay.remoting.rpc.protocol.RpcProtocol;
 import com.alipay.remoting.rpc.protocol.RpcProtocolV2;
@@ -156,6 +162,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
    * @param nodeId this node's, which names it in its groups
    * @param addresses asked for where the node of an id can be reached now, {@code host:port}
    * @param address where to listen
+   * @param transport whether by TLS
    * @param leaseReads whether leaders may answer reads by lease; the same on all members
    * @throws IOException if the port is in use
    */
@@ -165,6 +172,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
       String nodeId,
       Function<String, Optional<String>> addresses,
       InetSocketAddress address,
+      PeerTransport transport,
       Duration electionTimeout,
       boolean leaseReads)
       throws IOException {
@@ -173,11 +181,12 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
     com.alipay.remoting.rpc.RpcServer bolt =
         new com.alipay.remoting.rpc.RpcServer(
             address.getAddress().getHostAddress(), address.getPort(), true);
-    JRaftProcess.channelSecurity().prepare(bolt);
+    ChannelSecurity security = ChannelSecurity.of(transport);
+    security.prepare(bolt);
     RpcServer server = new BoltRpcServer(bolt);
     GroupNames names = new GroupNames(clusterId);
     OpenGroups open = new OpenGroups(log, names, nodeId);
-    OrderedAppendProcessor append = registerProcessors(server, open);
+    OrderedAppendProcessor append = registerProcessors(server, open, security);
     try {
       if (!server.init(null)) {
         throw new IOException("cannot listen on Raft address " + address);
@@ -198,7 +207,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
             server,
             open,
             append,
-            new PeerLinks(addresses));
+            new PeerLinks(addresses, security));
     groups.supervisor.start();
     return groups;
   }
@@ -218,7 +227,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
   }
 
   /** Only what members say to each other: no administration and no file transfer by this port. */
-  private static OrderedAppendProcessor registerProcessors(RpcServer server, OpenGroups open) {
+  private static OrderedAppendProcessor registerProcessors(RpcServer server, OpenGroups open, ChannelSecurity security) {
     ProtobufMsgFactory.load();
     if (!(RpcFactoryHelper.rpcFactory() instanceof SharedRpcFactory)) {
       throw new IllegalStateException(
@@ -226,15 +235,18 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
               + RpcFactoryHelper.rpcFactory().getClass()
               + " instead of ours: is META-INF/services complete in this distribution?");
     }
+    Executor threads = JRaftProcess.executor();
     OrderedAppendProcessor append =
-        new OrderedAppendProcessor(JRaftProcess.executor(), open::turnsAway, open::awaitStart);
-    server.registerProcessor(append);
-    server.registerProcessor(new MemberProcessors.Votes(JRaftProcess.executor(), open));
-    server.registerProcessor(new MemberProcessors.TakeOver(JRaftProcess.executor(), open));
-    server.registerProcessor(new ReadIndexRequestProcessor(JRaftProcess.executor()));
-    // Blocks for a whole copy: on this executor nothing waits behind it.
-    server.registerProcessor(new MemberProcessors.Snapshots(JRaftProcess.executor(), open));
-    server.registerProcessor(new PingRequestProcessor(JRaftProcess.executor()));
+        new OrderedAppendProcessor(threads, open::turnsAway, open::awaitStart);
+    List.of(
+            security.guarded(append, AppendEntriesRequest::getServerId),
+            security.guarded(new MemberProcessors.Votes(threads, open), RequestVoteRequest::getServerId),
+            security.guarded(new MemberProcessors.TakeOver(threads, open), TimeoutNowRequest::getServerId),
+            security.guarded(new ReadIndexRequestProcessor(threads), ReadIndexRequest::getServerId),
+            // Blocks for a whole copy: on this executor nothing waits behind it.
+            security.guarded(new MemberProcessors.Snapshots(threads, open), InstallSnapshotRequest::getServerId))
+        .forEach(server::registerProcessor);
+    server.registerProcessor(new PingRequestProcessor(threads)); // It names nobody.
     return append;
   }
 

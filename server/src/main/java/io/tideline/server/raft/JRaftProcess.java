@@ -42,7 +42,6 @@ final class JRaftProcess {
 
   private static final Set<String> GROUPS_WITH_EXECUTOR = ConcurrentHashMap.newKeySet();
   private static final VirtualThreads EXECUTOR;
-  private static volatile ChannelSecurity channelSecurity = ChannelSecurity.NONE;
 
   static {
     for (String[] property : PROPERTIES) {
@@ -72,15 +71,6 @@ final class JRaftProcess {
   /** Runs each task on a virtual thread of its own; never rejects one, however long they run. */
   static ExecutorService executor() {
     return EXECUTOR;
-  }
-
-  /** What goes into the channels of this process; those that exist stay as they are. */
-  static void secureChannels(ChannelSecurity security) {
-    channelSecurity = security;
-  }
-
-  static ChannelSecurity channelSecurity() {
-    return channelSecurity;
   }
 
   /**

@@ -36,8 +36,8 @@ final class PeerLink {
   /** What a link needs of the transport; all methods may block. */
   interface Wire {
 
-    /** Opens a connection to where a member is, in some hundred milliseconds or not at all. */
-    Connection connect(Endpoint member) throws com.alipay.remoting.exception.RemotingException;
+    /** Opens a connection to where a member is, soon or not at all. */
+    Connection connect(Endpoint member) throws com.alipay.remoting.exception.RemotingException, InterruptedException;
 
     /** Whether the member is said to be elsewhere than where a connection leads. Cheap. */
     boolean hasMoved(Endpoint member, Connection connection);

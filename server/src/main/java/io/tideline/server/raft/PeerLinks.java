@@ -50,6 +50,7 @@ final class PeerLinks implements AutoCloseable {
   private static final int CONNECT_TIMEOUT_MILLIS = 300;
 
   private final Function<String, Optional<String>> addresses;
+  private final ChannelSecurity security;
   private final RpcClient client = new RpcClient();
   private final Executor threads = JRaftProcess.executor();
   private final Map<Endpoint, PeerLink> links = new ConcurrentHashMap<>();
@@ -61,11 +62,12 @@ final class PeerLinks implements AutoCloseable {
   /**
    * @param addresses asked for where the node of an id is now, {@code host:port}
    */
-  PeerLinks(Function<String, Optional<String>> addresses) {
+  PeerLinks(Function<String, Optional<String>> addresses, ChannelSecurity security) {
     this.addresses = addresses;
+    this.security = security;
     client.option(BoltClientOption.NETTY_FLUSH_CONSOLIDATION, true);
     client.option(BoltClientOption.CONN_RECONNECT_SWITCH, false);
-    JRaftProcess.channelSecurity().prepare(client);
+    security.prepare(client);
     client.startup();
   }
 
@@ -121,7 +123,7 @@ final class PeerLinks implements AutoCloseable {
   private final class BoltWire implements PeerLink.Wire {
 
     @Override
-    public Connection connect(Endpoint member) throws RemotingException {
+    public Connection connect(Endpoint member) throws RemotingException, InterruptedException {
       HostAndPort address =
           address(member).orElseThrow(() -> new RemotingException("its address is unknown"));
       Url url = new Url(address.getHost(), address.getPort());
@@ -129,7 +131,14 @@ final class PeerLinks implements AutoCloseable {
       // The version with a checksum over each message.
       url.setProtocol(RpcProtocolV2.PROTOCOL_CODE);
       url.setVersion(RpcProtocolV2.PROTOCOL_VERSION_2);
-      return client.getConnectionManager().create(url);
+      Connection connection = client.getConnectionManager().create(url);
+      try {
+        security.requireMember(connection, member.getIp());
+        return connection;
+      } catch (RemotingException | InterruptedException | RuntimeException e) {
+        connection.close();
+        throw e;
+      }
     }
 
     @Override

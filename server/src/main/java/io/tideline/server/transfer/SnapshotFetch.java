@@ -1,5 +1,6 @@
 package io.tideline.server.transfer;
 
+import io.tideline.server.tls.PeerTransport;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.tideline.lsm.CorruptionException;
@@ -59,6 +60,7 @@ public final class SnapshotFetch {
    */
   record Shared(
       FileSystem fileSystem,
+      PeerTransport transport,
       TransferLimits limits,
       RateLimit rate,
       AtomicLong receivedBytes,
@@ -89,7 +91,7 @@ public final class SnapshotFetch {
     this.uri = uri;
     this.staging = staging;
     this.engine = engine;
-    this.source = new SnapshotSource(uri, shared.limits().callMillis());
+    this.source = new SnapshotSource(shared.transport(), uri, shared.limits().callMillis());
   }
 
   private SnapshotFetch(Shared shared, FetchResult.Refused refused) {

@@ -1,5 +1,6 @@
 package io.tideline.server.transfer;
 
+import io.tideline.server.tls.PeerTransport;
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
@@ -48,12 +49,11 @@ final class SnapshotSource implements AutoCloseable {
   private final long callMillis;
   private final ManagedChannel channel;
 
-  SnapshotSource(SnapshotUri uri, long callMillis) {
+  SnapshotSource(PeerTransport transport, SnapshotUri uri, long callMillis) {
     this.uri = uri;
     this.callMillis = callMillis;
     this.channel =
-        NettyChannelBuilder.forTarget("dns:///" + uri.address())
-            .usePlaintext()
+        transport.toAnyNode(uri.address())
             .maxInboundMessageSize(MESSAGE_BYTES_MAX)
             .build();
   }

@@ -1,5 +1,6 @@
 package io.tideline.server.transfer;
 
+import io.tideline.server.tls.PeerTransport;
 import com.google.common.base.Ticker;
 import io.grpc.BindableService;
 import io.grpc.StatusException;
@@ -108,6 +109,7 @@ public final class SnapshotTransfers implements AutoCloseable {
       List<Path> directories,
       String address,
       Predicate<String> isMember,
+      PeerTransport transport,
       TransferLimits limits)
       throws IOException {
     this.fileSystem = fileSystem;
@@ -125,6 +127,7 @@ public final class SnapshotTransfers implements AutoCloseable {
     this.shared =
         new SnapshotFetch.Shared(
             fileSystem,
+            transport,
             limits,
             new RateLimit(ticker, limits.bytesPerSecond()),
             new AtomicLong(),
@@ -134,7 +137,7 @@ public final class SnapshotTransfers implements AutoCloseable {
     var _ = timer.scheduleWithFixedDelay(this::tidy, period, period, TimeUnit.MILLISECONDS);
   }
 
-  /** With engines on one disk. */
+  /** With engines on one disk, and in plain text. */
   public SnapshotTransfers(
       FileSystem fileSystem,
       Path directory,
@@ -142,7 +145,7 @@ public final class SnapshotTransfers implements AutoCloseable {
       Predicate<String> isMember,
       TransferLimits limits)
       throws IOException {
-    this(fileSystem, List.of(directory), address, isMember, limits);
+    this(fileSystem, List.of(directory), address, isMember, PeerTransport.PLAIN, limits);
   }
 
   private static Path outgoing(Path directory) {
@@ -262,7 +265,7 @@ public final class SnapshotTransfers implements AutoCloseable {
             .start(
                 () -> {
                   try (SnapshotSource source =
-                      new SnapshotSource(offer, shared.limits().callMillis())) {
+                      new SnapshotSource(shared.transport(), offer, shared.limits().callMillis())) {
                     source.withdraw();
                   } catch (StatusException e) {
                     LOG.debug("{} ends when it is idle", offer, e);

@@ -1,5 +1,6 @@
 package io.tideline.server.node;
 
+import io.tideline.server.tls.TestCertificates;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.proto.v1.ListNodesRequest;
@@ -88,8 +89,21 @@ public final class TestCluster implements AutoCloseable {
   public static TestCluster start(
       Path directory, int size, @Nullable IntFunction<Machine> machines, String... settings)
       throws Exception {
-    TestCluster cluster = new TestCluster(directory, size, machines, settings);
-    cluster.start(IntStream.range(0, size).toArray());
+    return started(new TestCluster(directory, size, machines, settings));
+  }
+
+  /** As above, with TLS; the stubs of its nodes call as the administrator. */
+  public static TestCluster startSecure(
+      Path directory, int size, TestCertificates certificates, String... settings) throws Exception {
+    TestCluster cluster = new TestCluster(directory, size, null, settings);
+    for (int i = 0; i < size; i++) {
+      cluster.configs.set(i, cluster.config(i).with("tls.directory=" + certificates.node("n" + (i + 1))));
+    }
+    return started(cluster);
+  }
+
+  private static TestCluster started(TestCluster cluster) throws Exception {
+    cluster.start(IntStream.range(0, cluster.configs.size()).toArray());
     for (TestNode node : cluster.nodes()) { // Else new stores would not be placed on all of them.
       Awaitility.await()
           .until(

@@ -1,5 +1,7 @@
 package io.tideline.server.node;
 
+import io.tideline.server.tls.CertifiedKey;
+import io.tideline.server.tls.TestCertificates;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -51,26 +53,30 @@ public final class TestNode implements AutoCloseable {
   private final TidelineServer server;
   private final ManagedChannel channel;
 
-  private TestNode(TidelineServer server) {
+  /** A node with {@link TestCertificates} is called by their administrator. */
+  private TestNode(NodeConfig config, TidelineServer server) {
     this.server = server;
+    String address = server.info().address().grpcAddress();
     this.channel =
-        NettyChannelBuilder.forTarget(server.info().address().grpcAddress())
-            .usePlaintext()
+        config.tlsDirectory()
+            .map(folder -> folder.resolve("../../accounts/admin"))
+            .map(admin -> TestCertificates.channelBuilder(address, admin.resolve(CertifiedKey.CA_FILE), admin))
+            .orElseGet(() -> NettyChannelBuilder.forTarget(address).usePlaintext())
             .maxInboundMessageSize(8 << 20)
             .build();
   }
 
   public static TestNode start(Path data) throws Exception {
-    return new TestNode(TidelineServer.start(config(data)));
+    return start(config(data), InstantSource.system());
   }
 
   public static TestNode start(NodeConfig config, InstantSource clock) throws Exception {
-    return new TestNode(TidelineServer.start(config, clock));
+    return new TestNode(config, TidelineServer.start(config, clock));
   }
 
   static TestNode start(NodeConfig config, TestCluster.Machine machine, Recovery recovery)
       throws Exception {
-    return new TestNode(
+    return new TestNode(config,
         TidelineServer.start(
             config, machine.clock(), machine.monotonicMillis(), machine.disk(), recovery));
   }

@@ -1,5 +1,6 @@
 package io.tideline.server.raft;
 
+import io.tideline.server.tls.PeerTransport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -92,6 +93,7 @@ final class JRaftGroupsTest {
         RaftHosts.name(address),
         RaftHosts::address,
         address,
+        PeerTransport.PLAIN,
         Duration.ofSeconds(5),
         false);
   }

@@ -1,5 +1,6 @@
 package io.tideline.server.raft;
 
+import io.tideline.server.tls.PeerTransport;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.lsm.EngineState;
@@ -71,6 +72,7 @@ final class RaftHosts implements AutoCloseable {
               RaftHosts.name(address),
               RaftHosts::address,
               address,
+              PeerTransport.PLAIN,
               electionTimeout,
               leaseReads);
     }

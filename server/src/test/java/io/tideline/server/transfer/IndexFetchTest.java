@@ -1,5 +1,6 @@
 package io.tideline.server.transfer;
 
+import io.tideline.server.tls.PeerTransport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -64,6 +65,7 @@ final class IndexFetchTest {
     SnapshotFetch.Shared shared =
         new SnapshotFetch.Shared(
             new RealFileSystem(),
+            PeerTransport.PLAIN,
             TransferLimits.DEFAULTS.withReserveBytes(0),
             new RateLimit(Ticker.systemTicker(), Long.MAX_VALUE),
             new AtomicLong(),

@@ -1,5 +1,6 @@
 package io.tideline.server.transfer;
 
+import io.tideline.server.tls.PeerTransport;
 import static io.tideline.server.transfer.TransferFixture.LIMITS;
 import static io.tideline.server.transfer.TransferFixture.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -323,7 +324,7 @@ class SnapshotTransferTest {
     try (SnapshotOffer offer = fixture.sender.offer(PARTITION, fixture.engine)) {
       SnapshotUri uri = SnapshotUri.parse(offer.uri()).orElseThrow();
       String table = snapshotFiles().getFirst().name();
-      try (SnapshotSource source = new SnapshotSource(uri, 10_000)) {
+      try (SnapshotSource source = new SnapshotSource(PeerTransport.PLAIN, uri, 10_000)) {
         assertThat(source.read(table, 0, 16).remaining()).isEqualTo(16);
         for (String name : List.of("", "../7/" + table, "/etc/passwd", table + "x", "LOCK")) {
           assertRefused(Status.Code.INVALID_ARGUMENT, () -> source.read(name, 0, 16));
@@ -339,14 +340,14 @@ class SnapshotTransferTest {
           List.of(
               new SnapshotUri(uri.address(), PARTITION + 1, uri.snapshotId()),
               new SnapshotUri(uri.address(), PARTITION, "0"))) {
-        try (SnapshotSource source = new SnapshotSource(other, 10_000)) {
+        try (SnapshotSource source = new SnapshotSource(PeerTransport.PLAIN, other, 10_000)) {
           assertRefused(Status.Code.NOT_FOUND, source::describe);
           assertRefused(Status.Code.NOT_FOUND, () -> source.read(table, 0, 16));
         }
       }
       withdrawn = uri;
     }
-    try (SnapshotSource source = new SnapshotSource(withdrawn, 10_000)) {
+    try (SnapshotSource source = new SnapshotSource(PeerTransport.PLAIN, withdrawn, 10_000)) {
       assertRefused(Status.Code.NOT_FOUND, source::describe);
     }
     assertThat(fixture.files.list(directory.resolve("sender/t/out"))).isEmpty();

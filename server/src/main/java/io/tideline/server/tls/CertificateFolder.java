@@ -1,0 +1,216 @@
+package io.tideline.server.tls;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The folder in which an administrator keeps a cluster's CA and what it has signed.
+ *
+ * <pre>
+ * ca.crt              the trusted CAs: one, or two while one replaces the other
+ * ca.key              the key of the one that signs
+ * nodes/NODE-ID/      ca.crt, tls.crt, tls.key: all that this node needs
+ * accounts/NAME/      the same for a client
+ * </pre>
+ *
+ * <p>Threading: confined, and one process at a time.
+ */
+public final class CertificateFolder {
+
+  public static final String CA_KEY_FILE = "ca.key";
+
+  /** The account that may do everything. */
+  public static final String ADMIN = "admin";
+
+  private static final String NODES = "nodes";
+  private static final String ACCOUNTS = "accounts";
+
+  /** A certificate that was issued, and its folder. */
+  public record Issued(CertificateIdentity holder, X509Certificate certificate, Path folder) {}
+
+  private final Path root;
+  private CertificateAuthority signing;
+  private List<X509Certificate> trusted;
+
+  private CertificateFolder(Path root, CertificateAuthority signing, List<X509Certificate> trusted) {
+    this.root = root;
+    this.signing = signing;
+    this.trusted = trusted;
+  }
+
+  /**
+   * Makes a CA.
+   *
+   * @throws TlsException if the folder has one
+   * @throws IllegalArgumentException if the id is not a UUID in small letters
+   */
+  public static CertificateFolder create(Path root, String clusterId, Instant now)
+      throws TlsException, IOException {
+    if (Files.exists(root.resolve(CertifiedKey.CA_FILE))
+        || Files.exists(root.resolve(CA_KEY_FILE))) {
+      throw new TlsException(
+          root + " has a CA already; `tideline certs add` and `tideline certs renew` use it");
+    }
+    CertificateAuthority ca = CertificateAuthority.create(clusterId, now);
+    Files.createDirectories(root);
+    Pem.write(root.resolve(CertifiedKey.CA_FILE), List.of(ca.certificate()));
+    Pem.write(root.resolve(CA_KEY_FILE), ca.key());
+    return new CertificateFolder(root, ca, List.of(ca.certificate()));
+  }
+
+  /**
+   * Reads the CA.
+   *
+   * @throws TlsException if it is missing or damaged, or was not made by {@link #create}
+   */
+  public static CertificateFolder open(Path root) throws TlsException {
+    Path file = root.resolve(CertifiedKey.CA_FILE);
+    Path keyFile = root.resolve(CA_KEY_FILE);
+    List<X509Certificate> trusted = Pem.certificates(file);
+    PrivateKey key = Pem.key(keyFile);
+    X509Certificate own =
+        trusted.stream()
+            .filter(ca -> Certificates.fits(ca, key))
+            .findFirst()
+            .orElseThrow(() -> new TlsException(keyFile + " is the key of no CA in " + file));
+    String clusterId =
+        CertificateAuthority.clusterOf(own)
+            .orElseThrow(
+                () ->
+                    new TlsException(
+                        file + " was not made by `tideline certs create`; use that CA's own tools"));
+    return new CertificateFolder(root, new CertificateAuthority(clusterId, own, key), trusted);
+  }
+
+  /**
+   * The certificates in such a folder, or in that of a node or an account, by their files. Needs no
+   * key.
+   *
+   * @throws TlsException if there is no CA file, or one cannot be read
+   */
+  public static List<Found> certificates(Path root) throws TlsException, IOException {
+    List<Path> files = new ArrayList<>(List.of(root.resolve(CertifiedKey.CA_FILE)));
+    Stream.concat(Stream.of(root), holderFolders(root).stream())
+        .map(folder -> folder.resolve(CertifiedKey.CERTIFICATE_FILE))
+        .filter(Files::exists)
+        .forEach(files::add);
+    List<Found> found = new ArrayList<>();
+    for (Path file : files) {
+      Pem.certificates(file).forEach(certificate -> found.add(new Found(file, certificate)));
+    }
+    return found;
+  }
+
+  /** A certificate, and where it is. */
+  public record Found(Path file, X509Certificate certificate) {}
+
+  public CertificateAuthority authority() {
+    return signing;
+  }
+
+  /** The CAs in {@code ca.crt}. */
+  public List<X509Certificate> trusted() {
+    return trusted;
+  }
+
+  public CertificateIdentity.Node node(String nodeId) {
+    return new CertificateIdentity.Node(signing.clusterId(), nodeId);
+  }
+
+  public CertificateIdentity.Account account(String name) {
+    return new CertificateIdentity.Account(signing.clusterId(), name);
+  }
+
+  /** Where its files are, or would be. */
+  public Path folderOf(CertificateIdentity holder) {
+    return switch (holder) {
+      case CertificateIdentity.Node node -> root.resolve(NODES).resolve(node.nodeId());
+      case CertificateIdentity.Account account -> root.resolve(ACCOUNTS).resolve(account.name());
+    };
+  }
+
+  /** Makes a new key and certificate, as {@link CertificateAuthority#issue}, in place of any. */
+  public Issued issue(CertificateIdentity holder, List<String> hosts, Instant now, Duration life)
+      throws IOException {
+    CertifiedKey made = signing.issue(holder, hosts, now, life);
+    made.write(folderOf(holder), trusted);
+    return new Issued(holder, made.certificate(), folderOf(holder));
+  }
+
+  /**
+   * All that were issued: nodes, then accounts, by name.
+   *
+   * @throws TlsException if a certificate is damaged, or in another one's folder
+   */
+  public List<Issued> issued() throws TlsException, IOException {
+    List<Issued> all = new ArrayList<>();
+    for (Path folder : holderFolders(root)) {
+      Path file = folder.resolve(CertifiedKey.CERTIFICATE_FILE);
+      X509Certificate certificate = Pem.certificates(file).getFirst();
+      CertificateIdentity holder =
+          CertificateIdentity.of(certificate)
+              .filter(named -> named.clusterId().equals(signing.clusterId()))
+              .filter(named -> folderOf(named).equals(folder))
+              .orElseThrow(
+                  () -> new TlsException(file + " is of another name or cluster; move it away"));
+      all.add(new Issued(holder, certificate, folder));
+    }
+    return all;
+  }
+
+  private static List<Path> holderFolders(Path root) throws IOException {
+    List<Path> folders = new ArrayList<>();
+    for (String kind : List.of(NODES, ACCOUNTS)) {
+      if (Files.isDirectory(root.resolve(kind))) {
+        try (Stream<Path> entries = Files.list(root.resolve(kind))) {
+          entries.filter(Files::isDirectory).sorted().forEach(folders::add);
+        }
+      }
+    }
+    return folders;
+  }
+
+  /** Makes a CA that signs from now on. All folders trust it beside the old one, whose key goes. */
+  public void addCa(Instant now) throws TlsException, IOException {
+    CertificateAuthority next = CertificateAuthority.create(signing.clusterId(), now);
+    trust(Stream.concat(trusted.stream(), Stream.of(next.certificate())).toList());
+    Pem.write(root.resolve(CA_KEY_FILE), next.key());
+    signing = next;
+  }
+
+  /**
+   * Has all folders trust only the CA that signs.
+   *
+   * @throws TlsException if a certificate is still of another one
+   */
+  public void dropOldCas() throws TlsException, IOException {
+    for (Issued one : issued()) {
+      if (!one.certificate()
+          .getIssuerX500Principal()
+          .equals(signing.certificate().getSubjectX500Principal())) {
+        throw new TlsException(
+            ("the certificate of %s is signed by the old CA; run `tideline certs renew` and hand"
+                    + " the folders out first, or delete %s to lock it out")
+                .formatted(one.holder(), one.folder()));
+      }
+    }
+    trust(List.of(signing.certificate()));
+  }
+
+  private void trust(List<X509Certificate> cas) throws TlsException, IOException {
+    List<Issued> all = issued();
+    Pem.write(root.resolve(CertifiedKey.CA_FILE), cas);
+    trusted = cas;
+    for (Issued one : all) {
+      Pem.write(one.folder().resolve(CertifiedKey.CA_FILE), cas);
+    }
+  }
+}

@@ -1,0 +1,75 @@
+package io.tideline.server.tls;
+
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The files of a node as they were at one time, checked. Equal if the files say the same.
+ *
+ * @param identity whom its certificate names
+ * @param trusted the CAs whose certificates it accepts
+ * @param own what it shows to nodes, and to clients
+ * @param published what it shows instead to clients that ask for one of that certificate's names
+ */
+public record NodeMaterial(
+    CertificateIdentity.Node identity,
+    List<X509Certificate> trusted,
+    CertifiedKey own,
+    Optional<CertifiedKey> published) {
+
+  /**
+   * Reads and checks.
+   *
+   * @param folder {@code tls.directory}
+   * @param publicFolder {@code tls.public_directory}
+   * @throws TlsException unless all parses, the keys fit, all is valid now, and the node's
+   *     certificate is signed by a CA that it trusts and names this node
+   */
+  public static NodeMaterial read(
+      Path folder, Optional<Path> publicFolder, String nodeId, Instant now) throws TlsException {
+    Path file = folder.resolve(CertifiedKey.CERTIFICATE_FILE);
+    Path caFile = folder.resolve(CertifiedKey.CA_FILE);
+    CertifiedKey own = CertifiedKey.read(folder);
+    List<X509Certificate> trusted = Pem.certificates(caFile);
+    Optional<CertificateIdentity> named = CertificateIdentity.of(own.certificate());
+    if (!(named.orElse(null) instanceof CertificateIdentity.Node node
+        && node.nodeId().equals(nodeId))) {
+      throw new TlsException(
+          "%s names %s, but node.id is %s; use the folder of this node (`tideline certs add node %3$s`)"
+              .formatted(file, named.map(Object::toString).orElse("no node"), nodeId));
+    }
+    own.requireValid(now, folder);
+    try {
+      ClusterTrust.requireUsableByNode(trusted, own.chain());
+    } catch (CertificateException e) {
+      throw new TlsException(
+          "%s is not accepted by the CAs in %s: %s; copy the node's whole folder"
+              .formatted(file, caFile, e.getMessage()),
+          e);
+    }
+    Optional<CertifiedKey> published = Optional.empty();
+    if (publicFolder.isPresent()) {
+      published = Optional.of(CertifiedKey.read(publicFolder.get()));
+      published.get().requireValid(now, publicFolder.get());
+    }
+    return new NodeMaterial(node, trusted, own, published);
+  }
+
+  /** When the last of the trusted CAs ends. One that is being replaced may end before. */
+  Instant caEnd() {
+    return trusted.stream().map(Certificates::end).max(Comparator.naturalOrder()).orElseThrow();
+  }
+
+  /** When something must have been replaced. */
+  public Instant end() {
+    return Stream.concat(Stream.of(own.end(), caEnd()), published.map(CertifiedKey::end).stream())
+        .min(Comparator.naturalOrder())
+        .orElseThrow();
+  }
+}

@@ -1,0 +1,236 @@
+package io.tideline.server.tls;
+
+import io.tideline.server.metrics.NodeMetrics;
+import io.tideline.server.tls.ClusterTrust.Expected;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The certificates and keys of one node, for all its ports and all its calls to other nodes.
+ *
+ * <p>It looks at the files again and again, and takes new ones only if all of them are {@linkplain
+ * NodeMaterial#read in order} and of the same cluster. Else it keeps the old ones, and {@linkplain
+ * #warnings says so}. Every context from here follows: new connections use what is new, and old
+ * ones live on.
+ *
+ * <p>Threading: safe for many threads. Lifetime: {@link #close} ends the looking.
+ */
+public final class NodeTls implements AutoCloseable {
+
+  /** So long before its end a certificate is told of: somebody may be on holiday. */
+  public static final Duration EXPIRY_TOLD = Duration.ofDays(30);
+
+  /** So long a node that posed as another one is told of: whoever checks hourly sees it. */
+  private static final Duration IMPOSTOR_TOLD = Duration.ofHours(2);
+
+  private static final Logger LOG = LoggerFactory.getLogger(NodeTls.class);
+
+  /** Material, and the context of the clients' ports, with the sessions that may be resumed. */
+  private record InUse(NodeMaterial material, SSLContext forClients) {}
+
+  private record Impostor(String text, Instant seen) {}
+
+  private final Path folder;
+  private final Optional<Path> publicFolder;
+  private final InstantSource clock;
+  private final Refusals refusals;
+  private final ScheduledExecutorService timer =
+      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("tls-reload").factory());
+
+  /** Written under the lock of this. */
+  private volatile InUse inUse;
+
+  /** Why the files are not those in use; null if they are. Written under the lock of this. */
+  private volatile @Nullable String notTaken;
+
+  /** The last one; null if there was none. */
+  private volatile @Nullable Impostor impostor;
+
+  private NodeTls(
+      Path folder, Optional<Path> publicFolder, InstantSource clock, NodeMaterial material) {
+    this.folder = folder;
+    this.publicFolder = publicFolder;
+    this.clock = clock;
+    this.refusals = new Refusals(clock);
+    this.inUse = inUse(material, refusals);
+  }
+
+  /**
+   * Reads the files, and begins to look for new ones.
+   *
+   * @param folder with the node's certificate and key, and the CAs
+   * @param publicFolder with a certificate and key for clients that do not trust these CAs
+   * @param period between two looks
+   * @throws TlsException as {@link NodeMaterial#read}
+   */
+  public static NodeTls open(
+      Path folder, Optional<Path> publicFolder, String nodeId, Duration period, InstantSource clock)
+      throws TlsException {
+    NodeMaterial material = NodeMaterial.read(folder, publicFolder, nodeId, clock.instant());
+    NodeTls tls = new NodeTls(folder, publicFolder, clock, material);
+    var _ =
+        tls.timer.scheduleWithFixedDelay(
+            tls::reload, period.toMillis(), period.toMillis(), TimeUnit.MILLISECONDS);
+    return tls;
+  }
+
+  /** Whom the node's certificate names; never changes. */
+  public CertificateIdentity.Node identity() {
+    return inUse.material().identity();
+  }
+
+  /**
+   * For the ports of clients. If the port asks for certificates, it accepts those of this cluster's
+   * nodes and accounts; {@link CertificateIdentity#of(javax.net.ssl.SSLSession)} tells whose.
+   */
+  public SSLContext serverContext() {
+    return new FollowingContext(() -> inUse.forClients());
+  }
+
+  /** For either end of a connection with any node of this cluster. */
+  public SSLContext nodeContext() {
+    return betweenNodes(Expected.NODE);
+  }
+
+  /** For a connection with this node of the cluster, and no other. */
+  public SSLContext nodeContext(String nodeId) {
+    return betweenNodes(Expected.node(nodeId));
+  }
+
+  /** Connections between nodes are few: each has a context of its own, and none is resumed. */
+  private SSLContext betweenNodes(Expected expected) {
+    return new FollowingContext(
+        () -> {
+          NodeMaterial material = inUse.material();
+          return context(
+              new OwnKeys(material.own(), Optional.empty()),
+              new ClusterTrust(material, expected, refusals));
+        });
+  }
+
+  private static InUse inUse(NodeMaterial material, Refusals refusals) {
+    return new InUse(
+        material,
+        context(
+            new OwnKeys(material.own(), material.published()),
+            new ClusterTrust(material, Expected.ANYBODY, refusals)));
+  }
+
+  private static SSLContext context(KeyManager keys, TrustManager trust) {
+    try {
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(new KeyManager[] {keys}, new TrustManager[] {trust}, null);
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this Java has no TLS", e);
+    }
+  }
+
+  /** Looks at the files now. */
+  public synchronized void reload() {
+    CertificateIdentity.Node self = identity();
+    try {
+      NodeMaterial found = NodeMaterial.read(folder, publicFolder, self.nodeId(), clock.instant());
+      if (!found.identity().equals(self)) {
+        throw new TlsException(
+            "%s is of cluster %s, but this node is in cluster %s"
+                .formatted(
+                    folder.resolve(CertifiedKey.CERTIFICATE_FILE),
+                    found.identity().clusterId(),
+                    self.clusterId()));
+      }
+      if (!found.equals(inUse.material())) {
+        inUse = inUse(found, refusals);
+        LOG.info("new certificates are in use, valid until {}", found.end());
+      }
+      notTaken = null;
+    } catch (TlsException | RuntimeException e) {
+      // Whatever is in these files: an exception from here would end the looking for good.
+      String why = e instanceof TlsException ? e.getMessage() : e.toString();
+      String text = "keeps its old certificates, and would not start again: " + why;
+      if (!text.equals(notTaken)) {
+        LOG.warn("this node {}", text);
+      }
+      notTaken = text;
+    }
+  }
+
+  /** Counts a connection that was refused, and logs why, if that was not logged just before. */
+  public void refused(String reason) {
+    refusals.note(reason);
+  }
+
+  /**
+   * Raises the alarm: a node has sent something in another one's name.
+   *
+   * @param claimed the name, as it was sent
+   */
+  public void posed(CertificateIdentity.Node holder, String claimed) {
+    String text =
+        Refusals.printable(
+            ("refused a message with the certificate of %s that claims to be from %s. The key of"
+                    + " %1$s may be stolen: replace the CA (docs/security.md)")
+                .formatted(holder, claimed));
+    impostor = new Impostor(text, clock.instant());
+    refusals.note(text);
+  }
+
+  /** What an operator should see to, each as a sentence about this node without its subject. */
+  public List<String> warnings() {
+    List<String> warnings = new ArrayList<>();
+    Instant now = clock.instant();
+    NodeMaterial material = inUse.material();
+    ending("a certificate", material.own().end(), now, "`tideline certs renew`", warnings);
+    ending("a CA", material.caEnd(), now, "`tideline certs renew --new-ca`", warnings);
+    material
+        .published()
+        .ifPresent(key -> ending("a public certificate", key.end(), now, "its issuer", warnings));
+    Optional.ofNullable(notTaken).ifPresent(warnings::add);
+    Optional.ofNullable(impostor)
+        .filter(last -> now.isBefore(last.seen().plus(IMPOSTOR_TOLD)))
+        .ifPresent(last -> warnings.add(last.text()));
+    return warnings;
+  }
+
+  private static void ending(
+      String what, Instant end, Instant now, String source, List<String> warnings) {
+    if (now.plus(EXPIRY_TOLD).isAfter(end)) {
+      warnings.add(
+          "has %s that %s at %s, and from then on new connections fail; %s makes a new one"
+              .formatted(what, now.isAfter(end) ? "EXPIRED" : "expires", end, source));
+    }
+  }
+
+  /** Tells when the first certificate ends, and how many connections were refused. */
+  public void bindTo(NodeMetrics metrics) {
+    metrics.gauge(
+        "tideline.certificate.expiry.timestamp",
+        "When the first of this node's certificate, its public one and its CA ends",
+        "seconds",
+        () -> inUse.material().end().getEpochSecond());
+    metrics.counter(
+        "tideline.tls.refusals",
+        "Certificates that were refused, and connections to the Raft port",
+        refusals::count);
+  }
+
+  @Override
+  public void close() {
+    timer.shutdownNow();
+  }
+}

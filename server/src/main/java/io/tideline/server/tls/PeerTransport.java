@@ -1,0 +1,46 @@
+package io.tideline.server.tls;
+
+import io.grpc.netty.NettyChannelBuilder;
+import java.util.Optional;
+import java.util.function.Function;
+import javax.net.ssl.SSLContext;
+
+/**
+ * How a node talks to the others: in plain text, or by TLS with a certificate at both ends. Every
+ * gRPC channel to another node begins here.
+ *
+ * @param tls empty for plain text
+ */
+public record PeerTransport(Optional<NodeTls> tls) {
+
+  public static final PeerTransport PLAIN = new PeerTransport(Optional.empty());
+
+  /**
+   * The name that a node asks for. No public certificate has it, so it is shown the other one's
+   * own, whatever host name it has called.
+   */
+  private static final String SERVER_NAME = "node.tideline.invalid";
+
+  /**
+   * To one node; another one at its address is refused.
+   *
+   * @param address {@code host:port}
+   */
+  public NettyChannelBuilder toNode(String nodeId, String address) {
+    return to(address, own -> own.nodeContext(nodeId));
+  }
+
+  /** To whichever node of this cluster is at {@code host:port}. */
+  public NettyChannelBuilder toAnyNode(String address) {
+    return to(address, NodeTls::nodeContext);
+  }
+
+  private NettyChannelBuilder to(String address, Function<NodeTls, SSLContext> context) {
+    NettyChannelBuilder builder = NettyChannelBuilder.forTarget("dns:///" + address);
+    return tls.isEmpty()
+        ? builder.usePlaintext()
+        : builder
+            .sslContext(GrpcTls.client(context.apply(tls.get())))
+            .overrideAuthority(SERVER_NAME);
+  }
+}

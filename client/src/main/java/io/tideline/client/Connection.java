@@ -57,6 +57,9 @@ final class Connection implements Caller.Channels, AutoCloseable {
   /** How long close lets calls on their way finish before it cuts them. */
   private static final long CLOSE_GRACE_SECONDS = 5;
 
+  /** Null for plain text. */
+  private final @Nullable ClientTls tls;
+
   private final ClientClock clock;
   private final ClientExecutor executor;
   private final List<ClientInterceptor> interceptors;
@@ -86,10 +89,12 @@ final class Connection implements Caller.Channels, AutoCloseable {
 
   Connection(
       List<ServerAddress> addresses,
+      @Nullable ClientTls tls,
       String userAgent,
       List<ClientInterceptor> interceptors,
       ClientClock clock,
       ClientExecutor executor) {
+    this.tls = tls;
     this.clock = clock;
     this.executor = executor;
     this.interceptors = List.copyOf(interceptors);
@@ -112,8 +117,8 @@ final class Connection implements Caller.Channels, AutoCloseable {
 
   private NettyChannelBuilder builder(
       List<ServerAddress> addresses, Consumer<Peers.Peer> connected) {
-    return NettyChannelBuilder.forTarget(StaticAddresses.target(addresses))
-        .usePlaintext()
+    NettyChannelBuilder toNodes = NettyChannelBuilder.forTarget(StaticAddresses.target(addresses));
+    return (tls == null ? toNodes.usePlaintext() : tls.secure(toNodes))
         .executor(executor)
         .offloadExecutor(executor)
         .defaultLoadBalancingPolicy(addresses.size() > 1 ? "round_robin" : "pick_first")

@@ -1,5 +1,6 @@
 package io.tideline.client;
 
+import io.grpc.Attributes;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
 import io.grpc.NameResolverProvider;
@@ -114,7 +115,12 @@ final class StaticAddresses extends NameResolver {
         for (InetAddress host : hosts.addressesOf(address.host())) {
           sockets.add(new InetSocketAddress(host, address.port()));
         }
-        found.add(new EquivalentAddressGroup(sockets));
+        // Each node's certificate is compared with its own host, not with that of the first.
+        Attributes name =
+            Attributes.newBuilder()
+                .set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, address.toString())
+                .build();
+        found.add(new EquivalentAddressGroup(sockets, name));
       } catch (UnknownHostException e) {
         unknown.add(address.host());
       }

@@ -26,6 +26,7 @@ public final class TidelineClientBuilder {
   private ReadConsistency readConsistency = ReadConsistency.LINEARIZABLE;
   private String userAgent = "";
   private @Nullable String clusterId;
+  private @Nullable ClientTls tls;
 
   TidelineClientBuilder() {}
 
@@ -37,6 +38,17 @@ public final class TidelineClientBuilder {
     for (String address : addresses) {
       this.addresses.add(ServerAddress.parse(address));
     }
+    return this;
+  }
+
+  /**
+   * Talks to the nodes by TLS; by default in plain text, which only open nodes take. If the nodes
+   * are not trusted, or refuse the certificate, calls fail as UNAVAILABLE at their deadline.
+   *
+   * @throws IllegalArgumentException if one of the files is missing or damaged
+   */
+  public TidelineClientBuilder tls(TlsOptions options) {
+    this.tls = new ClientTls(Objects.requireNonNull(options, "options"));
     return this;
   }
 
@@ -125,7 +137,8 @@ public final class TidelineClientBuilder {
     List<ClientInterceptor> interceptors = new ArrayList<>();
     interceptors.add(new ClusterBinding(clusterId));
     listeners.forEach(listener -> interceptors.add(new ListenedRequests(listener, clock)));
-    Connection connection = new Connection(addresses, userAgent, interceptors, clock, executor);
+    Connection connection =
+        new Connection(addresses, tls, userAgent, interceptors, clock, executor);
     MessageKeys keys = new MessageKeys(new SecureRandom());
     ClientCore core =
         new ClientCore(new Caller(connection, clock), executor, keys, autoMessageKeys);

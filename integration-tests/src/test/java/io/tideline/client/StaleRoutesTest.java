@@ -174,7 +174,7 @@ final class StaleRoutesTest {
             .map(ReplicaDescriptor::getGrpcAddress)
             .map(ServerAddress::parse)
             .toList();
-    return new Connection(addresses, "", List.of(new ClusterBinding(null)), clock, executor);
+    return new Connection(addresses, null, "", List.of(new ClusterBinding(null)), clock, executor);
   }
 
   private static ClientCore client(Caller caller) {

@@ -1,5 +1,6 @@
 package io.tideline.tools;
 
+import io.tideline.tools.certs.CertsCommands;
 import io.tideline.tools.cli.ErrorReports;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolContext;
@@ -139,6 +140,7 @@ public final class Main implements Runnable {
     commands.addAll(clusterCommands(context));
     commands.addAll(
         List.of(
+            certsCommands(context),
             new TopCommand(context),
             new ImCommand(context),
             new ImportCommand(context),
@@ -215,6 +217,15 @@ public final class Main implements Runnable {
         new CursorCommands.Get(context),
         new CursorCommands.ListCursors(context),
         new CursorCommands.CountUnread(context));
+  }
+
+  private static CommandTree certsCommands(ToolContext context) {
+    return CommandTree.of(
+        new CertsCommands.Group(),
+        new CertsCommands.Create(context),
+        new CertsCommands.Add(context),
+        new CertsCommands.Renew(context),
+        new CertsCommands.Show(context));
   }
 
   private static List<CommandTree> clusterCommands(ToolContext context) {

@@ -2,6 +2,8 @@ package io.tideline.spring;
 
 import io.tideline.client.ReadConsistency;
 import io.tideline.client.TidelineClientBuilder;
+import io.tideline.client.TlsOptions;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +19,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param readConsistency how fresh reads must be
  * @param autoMessageKeys whether appends without a message key get one
  * @param clusterId the only cluster whose nodes are used
+ * @param certs a folder for {@link TlsOptions#folder}
  */
 @ConfigurationProperties("tideline")
 public record TidelineProperties(
@@ -24,7 +27,8 @@ public record TidelineProperties(
     @Nullable Duration deadline,
     @Nullable ReadConsistency readConsistency,
     @Nullable Boolean autoMessageKeys,
-    @Nullable String clusterId) {
+    @Nullable String clusterId,
+    @Nullable String certs) {
 
   void applyTo(TidelineClientBuilder builder) {
     builder.addresses(addresses.toArray(String[]::new));
@@ -39,6 +43,9 @@ public record TidelineProperties(
     }
     if (clusterId != null && !clusterId.isEmpty()) {
       builder.clusterId(clusterId);
+    }
+    if (certs != null && !certs.isEmpty()) {
+      builder.tls(TlsOptions.folder(Path.of(certs)));
     }
   }
 }

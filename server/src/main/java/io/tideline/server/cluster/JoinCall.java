@@ -1,20 +1,19 @@
 package io.tideline.server.cluster;
 
-import javax.net.ssl.SSLException;
-import io.tideline.server.tls.PeerTransport;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
 import io.tideline.proto.internal.v1.JoinRequest;
 import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
+import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -106,8 +105,7 @@ public final class JoinCall {
   }
 
   private JoinResponse ask(String address, JoinRequest request, long millis) {
-    ManagedChannel channel =
-        transport.toAnyNode(address).build();
+    ManagedChannel channel = transport.toAnyNode(address).build();
     try {
       return ReplicaServiceGrpc.newBlockingStub(channel)
           .withDeadlineAfter(millis, TimeUnit.MILLISECONDS)

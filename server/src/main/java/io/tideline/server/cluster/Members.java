@@ -1,9 +1,9 @@
 package io.tideline.server.cluster;
 
-import io.tideline.server.tls.PeerTransport;
 import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.JoinResponse;
+import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -45,7 +45,8 @@ public final class Members {
    * @param transport how the others are called
    * @throws IllegalArgumentException if an id is there twice, or {@code self} is not
    */
-  public Members(String clusterId, Member self, List<Member> all, MemberBook book, PeerTransport transport) {
+  public Members(
+      String clusterId, Member self, List<Member> all, MemberBook book, PeerTransport transport) {
     this.clusterId = Objects.requireNonNull(clusterId, "clusterId");
     this.self = self;
     this.book = book;

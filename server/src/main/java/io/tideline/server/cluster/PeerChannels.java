@@ -4,7 +4,6 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
-import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -101,7 +100,9 @@ final class PeerChannels implements AutoCloseable {
 
   private ManagedChannel open(Member member, String address) {
     ManagedChannel channel =
-        members.transport().toNode(member.nodeId(), address)
+        members
+            .transport()
+            .toNode(member.nodeId(), address)
             .intercept(bound)
             .maxInboundMessageSize(MESSAGE_BYTES_MAX)
             .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)

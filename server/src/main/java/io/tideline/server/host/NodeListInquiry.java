@@ -74,7 +74,8 @@ final class NodeListInquiry {
       return;
     }
     Map<String, String> found =
-        new JoinCall(members.transport()).clustersOf(members.others().stream().map(Member::grpcAddress).toList());
+        new JoinCall(members.transport())
+            .clustersOf(members.others().stream().map(Member::grpcAddress).toList());
     if (!found.isEmpty() && !found.containsValue(members.clusterId())) {
       Map.Entry<String, String> other = found.entrySet().iterator().next();
       throw new NotAMemberException(
@@ -111,7 +112,8 @@ final class NodeListInquiry {
   private Optional<JoinResponse> askForNodes(List<Member> more) {
     ClusterNodes before = image.get().nodes();
     Optional<JoinResponse> answer =
-        new JoinCall(members.transport()).askOnce(
+        new JoinCall(members.transport())
+            .askOnce(
                 Stream.concat(members.others().stream(), more.stream())
                     .map(Member::grpcAddress)
                     .toList(),

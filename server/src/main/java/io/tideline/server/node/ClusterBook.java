@@ -1,12 +1,12 @@
 package io.tideline.server.node;
 
-import io.tideline.server.tls.PeerTransport;
 import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.JoinRequest;
 import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.server.cluster.JoinCall;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.MemberBook;
+import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,5 @@
 package io.tideline.server.node;
 
-import io.tideline.server.tls.PeerTransport;
 import com.google.common.net.InetAddresses;
 import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.server.cluster.JoinCall;
@@ -11,6 +10,7 @@ import io.tideline.server.config.ClusterMember;
 import io.tideline.server.config.ConfigException;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
+import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -162,9 +162,8 @@ final class ClusterSetup {
     Member self = members.stream().filter(m -> m.nodeId().equals(nodeId)).findFirst().orElseThrow();
     try {
       JoinResponse joined =
-          new JoinCall(transport).ask(
-              config.joinAddresses(),
-              ClusterBook.request(clusterId.orElse(""), self, dataId));
+          new JoinCall(transport)
+              .ask(config.joinAddresses(), ClusterBook.request(clusterId.orElse(""), self, dataId));
       return NodeIdentity.first(joined.getClusterId(), nodeId, dataId, members)
           .withNodes(
               joined.getNodesList().stream()
@@ -194,7 +193,8 @@ final class ClusterSetup {
    * @param raftAddress of this node, if it is on its own
    * @param book told of what changes
    */
-  static Members members(NodeIdentity identity, String raftAddress, MemberBook book, PeerTransport transport) {
+  static Members members(
+      NodeIdentity identity, String raftAddress, MemberBook book, PeerTransport transport) {
     if (identity.members().isEmpty()) {
       Member alone = new Member(identity.nodeId(), raftAddress, "");
       return new Members(identity.clusterId(), alone, List.of(alone), MemberBook.NONE, transport);

@@ -15,9 +15,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** What follows from {@code security.mode} and {@code tls.*}, before any port is opened. */
 public final class SecuritySetup {
+
+  private static final Logger LOG = LoggerFactory.getLogger(SecuritySetup.class);
 
   private SecuritySetup() {}
 
@@ -56,6 +60,9 @@ public final class SecuritySetup {
   static Optional<NodeTls> open(NodeConfig config, FileSystem files)
       throws ConfigException, StartException {
     if (isOpen(config)) {
+      if (isOnNetwork(config)) {
+        LOG.warn("security.mode is open: whoever reaches this node may do everything");
+      }
       return Optional.empty();
     }
     NodeTls tls;
@@ -66,7 +73,8 @@ public final class SecuritySetup {
               config.publicTlsDirectory(),
               config.text(ConfigKey.NODE_ID),
               Duration.ofMillis(config.number(ConfigKey.TLS_RELOAD)),
-              // The JDK checks the certificates of others by this one, whatever the cluster's shows.
+              // The JDK checks the certificates of others by this one, whatever the cluster's
+              // shows.
               InstantSource.system());
     } catch (TlsException e) {
       throw new StartException(String.valueOf(e.getMessage()), e);

@@ -1,9 +1,5 @@
 package io.tideline.server.node;
 
-import java.util.stream.Stream;
-import io.tideline.server.tls.GrpcTls;
-import io.tideline.server.tls.NodeTls;
-import io.tideline.server.tls.PeerTransport;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
@@ -43,6 +39,9 @@ import io.tideline.server.service.Limits;
 import io.tideline.server.service.NodeAddress;
 import io.tideline.server.service.NodeInfo;
 import io.tideline.server.service.Tails;
+import io.tideline.server.tls.GrpcTls;
+import io.tideline.server.tls.NodeTls;
+import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -58,6 +57,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -318,7 +318,9 @@ public final class TidelineServer implements AutoCloseable {
           "this member starts with an empty data directory. If its disk is just not mounted, stop"
               + " the node now. Once it has joined, the data on that disk is outdated and must be"
               + " deleted before it is used again");
-      if (config.clusterId().isEmpty() && config.joinAddresses().isEmpty() && config.tlsDirectory().isEmpty()) {
+      if (config.clusterId().isEmpty()
+          && config.joinAddresses().isEmpty()
+          && config.tlsDirectory().isEmpty()) {
         log.warn(
             "the cluster's id is derived from cluster.members. Set cluster.id if a member has moved"
                 + " since the others started, or if another cluster has or had the same members:"
@@ -332,7 +334,10 @@ public final class TidelineServer implements AutoCloseable {
   }
 
   private ReplicaHost openHost(
-      DataDirectory directory, EngineResources resources, MemoryPlan memory, PeerTransport transport)
+      DataDirectory directory,
+      EngineResources resources,
+      MemoryPlan memory,
+      PeerTransport transport)
       throws InterruptedException, ConfigException, StartException, IOException {
     String raftHost = ClusterSetup.raftHost(config, config.members());
     InetSocketAddress raftAddress = Ports.address(raftHost, config.count(ConfigKey.RAFT_PORT));
@@ -344,7 +349,8 @@ public final class TidelineServer implements AutoCloseable {
         ClusterSetup.members(
             directory.identity(),
             Ports.join(raftHost, raftAddress.getPort()),
-            new ClusterBook(directory, config.joinAddresses(), transport), transport);
+            new ClusterBook(directory, config.joinAddresses(), transport),
+            transport);
     HostSettings settings =
         new HostSettings(
             directory.path(),
@@ -503,7 +509,11 @@ public final class TidelineServer implements AutoCloseable {
             info::join,
             host::logBytes,
             host::replayedEntries,
-            () -> Stream.concat(host.warnings().stream(), tls.stream().flatMap(it -> it.warnings().stream())).toList());
+            () ->
+                Stream.concat(
+                        host.warnings().stream(),
+                        tls.stream().flatMap(it -> it.warnings().stream()))
+                    .toList());
     services.definitions().forEach(builder::addService);
     services.bindTo(metrics);
     Server server = builder.build();

@@ -1,11 +1,5 @@
 package io.tideline.server.raft;
 
-import java.util.concurrent.Executor;
-import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
-import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexRequest;
-import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
-import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
-import io.tideline.server.tls.PeerTransport;
 import com.alipay.remoting.rpc.protocol.RpcCommandCode;
 import com.alipay.remoting.rpc.protocol.RpcProtocol;
 import com.alipay.remoting.rpc.protocol.RpcProtocolV2;
@@ -20,8 +14,12 @@ import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.option.RaftOptions;
 import com.alipay.sofa.jraft.option.ReadOnlyOption;
 import com.alipay.sofa.jraft.rpc.ProtobufMsgFactory;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
+import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
 import com.alipay.sofa.jraft.rpc.RpcServer;
 import com.alipay.sofa.jraft.rpc.impl.AbstractClientService;
 import com.alipay.sofa.jraft.rpc.impl.BoltRpcServer;
@@ -39,6 +37,7 @@ import io.tideline.server.replica.GroupMembers;
 import io.tideline.server.replica.RaftGroup;
 import io.tideline.server.replica.RaftGroups;
 import io.tideline.server.replica.ReplicatedState;
+import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -49,6 +48,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -227,7 +227,8 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
   }
 
   /** Only what members say to each other: no administration and no file transfer by this port. */
-  private static OrderedAppendProcessor registerProcessors(RpcServer server, OpenGroups open, ChannelSecurity security) {
+  private static OrderedAppendProcessor registerProcessors(
+      RpcServer server, OpenGroups open, ChannelSecurity security) {
     ProtobufMsgFactory.load();
     if (!(RpcFactoryHelper.rpcFactory() instanceof SharedRpcFactory)) {
       throw new IllegalStateException(
@@ -240,11 +241,14 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
         new OrderedAppendProcessor(threads, open::turnsAway, open::awaitStart);
     List.of(
             security.guarded(append, AppendEntriesRequest::getServerId),
-            security.guarded(new MemberProcessors.Votes(threads, open), RequestVoteRequest::getServerId),
-            security.guarded(new MemberProcessors.TakeOver(threads, open), TimeoutNowRequest::getServerId),
+            security.guarded(
+                new MemberProcessors.Votes(threads, open), RequestVoteRequest::getServerId),
+            security.guarded(
+                new MemberProcessors.TakeOver(threads, open), TimeoutNowRequest::getServerId),
             security.guarded(new ReadIndexRequestProcessor(threads), ReadIndexRequest::getServerId),
             // Blocks for a whole copy: on this executor nothing waits behind it.
-            security.guarded(new MemberProcessors.Snapshots(threads, open), InstallSnapshotRequest::getServerId))
+            security.guarded(
+                new MemberProcessors.Snapshots(threads, open), InstallSnapshotRequest::getServerId))
         .forEach(server::registerProcessor);
     server.registerProcessor(new PingRequestProcessor(threads)); // It names nobody.
     return append;

@@ -37,7 +37,8 @@ final class PeerLink {
   interface Wire {
 
     /** Opens a connection to where a member is, soon or not at all. */
-    Connection connect(Endpoint member) throws com.alipay.remoting.exception.RemotingException, InterruptedException;
+    Connection connect(Endpoint member)
+        throws com.alipay.remoting.exception.RemotingException, InterruptedException;
 
     /** Whether the member is said to be elsewhere than where a connection leads. Cheap. */
     boolean hasMoved(Endpoint member, Connection connection);

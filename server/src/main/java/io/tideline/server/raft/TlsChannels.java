@@ -173,7 +173,10 @@ final class TlsChannels implements ChannelSecurity {
       if (event instanceof SslHandshakeCompletionEvent handshake) {
         Channel channel = pipeline.channel();
         if (handshake.isSuccess()) {
-          channel.attr(Connection.CONNECTION).get().setAttribute(CALLER, node(handler).orElseThrow());
+          channel
+              .attr(Connection.CONNECTION)
+              .get()
+              .setAttribute(CALLER, node(handler).orElseThrow());
         } else if (handshake.cause() instanceof SSLException error
             // A certificate that was refused is told of already.
             && !(error.getCause() instanceof CertificateException)) {

@@ -46,7 +46,8 @@ public record CertificateAuthority(String clusterId, X509Certificate certificate
   private static final Duration BACKDATED = Duration.ofHours(1);
 
   private static final Pattern HOST_NAME =
-      Pattern.compile("(?=.{1,253}$)(\\*\\.)?[A-Za-z0-9][A-Za-z0-9-]*(\\.[A-Za-z0-9][A-Za-z0-9-]*)*");
+      Pattern.compile(
+          "(?=.{1,253}$)(\\*\\.)?[A-Za-z0-9][A-Za-z0-9-]*(\\.[A-Za-z0-9][A-Za-z0-9-]*)*");
 
   private static final int SERIAL_BITS = 127;
   private static final int KEY_ID_BYTES = 20;
@@ -106,7 +107,7 @@ public record CertificateAuthority(String clusterId, X509Certificate certificate
           case CertificateIdentity.Node node -> node.nodeId();
           case CertificateIdentity.Account account -> account.name();
         };
-    require("the name", name, CertificateIdentity.NAME_FORM);
+    requireNames(name, hosts);
     List<byte[]> names = new ArrayList<>(List.of(uri(holder.uri())));
     hosts.forEach(host -> names.add(host(host)));
     KeyPair keys = newKeys();
@@ -135,6 +136,23 @@ public record CertificateAuthority(String clusterId, X509Certificate certificate
             now.plus(life).isBefore(caEnd) ? now.plus(life) : caEnd,
             extensions);
     return new CertifiedKey(List.of(signed), keys.getPrivate());
+  }
+
+  /**
+   * Checks what {@link #issue} would.
+   *
+   * @throws IllegalArgumentException if the holder's name or a host is not of the right form
+   */
+  public static void requireNames(String name, List<String> hosts) {
+    require("the name", name, CertificateIdentity.NAME_FORM);
+    for (String host : hosts) {
+      if (!InetAddresses.isInetAddress(host) && !HOST_NAME.matcher(host).matches()) {
+        throw new IllegalArgumentException(
+            "the host \""
+                + host
+                + "\" must be an IP address or a name of letters, digits, '-', '.'");
+      }
+    }
   }
 
   private static void require(String what, String value, String form) {
@@ -194,16 +212,9 @@ public record CertificateAuthority(String clusterId, X509Certificate certificate
   }
 
   private static byte[] host(String host) {
-    String withoutZone = host.replaceFirst("%.*", "");
-    if (InetAddresses.isInetAddress(withoutZone)) {
-      return Der.implicit(
-          Certificates.IP_ADDRESS, InetAddresses.forString(withoutZone).getAddress());
-    }
-    if (!HOST_NAME.matcher(host).matches()) {
-      throw new IllegalArgumentException(
-          "the host \"" + host + "\" must be an IP address or a name of letters, digits, '-', '.'");
-    }
-    return Der.implicit(Certificates.DNS_NAME, host.getBytes(StandardCharsets.US_ASCII));
+    return InetAddresses.isInetAddress(host)
+        ? Der.implicit(Certificates.IP_ADDRESS, InetAddresses.forString(host).getAddress())
+        : Der.implicit(Certificates.DNS_NAME, host.getBytes(StandardCharsets.US_ASCII));
   }
 
   private static byte[] extension(String oid, byte[] value) {

@@ -40,7 +40,8 @@ public final class CertificateFolder {
   private CertificateAuthority signing;
   private List<X509Certificate> trusted;
 
-  private CertificateFolder(Path root, CertificateAuthority signing, List<X509Certificate> trusted) {
+  private CertificateFolder(
+      Path root, CertificateAuthority signing, List<X509Certificate> trusted) {
     this.root = root;
     this.signing = signing;
     this.trusted = trusted;
@@ -86,7 +87,8 @@ public final class CertificateFolder {
             .orElseThrow(
                 () ->
                     new TlsException(
-                        file + " was not made by `tideline certs create`; use that CA's own tools"));
+                        file
+                            + " was not made by `tideline certs create`; use that CA's own tools"));
     return new CertificateFolder(root, new CertificateAuthority(clusterId, own, key), trusted);
   }
 
@@ -132,9 +134,14 @@ public final class CertificateFolder {
   /** Where its files are, or would be. */
   public Path folderOf(CertificateIdentity holder) {
     return switch (holder) {
-      case CertificateIdentity.Node node -> root.resolve(NODES).resolve(node.nodeId());
+      case CertificateIdentity.Node node -> nodeFolder(root, node.nodeId());
       case CertificateIdentity.Account account -> root.resolve(ACCOUNTS).resolve(account.name());
     };
+  }
+
+  /** A node's {@code tls.directory} in such a folder. */
+  public static Path nodeFolder(Path root, String nodeId) {
+    return root.resolve(NODES).resolve(nodeId);
   }
 
   /** Makes a new key and certificate, as {@link CertificateAuthority#issue}, in place of any. */

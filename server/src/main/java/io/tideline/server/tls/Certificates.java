@@ -1,5 +1,6 @@
 package io.tideline.server.tls;
 
+import com.google.common.net.InetAddresses;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.InvalidKeyException;
@@ -12,6 +13,7 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import javax.security.auth.x500.X500Principal;
 
 /** What is read from a single certificate. */
 public final class Certificates {
@@ -30,7 +32,31 @@ public final class Certificates {
 
   /** The names and addresses by which clients may call its holder. */
   public static List<String> hosts(X509Certificate certificate) {
-    return names(certificate, Set.of(DNS_NAME, IP_ADDRESS));
+    return names(certificate, Set.of(DNS_NAME, IP_ADDRESS)).stream()
+        .map(Certificates::canonical)
+        .toList();
+  }
+
+  /** An address in its shortest form and without a zone; a name as it is. */
+  public static String canonical(String host) {
+    String withoutZone = host.replaceFirst("%.*", "");
+    return InetAddresses.isInetAddress(withoutZone)
+        ? InetAddresses.toAddrString(InetAddresses.forString(withoutZone))
+        : host;
+  }
+
+  /** What its holder is called, for people. */
+  public static String subject(X509Certificate certificate) {
+    return firstPart(certificate.getSubjectX500Principal());
+  }
+
+  /** What its CA is called, for people. */
+  public static String issuer(X509Certificate certificate) {
+    return firstPart(certificate.getIssuerX500Principal());
+  }
+
+  private static String firstPart(X500Principal name) {
+    return name.getName().replaceFirst("^CN=([^,]*).*", "$1");
   }
 
   static List<String> uris(X509Certificate certificate) {

@@ -67,7 +67,8 @@ public record CertifiedKey(List<X509Certificate> chain, PrivateKey key) {
     Instant begin = certificate().getNotBefore().toInstant();
     if (now.isBefore(begin)) {
       throw new TlsException(
-          "%s is valid from %s on, and it is %s here; check the clocks".formatted(file, begin, now));
+          "%s is valid from %s on, and it is %s here; check the clocks"
+              .formatted(file, begin, now));
     }
   }
 

@@ -83,7 +83,8 @@ final class Pem {
     for (String algorithm : List.of("EC", "RSA")) {
       try {
         return KeyFactory.getInstance(algorithm)
-            .generatePrivate(new PKCS8EncodedKeySpec(Base64.getMimeDecoder().decode(text.group(1))));
+            .generatePrivate(
+                new PKCS8EncodedKeySpec(Base64.getMimeDecoder().decode(text.group(1))));
       } catch (GeneralSecurityException | IllegalArgumentException e) {
         unreadable.addSuppressed(e);
       }

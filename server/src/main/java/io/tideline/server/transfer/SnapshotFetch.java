@@ -1,6 +1,5 @@
 package io.tideline.server.transfer;
 
-import io.tideline.server.tls.PeerTransport;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.tideline.lsm.CorruptionException;
@@ -9,6 +8,7 @@ import io.tideline.lsm.SnapshotReceiver;
 import io.tideline.lsm.fs.DiskFullException;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.server.failpoint.Failpoint;
+import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -1,12 +1,10 @@
 package io.tideline.server.transfer;
 
-import io.tideline.server.tls.PeerTransport;
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusException;
-import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.tideline.lsm.EngineSnapshot.FileInfo;
 import io.tideline.lsm.EngineState;
@@ -19,6 +17,7 @@ import io.tideline.proto.internal.v1.SnapshotFile;
 import io.tideline.proto.internal.v1.SnapshotIndexFile;
 import io.tideline.proto.internal.v1.SnapshotServiceGrpc;
 import io.tideline.proto.internal.v1.WithdrawSnapshotRequest;
+import io.tideline.server.tls.PeerTransport;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
@@ -53,9 +52,7 @@ final class SnapshotSource implements AutoCloseable {
     this.uri = uri;
     this.callMillis = callMillis;
     this.channel =
-        transport.toAnyNode(uri.address())
-            .maxInboundMessageSize(MESSAGE_BYTES_MAX)
-            .build();
+        transport.toAnyNode(uri.address()).maxInboundMessageSize(MESSAGE_BYTES_MAX).build();
   }
 
   Description describe() throws StatusException {

@@ -1,6 +1,5 @@
 package io.tideline.server.transfer;
 
-import io.tideline.server.tls.PeerTransport;
 import com.google.common.base.Ticker;
 import io.grpc.BindableService;
 import io.grpc.StatusException;
@@ -8,6 +7,7 @@ import io.tideline.lsm.Engine;
 import io.tideline.lsm.EngineSnapshot.FileInfo;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.server.search.index.PartitionIndexes;
+import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

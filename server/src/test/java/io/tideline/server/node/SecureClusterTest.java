@@ -106,7 +106,8 @@ final class SecureClusterTest {
       node.append("chat", "s2", "hello");
       assertThat(node.server().info().clusterId()).isEqualTo(certificates.clusterId());
       NodeAddress address = node.server().info().address();
-      assertUnavailable(NettyChannelBuilder.forTarget(address.grpcAddress()).usePlaintext().build());
+      assertUnavailable(
+          NettyChannelBuilder.forTarget(address.grpcAddress()).usePlaintext().build());
       try (Socket socket = plain(address.raftAddress())) {
         socket.getOutputStream().write("\2\2\1 as Bolt begins".getBytes(StandardCharsets.UTF_8));
         assertThat(socket.getInputStream().readAllBytes()).hasSizeLessThan(8); // At most an alert.
@@ -210,7 +211,9 @@ final class SecureClusterTest {
     Path key = certificates.node("n3").resolve("tls.key");
     String sound = Files.readString(key);
     Files.writeString(key, "");
-    await().untilAsserted(() -> assertThat(warnings()).singleElement().asString().contains(key + " has no key"));
+    await()
+        .untilAsserted(
+            () -> assertThat(warnings()).singleElement().asString().contains(key + " has no key"));
     Files.writeString(key, sound);
     await().until(() -> warnings().isEmpty());
   }
@@ -222,7 +225,12 @@ final class SecureClusterTest {
   }
 
   private static List<String> warnings() {
-    return cluster.node(0).admin().listNodes(ListNodesRequest.getDefaultInstance()).getNodesList().stream()
+    return cluster
+        .node(0)
+        .admin()
+        .listNodes(ListNodesRequest.getDefaultInstance())
+        .getNodesList()
+        .stream()
         .flatMap(node -> node.getWarningsList().stream())
         .toList();
   }

@@ -69,8 +69,11 @@ final class SecuritySetupTest {
         .hasMessageContaining("tideline certs create --cluster-id " + clusterId);
 
     Path own = new TestCertificates(directory.resolve("own"), clusterId).node("node-1");
-    try (TestNode node = TestNode.start(open.with("tls.directory=" + own), InstantSource.system())) {
-      assertThat(node.admin().getNodeStatus(GetNodeStatusRequest.getDefaultInstance()).getClusterId()).isEqualTo(clusterId);
+    try (TestNode node =
+        TestNode.start(open.with("tls.directory=" + own), InstantSource.system())) {
+      assertThat(
+              node.admin().getNodeStatus(GetNodeStatusRequest.getDefaultInstance()).getClusterId())
+          .isEqualTo(clusterId);
     }
   }
 }

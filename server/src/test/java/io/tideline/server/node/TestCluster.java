@@ -1,6 +1,5 @@
 package io.tideline.server.node;
 
-import io.tideline.server.tls.TestCertificates;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.proto.v1.ListNodesRequest;
@@ -9,6 +8,7 @@ import io.tideline.server.FreePorts;
 import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
+import io.tideline.server.tls.TestCertificates;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -94,10 +94,12 @@ public final class TestCluster implements AutoCloseable {
 
   /** As above, with TLS; the stubs of its nodes call as the administrator. */
   public static TestCluster startSecure(
-      Path directory, int size, TestCertificates certificates, String... settings) throws Exception {
+      Path directory, int size, TestCertificates certificates, String... settings)
+      throws Exception {
     TestCluster cluster = new TestCluster(directory, size, null, settings);
     for (int i = 0; i < size; i++) {
-      cluster.configs.set(i, cluster.config(i).with("tls.directory=" + certificates.node("n" + (i + 1))));
+      cluster.configs.set(
+          i, cluster.config(i).with("tls.directory=" + certificates.node("n" + (i + 1))));
     }
     return started(cluster);
   }

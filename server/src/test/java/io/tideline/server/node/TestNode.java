@@ -1,7 +1,5 @@
 package io.tideline.server.node;
 
-import io.tideline.server.tls.CertifiedKey;
-import io.tideline.server.tls.TestCertificates;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -28,6 +26,8 @@ import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.config.NodeConfig;
+import io.tideline.server.tls.CertifiedKey;
+import io.tideline.server.tls.TestCertificates;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -58,9 +58,13 @@ public final class TestNode implements AutoCloseable {
     this.server = server;
     String address = server.info().address().grpcAddress();
     this.channel =
-        config.tlsDirectory()
+        config
+            .tlsDirectory()
             .map(folder -> folder.resolve("../../accounts/admin"))
-            .map(admin -> TestCertificates.channelBuilder(address, admin.resolve(CertifiedKey.CA_FILE), admin))
+            .map(
+                admin ->
+                    TestCertificates.channelBuilder(
+                        address, admin.resolve(CertifiedKey.CA_FILE), admin))
             .orElseGet(() -> NettyChannelBuilder.forTarget(address).usePlaintext())
             .maxInboundMessageSize(8 << 20)
             .build();
@@ -76,7 +80,8 @@ public final class TestNode implements AutoCloseable {
 
   static TestNode start(NodeConfig config, TestCluster.Machine machine, Recovery recovery)
       throws Exception {
-    return new TestNode(config,
+    return new TestNode(
+        config,
         TidelineServer.start(
             config, machine.clock(), machine.monotonicMillis(), machine.disk(), recovery));
   }

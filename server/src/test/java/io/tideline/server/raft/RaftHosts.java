@@ -1,6 +1,5 @@
 package io.tideline.server.raft;
 
-import io.tideline.server.tls.PeerTransport;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.lsm.EngineState;
@@ -20,6 +19,7 @@ import io.tideline.server.replica.PartitionStatus.Role;
 import io.tideline.server.replica.Proposal;
 import io.tideline.server.replica.RaftGroup;
 import io.tideline.server.replica.Refusal;
+import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;

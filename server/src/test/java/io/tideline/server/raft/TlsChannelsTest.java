@@ -7,12 +7,12 @@ import static org.awaitility.Awaitility.await;
 import com.alipay.remoting.Url;
 import com.alipay.remoting.exception.RemotingException;
 import com.alipay.remoting.rpc.RpcClient;
+import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
-import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
 import com.google.common.net.HostAndPort;
 import com.google.protobuf.Message;
 import io.tideline.proto.v1.ListNodesRequest;
@@ -65,7 +65,11 @@ final class TlsChannelsTest {
         assertThatThrownBy(() -> send(links, client, longer)).hasStackTraceContaining("closed");
 
         assertThat(term(links, client)).isEqualTo(term);
-        assertThat(node.admin().listNodes(ListNodesRequest.getDefaultInstance()).getNodes(0).getWarningsList())
+        assertThat(
+                node.admin()
+                    .listNodes(ListNodesRequest.getDefaultInstance())
+                    .getNodes(0)
+                    .getWarningsList())
             .singleElement()
             .asString()
             .contains("the certificate of node n2 that claims to be from n22");

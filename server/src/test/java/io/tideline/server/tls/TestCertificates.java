@@ -37,7 +37,8 @@ public final class TestCertificates {
   public TestCertificates(Path root, String clusterId) throws Exception {
     this.root = root;
     // Old enough to have signed a certificate that has expired.
-    this.folder = CertificateFolder.create(root, clusterId, Instant.now().minus(Duration.ofDays(9)));
+    this.folder =
+        CertificateFolder.create(root, clusterId, Instant.now().minus(Duration.ofDays(9)));
     account(CertificateFolder.ADMIN);
   }
 

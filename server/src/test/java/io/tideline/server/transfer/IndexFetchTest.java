@@ -1,6 +1,5 @@
 package io.tideline.server.transfer;
 
-import io.tideline.server.tls.PeerTransport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,6 +9,7 @@ import io.grpc.StatusException;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.proto.internal.v1.SnapshotIndexFile;
 import io.tideline.server.search.index.IndexFiles;
+import io.tideline.server.tls.PeerTransport;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;

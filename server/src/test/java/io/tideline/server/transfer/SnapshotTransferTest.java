@@ -1,6 +1,5 @@
 package io.tideline.server.transfer;
 
-import io.tideline.server.tls.PeerTransport;
 import static io.tideline.server.transfer.TransferFixture.LIMITS;
 import static io.tideline.server.transfer.TransferFixture.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -21,6 +20,7 @@ import io.tideline.lsm.fs.StorageFile;
 import io.tideline.lsm.testing.DelegatingFileSystem;
 import io.tideline.lsm.testing.FaultFileSystem;
 import io.tideline.lsm.testing.FaultRule;
+import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

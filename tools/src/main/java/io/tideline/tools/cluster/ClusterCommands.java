@@ -117,6 +117,10 @@ public final class ClusterCommands {
       for (Diagnosis.Problem problem : problems) {
         text.append("\n- ").append(problem.what()).append("\n  ").append(problem.advice());
       }
+      if (connection.isPlainText() && nodes.stream().anyMatch(Diagnosis::isOnNetwork)) {
+        json.put("open_to_network", true);
+        text.append("\nOPEN: whoever reaches the nodes may do everything; see docs/security.md.");
+      }
       output.done(text.toString(), json);
     }
   }

@@ -62,6 +62,11 @@ final class Diagnosis {
     return problems.stream().map(Problem::state).max(Enum::compareTo).orElse(State.HEALTHY);
   }
 
+  /** Whether a node is at an address that other machines can reach. */
+  static boolean isOnNetwork(NodeInfo node) {
+    return !node.grpcAddress().matches("(127\\.[0-9.]+|localhost|\\[::1]):[0-9]+");
+  }
+
   private static Problem down(NodeInfo node) {
     return new Problem(
         State.DEGRADED,

@@ -261,9 +261,8 @@ public final class NodeCommands {
           .put("free_bytes", disk.freeBytes());
     }
 
-    private static void askItself(NodeInfo node, ObjectNode json, Output output) {
-      try (TidelineClient itself =
-          TidelineClient.builder().addresses(node.grpcAddress()).deadline(ASK).build()) {
+    private void askItself(NodeInfo node, ObjectNode json, Output output) {
+      try (TidelineClient itself = connection.builder(node.grpcAddress()).deadline(ASK).build()) {
         NodeStatus status = itself.admin().nodeStatus();
         json.put("version", status.version())
             .put("start_time_ms", status.startTime().toEpochMilli())

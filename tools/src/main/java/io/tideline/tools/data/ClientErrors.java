@@ -45,7 +45,7 @@ public final class ClientErrors {
     return switch (refused.code()) {
       case UNAVAILABLE ->
           "Is a node running there? Start one with 'tideline dev', or name another with"
-              + " --endpoint.";
+              + " --endpoint. A node with TLS needs --certs or --ca, an open one neither.";
       case DEADLINE_EXCEEDED, PARTITION_UNAVAILABLE, SHUTTING_DOWN, NOT_LEADER, STALE_EPOCH ->
           "Try again in a moment, with a longer --timeout; 'tideline doctor' looks for causes.";
       case STORE_NOT_FOUND -> "See which stores there are: 'tideline store list'.";

@@ -7,10 +7,11 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** {@code --endpoint} and {@code --timeout}, for commands that talk to a node. */
+/** {@code --endpoint}, {@code --timeout} and those of TLS, for commands that talk to a node. */
 public final class ConnectionOptions {
   @Option(
       names = {"-e", "--endpoint"},
@@ -31,9 +32,21 @@ public final class ConnectionOptions {
           "How long one call may take, retries included (default: 10s). If it is given, a node that is not there yet is waited for.")
   private @Nullable Duration timeout;
 
+  @Mixin private TlsFlags tls;
+
+  /** For other nodes than those that are named, with the same credentials. */
+  public TidelineClientBuilder builder(String... addresses) {
+    return tls.applyTo(TidelineClient.builder().addresses(addresses));
+  }
+
+  /** Whether calls go in plain text, which only open nodes take. */
+  public boolean isPlainText() {
+    return !tls.isGiven();
+  }
+
   /** A client; the caller closes it. */
   public TidelineClient connect() {
-    TidelineClientBuilder client = TidelineClient.builder().addresses(endpoints);
+    TidelineClientBuilder client = builder(endpoints);
     if (timeout != null) {
       return client.deadline(timeout).build();
     }

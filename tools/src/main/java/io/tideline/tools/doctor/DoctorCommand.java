@@ -1,16 +1,24 @@
 package io.tideline.tools.doctor;
 
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineClientBuilder;
+import io.tideline.client.TlsOptions;
 import io.tideline.server.config.ConfigException;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.DataDisk;
 import io.tideline.server.config.MemoryPlan;
 import io.tideline.server.config.NodeConfig;
+import io.tideline.server.node.SecuritySetup;
+import io.tideline.server.node.StartException;
+import io.tideline.server.tls.Certificates;
+import io.tideline.server.tls.NodeMaterial;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.OutputOptions;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.data.ConnectionOptions;
+import io.tideline.tools.data.TlsFlags;
 import io.tideline.tools.node.DevDirectory;
 import io.tideline.tools.node.ServerCommand;
 import java.io.IOException;
@@ -21,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -32,8 +41,8 @@ import picocli.CommandLine.Option;
     description = "Check this machine and a node's data, and say how to solve problems.",
     footer = {
       "",
-      "Checks Java, configuration, data directory (access, space, file system, lock, missing",
-      "parts), memory, open files, clock, ports, and whether a node answers. If no node runs on",
+      "Checks Java, configuration, certificates, data directory (access, space, file system, lock,",
+      "missing parts), memory, open files, clock, ports, and whether a node answers. If none runs on",
       "the data, it also verifies every checksum. Each finding is OK, WARN or FAIL with advice;",
       "exit code 1 if any is FAIL. A port used by the node of this data directory is OK; one used",
       "by another is FAIL.",
@@ -86,6 +95,8 @@ public final class DoctorCommand implements Callable<Integer> {
       description =
           "Nodes that should answer, with commas (default: the one on the configured gRPC port).")
   private List<String> endpoints = new ArrayList<>();
+
+  @Mixin private TlsFlags tls;
 
   @Option(names = "--quick", description = "Do not verify the files of the data directory.")
   private boolean quick;
@@ -150,6 +161,7 @@ public final class DoctorCommand implements Callable<Integer> {
     checks.add(
         new JavaCheck(machine.javaFeature(), machine.javaDescription(), machine.jvmOptions()));
     checks.add(configCheck);
+    checks.add(new SecurityCheck(effective, context.wallClock()));
     long reserveBytes = effective.number(ConfigKey.DISK_RESERVE_BYTES);
     checks.add(new DirectoryCheck(directory, reserveBytes));
     for (Path disk : disks(effective)) {
@@ -196,15 +208,23 @@ public final class DoctorCommand implements Callable<Integer> {
     int grpcPort = effective.count(ConfigKey.GRPC_PORT);
     InetSocketAddress bound = new InetSocketAddress(effective.text(ConfigKey.BIND_ADDRESS), 0);
     boolean anyAddress = bound.isUnresolved() || bound.getAddress().isAnyLocalAddress();
-    String host = anyAddress ? "localhost" : bound.getHostString();
+    Optional<NodeMaterial> material = material(effective);
+    String host = anyAddress ? "localhost" : certified(bound, material);
+    Function<String, TidelineClientBuilder> clients =
+        endpoint -> {
+          TidelineClientBuilder client = TidelineClient.builder().addresses(endpoint);
+          return material.isEmpty() || tls.isGiven()
+              ? tls.applyTo(client)
+              : client.tls(TlsOptions.folder(effective.tlsDirectory().orElseThrow()));
+        };
     String local = host + ":" + grpcPort;
-    PortOwners owners = new PortOwners(directory, effective.clusterId(), host, grpcPort);
+    PortOwners owners = new PortOwners(directory, effective.clusterId(), host, grpcPort, clients);
     List<Check> checks = new ArrayList<>();
     for (String endpoint : endpoints) {
-      checks.add(new EndpointCheck(endpoint, true, context.wallClock()));
+      checks.add(new EndpointCheck(endpoint, true, context.wallClock(), clients));
     }
     if (endpoints.isEmpty() && grpcPort != 0) {
-      checks.add(new EndpointCheck(local, false, context.wallClock()));
+      checks.add(new EndpointCheck(local, false, context.wallClock(), clients));
     }
     // Who names no node, and has none here, may well mean the one that runs.
     boolean mayBeMeant = isNothingNamed() && isUnused(directory);
@@ -212,6 +232,23 @@ public final class DoctorCommand implements Callable<Integer> {
     checks.add(portCheck("Raft", ConfigKey.RAFT_PORT, effective, owners, mayBeMeant));
     checks.add(portCheck("HTTP", ConfigKey.HTTP_PORT, effective, owners, mayBeMeant));
     return checks;
+  }
+
+  private Optional<NodeMaterial> material(NodeConfig effective) {
+    try {
+      return SecuritySetup.check(effective, context.wallClock().instant());
+    } catch (ConfigException | StartException wrong) {
+      return Optional.empty(); // Told by the check of security.
+    }
+  }
+
+  /** A node with TLS is called by a name that its certificate has. */
+  private static String certified(InetSocketAddress bound, Optional<NodeMaterial> material) {
+    return material.stream()
+        .flatMap(own -> Certificates.hosts(own.own().certificate()).stream())
+        .filter(host -> new InetSocketAddress(host, 0).equals(bound))
+        .findFirst()
+        .orElse(bound.getHostString());
   }
 
   private static Check portCheck(

@@ -3,6 +3,7 @@ package io.tideline.tools.doctor;
 import io.tideline.client.AdminClient;
 import io.tideline.client.NodeStatus;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineClientBuilder;
 import io.tideline.client.TidelineException;
 import io.tideline.server.host.ReplicaHost;
 import io.tideline.tools.cli.Humans;
@@ -11,6 +12,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Whether a node answers at an endpoint, and who it is.
@@ -18,8 +20,14 @@ import java.util.Optional;
  * @param endpoint "host:port"
  * @param required whether it is a failure if none does
  * @param wallClock the time of day
+ * @param clients begins one for an endpoint, with TLS if that is needed
  */
-record EndpointCheck(String endpoint, boolean required, InstantSource wallClock) implements Check {
+record EndpointCheck(
+    String endpoint,
+    boolean required,
+    InstantSource wallClock,
+    Function<String, TidelineClientBuilder> clients)
+    implements Check {
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
   @Override
@@ -29,8 +37,7 @@ record EndpointCheck(String endpoint, boolean required, InstantSource wallClock)
 
   @Override
   public List<Finding> run() {
-    try (TidelineClient client =
-        TidelineClient.builder().addresses(endpoint).deadline(PATIENCE).build()) {
+    try (TidelineClient client = clients.apply(endpoint).deadline(PATIENCE).build()) {
       NodeStatus status = client.admin().nodeStatus();
       Duration up = Duration.between(status.startTime(), wallClock.instant());
       List<Finding> findings = new ArrayList<>();

@@ -3,6 +3,7 @@ package io.tideline.tools.doctor;
 import io.tideline.client.NodeInfo;
 import io.tideline.client.NodeStatus;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineClientBuilder;
 import io.tideline.client.TidelineException;
 import io.tideline.server.config.ConfigKey;
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -49,14 +51,22 @@ final class PortOwners {
   private final Optional<String> clusterId;
   private final String host;
   private final int grpcPort;
+  private final Function<String, TidelineClientBuilder> clients;
 
   /**
    * @param directory the data directory the configuration names
    * @param clusterId the cluster it names, if it does
    * @param host where its ports are asked
    * @param grpcPort its port for clients
+   * @param clients as in {@link EndpointCheck}
    */
-  PortOwners(Path directory, Optional<String> clusterId, String host, int grpcPort) {
+  PortOwners(
+      Path directory,
+      Optional<String> clusterId,
+      String host,
+      int grpcPort,
+      Function<String, TidelineClientBuilder> clients) {
+    this.clients = clients;
     this.directory = directory;
     this.clusterId = clusterId;
     this.host = host;
@@ -115,8 +125,7 @@ final class PortOwners {
   }
 
   private Optional<Answer> nodeAt(int port) {
-    try (TidelineClient client =
-        TidelineClient.builder().addresses(host + ":" + port).deadline(PATIENCE).build()) {
+    try (TidelineClient client = clients.apply(host + ":" + port).deadline(PATIENCE).build()) {
       return Optional.of(new Answer(port, client.admin().nodeStatus(), client.admin().nodes()));
     } catch (TidelineException noNode) {
       // Whatever listens there does not speak our protocol, or not in time.

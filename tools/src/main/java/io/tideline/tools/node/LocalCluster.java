@@ -164,7 +164,8 @@ public final class LocalCluster implements AutoCloseable {
                   .collect(Collectors.joining(",")));
     }
     all.add("network.bind_address=" + hosts.addresses().get(node));
-    all.add("security.mode=open"); // Other addresses than loopback are those of a private network here.
+    all.add(
+        "security.mode=open"); // Other addresses than loopback are those of a private network here.
     all.add("grpc.port=" + ports.get(node).grpc());
     all.add("raft.port=" + ports.get(node).raft());
     all.add("http.port=" + ports.get(node).http());

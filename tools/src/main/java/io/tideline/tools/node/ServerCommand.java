@@ -4,6 +4,7 @@ import io.tideline.server.config.ConfigException;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.Recovery;
 import io.tideline.server.node.ServerMain;
+import io.tideline.tools.certs.Issuing;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
@@ -78,6 +79,14 @@ public final class ServerCommand implements Callable<Integer> {
   private List<String> settings = new ArrayList<>();
 
   @Option(
+      names = "--own-certs",
+      paramLabel = "DIR",
+      description =
+          "For a node on its own without tls.directory: use the certificates in this folder, and"
+              + " make them if it has none. Does nothing with security.mode: open.")
+  private @Nullable Path ownCertificates;
+
+  @Option(
       names = "--rejoin",
       description = "If data is damaged or gone, set the rest aside and copy the other members'.")
   private boolean rejoin;
@@ -111,6 +120,9 @@ public final class ServerCommand implements Callable<Integer> {
     }
     all.addAll(settings);
     NodeConfig configuration = configuration(context, file, data, all);
+    if (ownCertificates != null) {
+      configuration = Issuing.withOwn(configuration, ownCertificates, context);
+    }
     if (parent != null) {
       stopWith(parent);
     }

@@ -7,6 +7,8 @@ import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.tideline.client.NodeStatus;
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineClientBuilder;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.GetNodeStatusRequest;
@@ -233,7 +235,8 @@ class ChecksTest {
   }
 
   private PortCheck raftPort(int port) {
-    PortOwners owners = new PortOwners(directory, Optional.empty(), "localhost", port);
+    PortOwners owners =
+        new PortOwners(directory, Optional.empty(), "localhost", port, ChecksTest::plain);
     InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
     return new PortCheck("Raft", ConfigKey.RAFT_PORT, address, owners, false);
   }
@@ -268,13 +271,16 @@ class ChecksTest {
   void silentEndpointFailsOnlyIfOneWasNamed() {
     InstantSource clock = InstantSource.fixed(NOW);
 
-    assertThat(severity(new EndpointCheck("localhost:1", true, clock))).isEqualTo(Severity.FAIL);
-    assertThat(severity(new EndpointCheck("localhost:1", false, clock))).isEqualTo(Severity.OK);
+    assertThat(severity(new EndpointCheck("localhost:1", true, clock, ChecksTest::plain)))
+        .isEqualTo(Severity.FAIL);
+    assertThat(severity(new EndpointCheck("localhost:1", false, clock, ChecksTest::plain)))
+        .isEqualTo(Severity.OK);
   }
 
   @Test
   void nodeWithDamageFailsThoughItAnswers() {
-    EndpointCheck check = new EndpointCheck("localhost:1", true, InstantSource.fixed(NOW));
+    EndpointCheck check =
+        new EndpointCheck("localhost:1", true, InstantSource.fixed(NOW), ChecksTest::plain);
 
     assertThat(check.unsound(status(0, 0))).isEmpty();
     assertThat(check.unsound(status(1, 0)).orElseThrow().severity()).isEqualTo(Severity.FAIL);
@@ -297,7 +303,8 @@ class ChecksTest {
     try {
       String endpoint = "127.0.0.1:" + node.getPort();
 
-      assertThat(new EndpointCheck(endpoint, true, InstantSource.fixed(NOW)).run())
+      assertThat(
+              new EndpointCheck(endpoint, true, InstantSource.fixed(NOW), ChecksTest::plain).run())
           .extracting(Finding::severity)
           .containsExactly(Severity.OK, Severity.FAIL, Severity.WARN);
     } finally {
@@ -349,5 +356,9 @@ class ChecksTest {
   private static Severity severity(Check check) {
     assertThat(check.name()).isNotBlank();
     return check.run().getFirst().severity();
+  }
+
+  private static TidelineClientBuilder plain(String endpoint) {
+    return TidelineClient.builder().addresses(endpoint);
   }
 }

@@ -1,0 +1,53 @@
+package io.tideline.tools.doctor;
+
+import io.tideline.server.config.ConfigException;
+import io.tideline.server.config.ConfigKey;
+import io.tideline.server.config.NodeConfig;
+import io.tideline.server.node.SecuritySetup;
+import io.tideline.server.node.StartException;
+import io.tideline.server.tls.NodeMaterial;
+import io.tideline.server.tls.NodeTls;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+
+/** Whom a node would let in, and whether its certificates are in order. */
+record SecurityCheck(NodeConfig config, InstantSource wallClock) implements Check {
+
+  @Override
+  public String name() {
+    return "security";
+  }
+
+  @Override
+  public List<Finding> run() {
+    Instant now = wallClock.instant();
+    try {
+      Optional<NodeMaterial> material = SecuritySetup.check(config, now);
+      return List.of(material.isPresent() ? secured(material.get(), now) : open());
+    } catch (ConfigException | StartException wrong) {
+      return List.of(
+          Finding.fail(
+              name(),
+              String.valueOf(wrong.getMessage()),
+              "The node cannot start; docs/security.md has more."));
+    }
+  }
+
+  private Finding open() throws StartException {
+    return SecuritySetup.isOnNetwork(config)
+        ? Finding.warn(
+            name(),
+            "open: whoever reaches " + config.text(ConfigKey.BIND_ADDRESS) + " may do everything",
+            "Close it with 'tideline certs create' and tls.directory; see docs/security.md.")
+        : Finding.ok(name(), "open, but only to this machine");
+  }
+
+  private Finding secured(NodeMaterial material, Instant now) {
+    String message = "TLS as " + material.identity() + ", valid until " + material.end();
+    return material.end().isBefore(now.plus(NodeTls.EXPIRY_TOLD))
+        ? Finding.warn(name(), message, "Run 'tideline certs renew', and copy the folder here.")
+        : Finding.ok(name(), message);
+  }
+}

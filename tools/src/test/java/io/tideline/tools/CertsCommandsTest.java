@@ -1,0 +1,226 @@
+package io.tideline.tools;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineClientBuilder;
+import io.tideline.client.TidelineException;
+import io.tideline.client.TlsOptions;
+import io.tideline.server.config.NodeConfig;
+import io.tideline.server.node.TidelineServer;
+import io.tideline.server.tls.CertificateAuthority;
+import io.tideline.server.tls.CertificateFolder;
+import io.tideline.tools.certs.Issuing;
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.ToolContext;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code tideline certs}, and commands and the Java client against a node with what it makes. */
+class CertsCommandsTest {
+
+  @TempDir Path directory;
+
+  private Path certs;
+  private Path admin;
+
+  @BeforeEach
+  void name() {
+    certs = directory.resolve("certs");
+    admin = certs.resolve("accounts/admin");
+  }
+
+  @Test
+  void theNodesOfAConfigurationGetTheirHostsAndKeepThem() throws Exception {
+    String id = "00000000-0000-4000-8000-000000000001";
+    Path file = directory.resolve("tideline.yaml");
+    Files.writeString(
+        file,
+        "cluster:\n  id: %s\n  members: node-1=10.0.0.1:7421/7420, b=db2.test:7421/7420\n"
+            .formatted(id));
+    certs(ExitCode.OK, "create --host all.test --config " + file);
+    certs(ExitCode.OK, "add node c --host fd00::3");
+    certs(ExitCode.OK, "add account billing --valid 20d");
+    assertThat(certs(ExitCode.FAILED, "show")).contains("billing/tls.crt is valid only until");
+
+    String key = Files.readString(certs.resolve("nodes/b/tls.key"));
+    certs(ExitCode.OK, "renew billing node-1 --host 10.0.0.9");
+    assertThat(certs.resolve("nodes/b/tls.key")).hasContent(key);
+    String loopback = "\"localhost\",\"127.0.0.1\",\"::1\"";
+    assertThat(certs(ExitCode.OK, "show -o json").lines())
+        .satisfiesExactly(
+            ca -> assertThat(ca).contains("\"holder\":\"Tideline CA "),
+            b -> assertThat(b).contains("node b", id, "[\"db2.test\",\"all.test\"," + loopback),
+            c -> assertThat(c).contains("node c", "[\"fd00::3\"," + loopback + "]"),
+            first -> assertThat(first).contains("\"all.test\"," + loopback + ",\"10.0.0.9\"]"),
+            account -> assertThat(account).contains("account admin", "\"hosts\":[]"),
+            account -> assertThat(account).contains("account billing", "\"hosts\":[]"));
+  }
+
+  @Test
+  void mistakesChangeNothing() throws Exception {
+    for (String nodes :
+        List.of("a", "a=h a=h", "a=h ../b=h", "a=h b=no_host", "a=h --cluster-id 7")) {
+      certs(ExitCode.USAGE, "create " + nodes);
+    }
+    assertThat(certs(ExitCode.CONFIG, "renew")).contains("ca.crt does not exist");
+    assertThat(certs).doesNotExist();
+
+    certs(ExitCode.OK, "create a=h");
+    String key = Files.readString(certs.resolve("ca.key"));
+    assertThat(certs(ExitCode.CONFIG, "create b=h")).contains("has a CA already");
+    assertThat(certs(ExitCode.USAGE, "add account admin")).contains("certs renew admin");
+    assertThat(certs(ExitCode.USAGE, "add account ../../x")).contains("must match");
+    assertThat(certs(ExitCode.USAGE, "add node b")).contains("needs --host");
+    assertThat(certs(ExitCode.USAGE, "renew b")).contains("only of [a, admin]");
+    assertThat(certs(ExitCode.USAGE, "renew --new-ca a")).contains("a step of its own");
+    assertThat(certs.resolve("ca.key")).hasContent(key);
+  }
+
+  @Test
+  void commandsCallANodeThatHasMadeItsOwnCertificates() throws Exception {
+    assertThat(
+            Issuing.withOwn(
+                    config(0).with("security.mode=open"), certs, context(new StringWriter()))
+                .tlsDirectory())
+        .isEmpty();
+    assertThat(certs).doesNotExist();
+
+    StringWriter told = new StringWriter();
+    NodeConfig config = Issuing.withOwn(config(0), certs, context(told));
+    assertThat(told.toString()).contains("--certs and a copy of " + admin);
+    try (TidelineServer server = TidelineServer.start(config)) {
+      String address = server.info().address().grpcAddress();
+      String at = " --endpoint " + address;
+      run(ExitCode.OK, "store create inbox --id user --certs " + admin + at);
+      assertThat(run(ExitCode.OK, "node show node-1 --certs " + admin + at))
+          .doesNotContain("does not answer");
+      assertThat(run(ExitCode.OK, "cluster health --certs " + admin + at)).doesNotContain("OPEN");
+
+      String brief = at + " --timeout 1s";
+      assertThat(run(ExitCode.UNAVAILABLE, "store list" + brief)).contains("needs --certs");
+      assertThat(run(ExitCode.UNAVAILABLE, "store list --ca system --certs " + admin + brief))
+          .contains("TLS: the node's certificate");
+      assertThat(run(ExitCode.NO_INPUT, "store list --certs " + directory + at))
+          .contains("ca.crt does not exist");
+
+      String doctor = "doctor --quick --set tls.directory=" + certs.resolve("nodes/node-1");
+      assertThat(run(null, doctor + " --data " + config.dataDirectory() + at))
+          .contains("TLS as node node-1, valid until", "answers at " + address + "; up for");
+    }
+  }
+
+  @Test
+  void s6AClientGoesOnWithTheFilesOfANewCa() throws Exception {
+    certs(ExitCode.OK, "create node-1=localhost");
+    String own = "tls.directory=" + certs.resolve("nodes/node-1");
+    TidelineServer server = TidelineServer.start(config(0).with(own));
+    int port = Integer.parseInt(server.info().address().grpcAddress().replaceFirst(".*:", ""));
+    // The first has no certificate for its host name; each is checked against its own.
+    try (TidelineClient client = client("unknown.invalid:1", "localhost:" + port).build()) {
+      assertThat(client.admin().nodeStatus().nodeId()).isEqualTo("node-1");
+      server.stop();
+
+      certs(ExitCode.OK, "renew --new-ca");
+      assertThat(certs(ExitCode.CONFIG, "renew --drop-old-ca")).contains("signed by the old CA");
+      certs(ExitCode.OK, "renew");
+      certs(ExitCode.OK, "renew --drop-old-ca");
+      server = TidelineServer.start(config(port).with(own));
+      assertThat(client.admin().nodeStatus().nodeId()).isEqualTo("node-1");
+    } finally {
+      server.stop();
+    }
+  }
+
+  @Test
+  void aNodeMustHaveACertificateForTheHostThatIsCalled() throws Exception {
+    Instant now = Instant.now();
+    Duration life = CertificateAuthority.CERTIFICATE_LIFE;
+    CertificateFolder folder = CertificateFolder.create(certs, UUID.randomUUID().toString(), now);
+    folder.issue(folder.account("admin"), List.of(), now, life);
+    Path own = folder.issue(folder.node("node-1"), List.of("db1.test"), now, life).folder();
+    try (TidelineServer server = TidelineServer.start(config(0).with("tls.directory=" + own));
+        TidelineClient client =
+            client(server.info().address().grpcAddress()).deadline(Duration.ofSeconds(2)).build()) {
+      assertThatThrownBy(() -> client.admin().nodeStatus())
+          .isInstanceOf(TidelineException.class)
+          .hasMessageContaining("No subject alternative names matching IP address 127.0.0.1");
+    }
+  }
+
+  @Test
+  void s1DoctorKnowsThatTheNodeWouldNotStart() {
+    String doctor =
+        "doctor --quick -o json --set grpc.port=0 --set raft.port=0 --set http.port=0 --data "
+            + directory
+            + " --set network.bind_address=10.9.8.7";
+    assertThat(run(ExitCode.FAILED, doctor).lines())
+        .anySatisfy(line -> assertThat(line).contains("\"security\"", "FAIL", "certs create"));
+    assertThat(run(null, doctor + " --set security.mode=open").lines())
+        .anySatisfy(line -> assertThat(line).contains("\"security\"", "WARN", "10.9.8.7"));
+  }
+
+  private TidelineClientBuilder client(String... addresses) {
+    return TidelineClient.builder().addresses(addresses).tls(TlsOptions.folder(admin));
+  }
+
+  private NodeConfig config(int port) throws Exception {
+    return NodeConfig.defaults()
+        .with(
+            "node.data_directory=" + directory.resolve("data"),
+            "grpc.port=" + port,
+            "raft.port=0",
+            "http.port=0",
+            "log.segment_bytes=1MiB",
+            "memory.off_heap_bytes=128MiB");
+  }
+
+  private String certs(int exitCode, String line) {
+    return run(exitCode, "certs " + line + " --dir " + certs);
+  }
+
+  /**
+   * Both streams.
+   *
+   * @param exitCode null if it depends on the machine
+   */
+  private static String run(Integer exitCode, String line) {
+    StringWriter text = new StringWriter();
+    List<String> words = List.of(line.split(" "));
+    int ended =
+        Main.commandLine(context(text), List.of(), words).execute(words.toArray(String[]::new));
+    if (exitCode != null) {
+      assertThat(ended).as("%s: %s", line, text).isEqualTo(exitCode);
+    }
+    return text.toString();
+  }
+
+  /** With the real time, by which certificates are checked. */
+  private static ToolContext context(StringWriter text) {
+    PrintWriter both = new PrintWriter(text, true);
+    return new ToolContext(
+        InputStream.nullInputStream(),
+        OutputStream.nullOutputStream(),
+        both,
+        both,
+        false,
+        100,
+        Map.of(),
+        InstantSource.system(),
+        System::nanoTime);
+  }
+}

@@ -101,7 +101,10 @@ record Failure(
 
   /** A call that waited for a connection until its deadline. */
   Failure asUnreachable(String server) {
-    String told = "no connection to " + server + " in time; is the server running? " + message;
+    String told =
+        TlsFaults.in(message)
+            .map(fault -> "no connection to " + server + " by TLS: " + fault)
+            .orElse("no connection to " + server + " in time; is the server running? " + message);
     return new Failure(
         ErrorCode.UNAVAILABLE,
         status,

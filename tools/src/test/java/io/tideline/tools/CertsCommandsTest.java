@@ -111,10 +111,16 @@ class CertsCommandsTest {
           .doesNotContain("does not answer");
       assertThat(run(ExitCode.OK, "cluster health --certs " + admin + at)).doesNotContain("OPEN");
 
-      String brief = at + " --timeout 1s";
+      String brief = at + " --timeout 2s";
       assertThat(run(ExitCode.UNAVAILABLE, "store list" + brief)).contains("needs --certs");
       assertThat(run(ExitCode.UNAVAILABLE, "store list --ca system --certs " + admin + brief))
-          .contains("TLS: the node's certificate");
+          .contains("by TLS: the node's certificate is not signed by a CA that is trusted here");
+      Path other = directory.resolve("other");
+      run(ExitCode.OK, "certs create a=h --dir " + other);
+      String foreign =
+          " --certs " + other.resolve("accounts/admin") + " --ca " + certs.resolve("ca.crt");
+      assertThat(run(null, "store list" + foreign + brief))
+          .containsAnyOf("by TLS: ", "UNAUTHENTICATED");
       assertThat(run(ExitCode.NO_INPUT, "store list --certs " + directory + at))
           .contains("ca.crt does not exist");
 

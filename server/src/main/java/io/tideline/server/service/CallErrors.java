@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Tells what serving a call threw as a {@link Failure}, and logs what is this server's doing. */
-final class CallErrors {
+public final class CallErrors {
 
   private static final Logger log = LoggerFactory.getLogger(CallErrors.class);
 
@@ -25,7 +25,7 @@ final class CallErrors {
 
   private CallErrors() {}
 
-  static Failure toFailure(Throwable thrown) {
+  public static Failure toFailure(Throwable thrown) {
     return switch (cause(thrown)) {
       case FailureException failure -> failure.failure();
       case InvalidSearchException invalid ->

@@ -15,12 +15,12 @@ import java.util.Optional;
 /**
  * The one place where failures take gRPC's form: a status code by reason, and one detail message.
  */
-final class ErrorMapper {
+public final class ErrorMapper {
 
   private ErrorMapper() {}
 
   /** The status code that goes with a reason; the pairs are part of the contract. */
-  static Status.Code code(ErrorReason reason) {
+  public static Status.Code code(ErrorReason reason) {
     return switch (reason) {
       case ERROR_REASON_REQUIRED,
           ERROR_REASON_OUT_OF_RANGE,
@@ -84,7 +84,7 @@ final class ErrorMapper {
   }
 
   /** The failure of a whole call. */
-  static StatusRuntimeException toStatus(Failure failure) {
+  public static StatusRuntimeException toStatus(Failure failure) {
     return StatusProto.toStatusRuntimeException(
         com.google.rpc.Status.newBuilder()
             .setCode(code(failure.reason()).value())

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param retryAfterMillis 0 if no hint
  * @param partition with NOT_LEADER and STALE_EPOCH, else null
  */
-record Failure(
+public record Failure(
     ErrorReason reason,
     String message,
     String store,
@@ -29,45 +29,45 @@ record Failure(
     long retryAfterMillis,
     @Nullable PartitionDescriptor partition) {
 
-  static Failure of(ErrorReason reason, String message) {
+  public static Failure of(ErrorReason reason, String message) {
     return new Failure(reason, message, "", null, "", "", "", 0, null);
   }
 
-  Failure withStore(String newStore) {
+  public Failure withStore(String newStore) {
     return new Failure(
         reason, message, newStore, timeline, field, value, limit, retryAfterMillis, partition);
   }
 
-  Failure withTimeline(TimelineId newTimeline) {
+  public Failure withTimeline(TimelineId newTimeline) {
     return new Failure(
         reason, message, store, newTimeline, field, value, limit, retryAfterMillis, partition);
   }
 
-  Failure withField(String newField) {
+  public Failure withField(String newField) {
     return new Failure(
         reason, message, store, timeline, newField, value, limit, retryAfterMillis, partition);
   }
 
-  Failure withValue(String newValue) {
+  public Failure withValue(String newValue) {
     return new Failure(
         reason, message, store, timeline, field, newValue, limit, retryAfterMillis, partition);
   }
 
-  Failure withLimit(String newLimit) {
+  public Failure withLimit(String newLimit) {
     return new Failure(
         reason, message, store, timeline, field, value, newLimit, retryAfterMillis, partition);
   }
 
-  Failure withRetryAfterMillis(long millis) {
+  public Failure withRetryAfterMillis(long millis) {
     return new Failure(reason, message, store, timeline, field, value, limit, millis, partition);
   }
 
-  Failure withPartition(PartitionDescriptor descriptor) {
+  public Failure withPartition(PartitionDescriptor descriptor) {
     return new Failure(
         reason, message, store, timeline, field, value, limit, retryAfterMillis, descriptor);
   }
 
-  FailureException toException() {
+  public FailureException toException() {
     return new FailureException(this);
   }
 }

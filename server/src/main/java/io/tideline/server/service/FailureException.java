@@ -4,7 +4,7 @@ package io.tideline.server.service;
  * Carries a {@link Failure} from where it was found to {@link CallRunner}. Without a stack trace:
  * it tells of the request, not of this program, and overload must not be made dearer by it.
  */
-final class FailureException extends RuntimeException {
+public final class FailureException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private final transient Failure failure;
@@ -14,7 +14,7 @@ final class FailureException extends RuntimeException {
     this.failure = failure;
   }
 
-  Failure failure() {
+  public Failure failure() {
     return failure;
   }
 }

@@ -7,12 +7,12 @@ import org.jspecify.annotations.Nullable;
  * items[3].message.fields["text"]}. Built as validators descend; spelled out only when something is
  * wrong.
  */
-final class FieldPath {
+public final class FieldPath {
 
   private static final int NO_INDEX = -1;
 
   /** The request itself. */
-  static final FieldPath ROOT = new FieldPath(null, "", NO_INDEX);
+  public static final FieldPath ROOT = new FieldPath(null, "", NO_INDEX);
 
   /** Longest map key repeated in a path; keys are the caller's and may be as long as they like. */
   private static final int KEY_CHARS_MAX = 64;
@@ -27,19 +27,19 @@ final class FieldPath {
     this.index = index;
   }
 
-  static FieldPath of(String field) {
+  public static FieldPath of(String field) {
     return ROOT.field(field);
   }
 
-  FieldPath field(String name) {
+  public FieldPath field(String name) {
     return new FieldPath(this, name, NO_INDEX);
   }
 
-  FieldPath index(int index) {
+  public FieldPath index(int index) {
     return new FieldPath(this, "", index);
   }
 
-  FieldPath key(String key) {
+  public FieldPath key(String key) {
     return new FieldPath(this, "[\"" + Texts.shorten(key, KEY_CHARS_MAX) + "\"]", NO_INDEX);
   }
 

@@ -115,7 +115,7 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
   }
 
   /** The answer to a request of more than {@link Limits#REQUEST_BYTES_MAX}. */
-  static Failure tooLarge() {
+  public static Failure tooLarge() {
     return Failure.of(
             ERROR_REASON_TOO_LARGE,
             "the request has more than "

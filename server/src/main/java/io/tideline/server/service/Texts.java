@@ -3,7 +3,7 @@ package io.tideline.server.service;
 import com.google.protobuf.ProtocolMessageEnum;
 
 /** Texts for error messages. */
-final class Texts {
+public final class Texts {
 
   private static final String ELLIPSIS = "…";
 
@@ -19,7 +19,7 @@ final class Texts {
    * The text without control characters, cut to {@code charsMax} characters; never through the
    * middle of a surrogate pair.
    */
-  static String shorten(String text, int charsMax) {
+  public static String shorten(String text, int charsMax) {
     String cut = text;
     if (text.length() > charsMax) {
       int end = charsMax - ELLIPSIS.length();

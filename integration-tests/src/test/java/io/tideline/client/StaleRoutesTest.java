@@ -42,7 +42,8 @@ final class StaleRoutesTest {
   private static final TimelineKey TIMELINE = TimelineKey.of("im", "z");
 
   private static final Pattern QUESTIONS =
-      Pattern.compile("tideline_rpc_seconds_count\\{.*StoreService/DescribeStore.*} ([0-9.]+)");
+      Pattern.compile(
+          "tideline_rpc_duration_seconds_count\\{.*StoreService/DescribeStore.*} ([0-9.]+)");
 
   @TempDir private Path directory;
 

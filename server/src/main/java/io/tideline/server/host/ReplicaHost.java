@@ -522,15 +522,10 @@ public final class ReplicaHost implements AutoCloseable {
         "Bytes of the log that cannot be deleted because of one partition",
         "bytes",
         this::logBytesHeld);
-    metrics.gauge(
-        "tideline.log.syncs",
-        "Forces of log segments since the start",
-        "",
-        () -> logStats().syncs());
-    metrics.gauge(
-        "tideline.log.written",
-        "Bytes written to log segments since the start",
-        "bytes",
+    metrics.counter("tideline.log.syncs", "Forces of log segments", () -> logStats().syncs());
+    metrics.counter(
+        "tideline.log.written.bytes",
+        "Bytes written to log segments",
         () -> logStats().writtenBytes());
     metrics.gauge(
         "tideline.log.replayed", "Log entries applied again at start", "", this::replayedEntries);

@@ -87,25 +87,41 @@ public final class NodeMetrics implements AutoCloseable {
     gauge(
         "tideline.compaction.rate.limit",
         "Bytes a second that compactions may write, 0 for no limit",
-        "bytes",
+        "bytes.per.second",
         resources::compactionBytesPerSecond);
-    counter(
-        "tideline.compaction.waits.ms",
-        "Milliseconds the limit delayed compactions",
-        resources::compactionWaitMillis);
+    FunctionCounter.builder(
+            "tideline.compaction.wait", resources, all -> seconds(all.compactionWaitMillis()))
+        .description("Time by which the limit delayed compactions")
+        .baseUnit("seconds")
+        .register(registry);
     gauge(
         "tideline.scrub.rate.limit",
         "Bytes a second that verifying files may read, 0 for no limit",
-        "bytes",
+        "bytes.per.second",
         resources::backgroundReadBytesPerSecond);
-    gauge(
-        "tideline.scrub.period.ms",
-        "Milliseconds from one verification of all files to the next, 0 for never",
-        "",
-        resources::scrubPeriodMillis);
+    Gauge.builder("tideline.scrub.period", resources, all -> seconds(all.scrubPeriodMillis()))
+        .description("Time from one verification of all files to the next, 0 for never")
+        .baseUnit("seconds")
+        .register(registry);
   }
 
-  /** A number that only rises. */
+  private static double seconds(long millis) {
+    return millis / 1_000.0;
+  }
+
+  /** Tells the program's version as a label, to be joined with other series. */
+  public void tellVersion(String version) {
+    Gauge.builder("tideline.build.info", () -> 1)
+        .description("Always 1; the label is the version of the program")
+        .tag("version", version)
+        .register(registry);
+  }
+
+  /**
+   * A number that only rises.
+   *
+   * @param name with its unit, if it has one; "_total" is added
+   */
   public void counter(String name, String description, LongSupplier value) {
     counted.add(value);
     FunctionCounter.builder(name, value, LongSupplier::getAsLong)
@@ -116,7 +132,7 @@ public final class NodeMetrics implements AutoCloseable {
   /**
    * A number that goes up and down.
    *
-   * @param unit empty for a count
+   * @param unit a base unit, "bytes" or "seconds"; empty for a count
    */
   public void gauge(String name, String description, String unit, LongSupplier value) {
     Gauge.builder(name, value, LongSupplier::getAsLong)

@@ -3,8 +3,10 @@ package io.tideline.server.metrics;
 import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.LongStream;
 
 /**
  * Counts and times of calls by method and status code.
@@ -12,6 +14,15 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>Threading: safe for many threads.
  */
 public final class RpcMetrics {
+
+  /**
+   * Upper bounds, from a read in memory to an election or two. Buckets, because quantiles cannot be
+   * added up over nodes; few, because each is a series for every method and status code.
+   */
+  private static final Duration[] BUCKETS =
+      LongStream.of(1, 2, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 10_000)
+          .mapToObj(Duration::ofMillis)
+          .toArray(Duration[]::new);
 
   private final MeterRegistry registry;
 
@@ -73,11 +84,11 @@ public final class RpcMetrics {
   }
 
   private Timer newTimer(String method, String code) {
-    return Timer.builder("tideline.rpc")
+    return Timer.builder("tideline.rpc.duration")
         .description("Calls by method and status code, from arrival to the answer")
         .tag("method", method)
         .tag("code", code)
-        .publishPercentiles(0.5, 0.99)
+        .serviceLevelObjectives(BUCKETS)
         .register(registry);
   }
 }

@@ -202,6 +202,7 @@ public final class TidelineServer implements AutoCloseable {
     PeerTransport transport = new PeerTransport(tls);
     NodeMetrics metrics = opened("metrics", new NodeMetrics());
     tls.ifPresent(it -> it.bindTo(metrics));
+    metrics.tellVersion(Machine.version());
     HttpEndpoint http = openHttp(metrics);
     InetSocketAddress grpcAddress = bindAddress(ConfigKey.GRPC_PORT);
     if (grpcAddress.getPort() != 0) {

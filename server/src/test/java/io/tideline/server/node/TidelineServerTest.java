@@ -130,7 +130,8 @@ final class TidelineServerTest {
       assertThat(get(http + "/health/ready").statusCode()).isEqualTo(200);
       assertThat(get(http + "/").statusCode()).isEqualTo(404);
       assertThat(get(http + "/metrics").body())
-          .contains("tideline_rpc_seconds_count{code=\"OK\",method=\"AdminService/GetNodeStatus\"")
+          .contains(
+              "tideline_rpc_duration_seconds_count{code=\"OK\",method=\"AdminService/GetNodeStatus\"")
           .contains("tideline_partitions{role=\"leader\"} 2.0")
           .contains("tideline_memtable_pool_limit_bytes");
       HttpRequest post =
@@ -154,9 +155,9 @@ final class TidelineServerTest {
     try (TestNode node = TestNode.start(config, InstantSource.system())) {
       String http = "http://" + node.server().info().address().httpAddress();
       assertThat(get(http + "/metrics").body())
-          .contains("tideline_scrub_period_ms " + 1.296E8)
-          .contains("tideline_scrub_rate_limit_bytes " + (double) (3 << 20))
-          .contains("tideline_compaction_rate_limit_bytes " + (double) (5 << 20));
+          .contains("tideline_scrub_period_seconds " + 36 * 3_600.0)
+          .contains("tideline_scrub_rate_limit_bytes_per_second " + (double) (3 << 20))
+          .contains("tideline_compaction_rate_limit_bytes_per_second " + (double) (5 << 20));
     }
   }
 

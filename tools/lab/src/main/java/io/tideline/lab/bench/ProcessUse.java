@@ -23,8 +23,8 @@ public record ProcessUse(long cpuNanos, long writtenBytes, long syncs, long logB
 
   public static final ProcessUse NONE = new ProcessUse(0, 0, 0, 0);
 
-  private static final String SYNCS = "tideline_log_syncs";
-  private static final String LOG_BYTES = "tideline_log_written_bytes";
+  private static final String SYNCS = "tideline_log_syncs_total";
+  private static final String LOG_BYTES = "tideline_log_written_bytes_total";
 
   /** Of another process on this machine, without what only its metrics tell. */
   public static ProcessUse of(long pid) throws IOException {

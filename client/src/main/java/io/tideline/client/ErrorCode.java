@@ -51,6 +51,19 @@ public enum ErrorCode {
   PARTITION_NOT_FOUND(43, Effect.REFUSED),
   /** The store has no such index. */
   INDEX_NOT_FOUND(44, Effect.REFUSED),
+  ACCOUNT_NOT_FOUND(45, Effect.REFUSED),
+  ACCOUNT_ALREADY_EXISTS(46, Effect.REFUSED),
+  TOKEN_NOT_FOUND(47, Effect.REFUSED),
+
+  // --- The caller may not; nothing was written. ---
+  /** The call has no credentials, or they are unknown or revoked. */
+  UNAUTHENTICATED(50, Effect.REFUSED),
+  /** The caller lacks the right that {@link TidelineException#limit()} names. */
+  PERMISSION_DENIED(51, Effect.REFUSED),
+  /** The token or certificate has ended. */
+  CREDENTIAL_EXPIRED(52, Effect.REFUSED),
+  /** The call needs something that is not switched on. */
+  FEATURE_NOT_ACTIVE(53, Effect.REFUSED),
 
   // --- Not now, or not here; nothing was written. Retried. ---
   NOT_LEADER(60, Effect.NOT_NOW),
@@ -73,6 +86,8 @@ public enum ErrorCode {
   SEARCH_BUSY(73, Effect.NOT_NOW),
   /** The index of a partition is being built; the value says how far it is. */
   INDEX_REBUILDING(74, Effect.NOT_NOW),
+  /** The caller's account is above one of its limits on the node. */
+  RATE_LIMITED(75, Effect.NOT_NOW),
 
   // --- A write may or may not have happened. Retried if that cannot write twice. ---
   OUTCOME_UNKNOWN(80, Effect.UNKNOWN_OUTCOME),

@@ -7,6 +7,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
+import io.tideline.server.access.MethodRule;
 import java.io.InputStream;
 import java.util.HashMap;
 import java.util.Map;
@@ -76,6 +77,7 @@ final class ServiceTable {
     for (MethodDescriptor<?, ?> method : contract.getMethods()) {
       MethodDescriptor<InputStream, InputStream> raw =
           method.toBuilder(Marshallers.STREAM, Marshallers.STREAM).build();
+      var _ = MethodRule.of(method);
       descriptor.addMethod(raw);
       bound.put(raw, handlers.getOrDefault(raw.getFullMethodName(), unimplemented(method)));
     }

@@ -1,0 +1,119 @@
+package io.tideline.server.access;
+
+import com.google.protobuf.Descriptors;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.grpc.MethodDescriptor;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import io.tideline.proto.v1.Need;
+import io.tideline.proto.v1.NeedsOption;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Who may call a method, as its proto says. A method of which nothing is known has no rule, and a
+ * node that would serve it does not start.
+ */
+public final class MethodRule {
+  /** For whom a method is. */
+  public enum Audience {
+    /** Health: load balancers have no credentials. */
+    ANYBODY,
+    /** Whoever has what it {@linkplain #need needs}. */
+    ACCOUNTS,
+    /** The nodes of the cluster. */
+    NODES
+  }
+
+  /** Where requests name their store; the first that a request has counts. */
+  private static final List<String> STORE_FIELDS = List.of("store", "inbox_store", "name");
+
+  private final String name;
+  private final Audience audience;
+  private final Need need;
+  private final @Nullable FieldDescriptor storeField;
+
+  private MethodRule(
+      String name, Audience audience, Need need, @Nullable FieldDescriptor storeField) {
+    this.name = name;
+    this.audience = audience;
+    this.need = need;
+    this.storeField = storeField;
+  }
+
+  /**
+   * The rule of a method.
+   *
+   * @throws IllegalArgumentException if it has none
+   */
+  public static MethodRule of(MethodDescriptor<?, ?> method) {
+    String service = Objects.requireNonNullElse(method.getServiceName(), "");
+    String name =
+        service.substring(service.lastIndexOf('.') + 1) + "/" + method.getBareMethodName();
+    if (service.startsWith("tideline.internal.")) {
+      return new MethodRule(name, Audience.NODES, Need.NEED_IDENTITY, null);
+    }
+    if (service.equals("grpc.health.v1.Health")) {
+      return new MethodRule(name, Audience.ANYBODY, Need.NEED_IDENTITY, null);
+    }
+    if (service.equals("grpc.reflection.v1.ServerReflection")) {
+      return new MethodRule(name, Audience.ACCOUNTS, Need.NEED_IDENTITY, null);
+    }
+    if (method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier proto) {
+      return of(name, proto.getMethodDescriptor());
+    }
+    throw new IllegalArgumentException(method.getFullMethodName() + " is not of a proto");
+  }
+
+  static MethodRule of(String name, Descriptors.MethodDescriptor method) {
+    Need need = method.getOptions().getExtension(NeedsOption.needs);
+    return switch (need) {
+      case NEED_READ, NEED_APPEND, NEED_EDIT, NEED_MANAGE, NEED_ANY_RIGHT ->
+          new MethodRule(name, Audience.ACCOUNTS, need, storeField(method));
+      case NEED_MONITOR, NEED_OPERATE, NEED_SECURE, NEED_IDENTITY ->
+          new MethodRule(name, Audience.ACCOUNTS, need, null);
+      case NEED_UNSPECIFIED, UNRECOGNIZED ->
+          throw new IllegalArgumentException(
+              method.getFullName()
+                  + " does not say who may call it; give it the option (tideline.v1.needs)");
+    };
+  }
+
+  private static FieldDescriptor storeField(Descriptors.MethodDescriptor method) {
+    return STORE_FIELDS.stream()
+        .map(method.getInputType()::findFieldByName)
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new IllegalArgumentException(
+                    method.getFullName()
+                        + " needs a right on a store, but its request has none of the fields "
+                        + STORE_FIELDS));
+  }
+
+  /** For example "TimelineService/Append". */
+  public String name() {
+    return name;
+  }
+
+  public Audience audience() {
+    return audience;
+  }
+
+  /** What an account must have. */
+  public Need need() {
+    return need;
+  }
+
+  /** Whether that depends on the store. */
+  public boolean isAboutAStore() {
+    return storeField != null;
+  }
+
+  /** The store that a request of a method {@linkplain #isAboutAStore about one} names first. */
+  public String storeOf(Message request) {
+    return (String) request.getField(Objects.requireNonNull(storeField));
+  }
+}

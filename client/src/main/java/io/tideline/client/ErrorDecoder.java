@@ -82,6 +82,7 @@ final class ErrorDecoder {
           // it.
           case UNAVAILABLE, CANCELLED -> ErrorCode.UNAVAILABLE;
           case DEADLINE_EXCEEDED -> ErrorCode.DEADLINE_EXCEEDED;
+          case UNAUTHENTICATED -> ErrorCode.UNAUTHENTICATED;
           case UNIMPLEMENTED -> ErrorCode.NOT_IMPLEMENTED;
           default -> ErrorCode.OTHER;
         };

@@ -133,6 +133,11 @@ public final class TidelineClient implements AutoCloseable {
     return new AdminClient(core.caller(), settings);
   }
 
+  /** Manages accounts, their rights and their tokens. */
+  public AccessClient access() {
+    return new AccessClient(core.caller(), settings);
+  }
+
   // --- Writes. ---
 
   /**

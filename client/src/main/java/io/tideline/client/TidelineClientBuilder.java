@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +28,7 @@ public final class TidelineClientBuilder {
   private String userAgent = "";
   private @Nullable String clusterId;
   private @Nullable ClientTls tls;
+  private @Nullable Supplier<String> tokens;
 
   TidelineClientBuilder() {}
 
@@ -49,6 +51,29 @@ public final class TidelineClientBuilder {
    */
   public TidelineClientBuilder tls(TlsOptions options) {
     this.tls = new ClientTls(Objects.requireNonNull(options, "options"));
+    return this;
+  }
+
+  /**
+   * Calls as the account that has this token. Needs {@link #tls}. Spaces and line ends around the
+   * token are ignored.
+   *
+   * @throws IllegalArgumentException if it is empty, or has characters that no token has
+   */
+  public TidelineClientBuilder token(String token) {
+    BearerToken.headerOf(token);
+    return token(() -> token);
+  }
+
+  /**
+   * As {@link #token(String)}, for a token that is replaced while the client runs. Tails whose
+   * token ends or is revoked go on from their positions, if there is another one by then.
+   *
+   * @param tokens asked for each request, by any thread; must not block. If it throws, the call
+   *     fails as UNAUTHENTICATED
+   */
+  public TidelineClientBuilder token(Supplier<String> tokens) {
+    this.tokens = Objects.requireNonNull(tokens, "tokens");
     return this;
   }
 
@@ -117,6 +142,10 @@ public final class TidelineClientBuilder {
     if (addresses.isEmpty()) {
       throw new IllegalArgumentException("no address; add that of a node, like \"localhost:7420\"");
     }
+    if (tokens != null && tls == null) {
+      throw new IllegalArgumentException(
+          "a token needs tls(...): in plain text whoever listens could take it");
+    }
     ClientExecutor executor = new ClientExecutor();
     return build(new SystemClock(executor), executor, executor::close);
   }
@@ -136,6 +165,9 @@ public final class TidelineClientBuilder {
   private TidelineClient build(ClientClock clock, ClientExecutor executor, Runnable release) {
     List<ClientInterceptor> interceptors = new ArrayList<>();
     interceptors.add(new ClusterBinding(clusterId));
+    if (tokens != null) {
+      interceptors.add(new BearerToken(tokens));
+    }
     listeners.forEach(listener -> interceptors.add(new ListenedRequests(listener, clock)));
     Connection connection =
         new Connection(addresses, tls, userAgent, interceptors, clock, executor);

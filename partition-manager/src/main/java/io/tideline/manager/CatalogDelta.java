@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param next ids to give next; null if that does not change
  * @param drained all nodes that are to have no copies; null if that does not change
  * @param nodes all nodes of the cluster; null if that does not change
+ * @param access what happens to accounts
  */
 public record CatalogDelta(
     List<StoreRecord> stores,
@@ -26,7 +27,8 @@ public record CatalogDelta(
     List<Long> forgottenPartitions,
     @Nullable NextIds next,
     @Nullable Set<String> drained,
-    @Nullable ClusterNodes nodes) {
+    @Nullable ClusterNodes nodes,
+    AccessDelta access) {
 
   public CatalogDelta {
     stores = List.copyOf(stores);
@@ -43,6 +45,7 @@ public record CatalogDelta(
         && forgottenPartitions.isEmpty()
         && next == null
         && drained == null
-        && nodes == null;
+        && nodes == null
+        && access.equals(AccessDelta.NONE);
   }
 }

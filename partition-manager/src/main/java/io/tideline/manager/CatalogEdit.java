@@ -1,5 +1,7 @@
 package io.tideline.manager;
 
+import io.tideline.proto.internal.v1.AccessRecord;
+import io.tideline.proto.internal.v1.AccountRecord;
 import io.tideline.proto.internal.v1.CatalogOutcome;
 import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.NextIds;
@@ -27,9 +29,11 @@ final class CatalogEdit {
   private long nextPartitionId;
   private Set<String> drained;
   private ClusterNodes nodes;
+  private AccessImage access;
 
   private final Set<Long> changedStores = new TreeSet<>();
   private final Set<Long> changedPartitions = new TreeSet<>();
+  private final Set<String> changedAccounts = new TreeSet<>();
 
   CatalogEdit(CatalogImage before) {
     this.before = before;
@@ -40,6 +44,7 @@ final class CatalogEdit {
     this.nextPartitionId = before.nextPartitionId();
     this.drained = before.drained();
     this.nodes = before.nodes();
+    this.access = before.access();
   }
 
   /** Everything as it is by now. */
@@ -52,6 +57,7 @@ final class CatalogEdit {
         nextPartitionId,
         drained,
         nodes,
+        access,
         before.trail().with(changedStores, changedPartitions));
   }
 
@@ -78,7 +84,15 @@ final class CatalogEdit {
                     .setPartitionId(nextPartitionId)
                     .build(),
             drained.equals(before.drained()) ? null : drained,
-            nodes.equals(before.nodes()) ? null : nodes));
+            nodes.equals(before.nodes()) ? null : nodes,
+            accessDelta()));
+  }
+
+  private AccessDelta accessDelta() {
+    return new AccessDelta(
+        changedAccounts.stream().flatMap(name -> access.find(name).stream()).toList(),
+        changedAccounts.stream().filter(name -> access.find(name).isEmpty()).toList(),
+        access.settings().equals(before.access().settings()) ? null : access.settings());
   }
 
   Optional<StoreDescriptor> store(long storeId) {
@@ -134,6 +148,24 @@ final class CatalogEdit {
 
   void setNodes(ClusterNodes changed) {
     nodes = changed;
+  }
+
+  AccessImage access() {
+    return access;
+  }
+
+  void putAccount(AccountRecord record) {
+    access = access.with(record);
+    changedAccounts.add(record.getAccount().getName());
+  }
+
+  void dropAccount(String name) {
+    access = access.without(name);
+    changedAccounts.add(name);
+  }
+
+  void setAccessSettings(AccessRecord changed) {
+    access = access.with(changed);
   }
 
   /**

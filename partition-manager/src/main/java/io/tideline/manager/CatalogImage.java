@@ -53,6 +53,7 @@ public final class CatalogImage {
           1,
           Set.of(),
           ClusterNodes.getDefaultInstance(),
+          AccessImage.EMPTY,
           ChangeTrail.begin());
 
   /**
@@ -70,6 +71,7 @@ public final class CatalogImage {
   private final long nextPartitionId;
   private final Set<String> drained;
   private final ClusterNodes nodes;
+  private final AccessImage access;
   private final ChangeTrail trail;
 
   CatalogImage(
@@ -80,6 +82,7 @@ public final class CatalogImage {
       long nextPartitionId,
       Set<String> drained,
       ClusterNodes nodes,
+      AccessImage access,
       ChangeTrail trail) {
     this.byId = byId;
     this.names = names;
@@ -88,6 +91,7 @@ public final class CatalogImage {
     this.nextPartitionId = nextPartitionId;
     this.drained = drained;
     this.nodes = nodes;
+    this.access = access;
     this.trail = trail;
   }
 
@@ -114,9 +118,21 @@ public final class CatalogImage {
                 nextPartitionId,
                 Set.copyOf(drained),
                 nodes,
+                AccessImage.EMPTY,
                 ChangeTrail.begin()));
     stores.forEach(edit::load);
     return edit.image();
+  }
+
+  /** The same with the accounts that were persisted. */
+  public CatalogImage with(AccessImage accounts) {
+    return new CatalogImage(
+        byId, names, index, nextStoreId, nextPartitionId, drained, nodes, accounts, trail);
+  }
+
+  /** Accounts, with their grants and tokens. */
+  public AccessImage access() {
+    return access;
   }
 
   TreePMap<Long, StoreDescriptor> byId() {
@@ -287,6 +303,7 @@ public final class CatalogImage {
           case BALANCE -> members.balance(change.getBalance());
           case PAUSE_BALANCE_MS -> members.pauseBalance(timeMillis + change.getPauseBalanceMs());
           case END_BALANCE_PAUSE -> members.endBalancePause(change.getEndBalancePause());
+          case ACCESS -> new AccessChanges(edit, timeMillis).apply(change.getAccess());
           case CHANGE_NOT_SET -> throw new IllegalArgumentException("the change is empty");
         };
     return edit.end(outcome);

@@ -1,5 +1,9 @@
 package io.tideline.tools;
 
+import io.tideline.tools.access.AccessCommands;
+import io.tideline.tools.access.AccountCommands;
+import io.tideline.tools.access.LoginCommands;
+import io.tideline.tools.access.TokenCommands;
 import io.tideline.tools.certs.CertsCommands;
 import io.tideline.tools.cli.ErrorReports;
 import io.tideline.tools.cli.ExitCode;
@@ -11,6 +15,7 @@ import io.tideline.tools.cluster.PartitionCommands;
 import io.tideline.tools.cluster.StatusCommand;
 import io.tideline.tools.cluster.TopCommand;
 import io.tideline.tools.data.ClientErrors;
+import io.tideline.tools.data.ConnectionOptions;
 import io.tideline.tools.data.CursorCommands;
 import io.tideline.tools.data.EditCommands;
 import io.tideline.tools.data.FanOutCommand;
@@ -138,6 +143,7 @@ public final class Main implements Runnable {
                 cursorCommands(context),
                 new SearchCommand(context)));
     commands.addAll(clusterCommands(context));
+    commands.addAll(accessCommands(context));
     commands.addAll(
         List.of(
             certsCommands(context),
@@ -258,6 +264,31 @@ public final class Main implements Runnable {
             new OperatorCommands.Cancel(context)));
   }
 
+  private static List<Object> accessCommands(ToolContext context) {
+    return List.of(
+        new LoginCommands.In(context),
+        new LoginCommands.Out(context),
+        CommandTree.of(
+            new AccountCommands.Group(),
+            new AccountCommands.Create(context),
+            new AccountCommands.ListAccounts(context),
+            new AccountCommands.Give(context),
+            new AccountCommands.Revoke(context),
+            new AccountCommands.Limit(context),
+            new AccountCommands.Drop(context)),
+        CommandTree.of(
+            new TokenCommands.Group(),
+            new TokenCommands.Create(context),
+            new TokenCommands.ListTokens(context),
+            new TokenCommands.Revoke(context)),
+        CommandTree.of(
+            new AccessCommands.Group(),
+            new AccessCommands.WhoAmI(context),
+            new AccessCommands.Check(context),
+            new AccessCommands.Enforce(context),
+            new AccessCommands.Observe(context)));
+  }
+
   /** What holds for every command: help, exit codes, layout, streams. */
   private static void configure(CommandLine command, ToolContext context) {
     CommandSpec spec = command.getCommandSpec();
@@ -272,6 +303,7 @@ public final class Main implements Runnable {
       // In a query "-today" is a negated word, which must not pass for "-t oday".
       command.setPosixClusteredShortOptionsAllowed(false);
     }
+    useEnvironment(spec, context);
     spec.versionProvider(VersionCommand::lines);
     spec.usageMessage()
         .sortOptions(false)
@@ -287,5 +319,14 @@ public final class Main implements Runnable {
         CommandLine.Help.defaultColorScheme(
             context.colour() ? CommandLine.Help.Ansi.ON : CommandLine.Help.Ansi.OFF));
     command.getSubcommands().values().forEach(subcommand -> configure(subcommand, context));
+  }
+
+  private static void useEnvironment(CommandSpec spec, ToolContext context) {
+    for (CommandSpec mixin : spec.mixins().values()) {
+      if (mixin.userObject() instanceof ConnectionOptions connection) {
+        connection.use(context.environment());
+      }
+      useEnvironment(mixin, context);
+    }
   }
 }

@@ -1,14 +1,15 @@
 package io.tideline.spring;
 
-import io.tideline.client.NodeStatus;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
+import io.tideline.client.access.CallerInfo;
 import java.time.Duration;
 import java.util.Map;
 
 /**
- * Whether a node answers, in no version's types of Spring Boot. It says nothing of single
- * partitions: one without a leader must not take all instances of an application out of service.
+ * Whether a node answers and accepts the credentials, in no version's types of Spring Boot. It says
+ * nothing of single partitions: one without a leader must not take all instances of an application
+ * out of service.
  */
 record NodeHealth(boolean isUp, Map<String, String> details) {
 
@@ -17,7 +18,7 @@ record NodeHealth(boolean isUp, Map<String, String> details) {
 
   static NodeHealth of(TidelineClient client) {
     try {
-      NodeStatus node = client.withDeadline(DEADLINE).admin().nodeStatus();
+      CallerInfo node = client.withDeadline(DEADLINE).access().caller();
       return new NodeHealth(
           true,
           Map.of("node", node.nodeId(), "cluster", node.clusterId(), "version", node.version()));

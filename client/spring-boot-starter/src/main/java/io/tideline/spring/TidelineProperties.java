@@ -20,6 +20,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param autoMessageKeys whether appends without a message key get one
  * @param clusterId the only cluster whose nodes are used
  * @param certs a folder for {@link TlsOptions#folder}
+ * @param token of an account
  */
 @ConfigurationProperties("tideline")
 public record TidelineProperties(
@@ -28,7 +29,8 @@ public record TidelineProperties(
     @Nullable ReadConsistency readConsistency,
     @Nullable Boolean autoMessageKeys,
     @Nullable String clusterId,
-    @Nullable String certs) {
+    @Nullable String certs,
+    @Nullable String token) {
 
   void applyTo(TidelineClientBuilder builder) {
     builder.addresses(addresses.toArray(String[]::new));
@@ -47,5 +49,14 @@ public record TidelineProperties(
     if (certs != null && !certs.isEmpty()) {
       builder.tls(TlsOptions.folder(Path.of(certs)));
     }
+    if (token != null && !token.isEmpty()) {
+      builder.token(token);
+    }
+  }
+
+  /** Without the token. */
+  @Override
+  public String toString() {
+    return "TidelineProperties" + addresses;
   }
 }

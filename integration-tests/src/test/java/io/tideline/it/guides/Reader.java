@@ -55,6 +55,9 @@ final class Reader implements AutoCloseable {
 
     environment.put("TIDELINE_PROTOS", CHECKOUT.resolve("proto/src/main/proto").toString());
     environment.put("TIDELINE_NO_BUILD", "1");
+    // Not the logins of whoever runs the test.
+    environment.put(
+        "XDG_CONFIG_HOME", CHECKOUT.resolve("integration-tests/target/config").toString());
     environment.put("TIDELINE_JAVA_OPTS", "-Xmx512m -XX:TieredStopAtLevel=1");
     environment.put(
         "XDG_CACHE_HOME", CHECKOUT.resolve("integration-tests/target/cache").toString());

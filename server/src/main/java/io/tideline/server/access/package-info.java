@@ -2,8 +2,13 @@
  * Who calls, and whether he may.
  *
  * <p>This package knows a call's headers, its connection's attributes and the accounts of the
- * catalog. It serves no method and knows nothing of partitions. Start reading at {@link
- * io.tideline.server.access.MethodRule}.
+ * catalog. It serves no method and knows nothing of partitions.
+ *
+ * <p>A call is checked three times. When its headers arrive, {@link
+ * io.tideline.server.access.Doorkeeper} finds its caller and applies the {@link
+ * io.tideline.server.access.MethodRule}. When its request is there, its {@link
+ * io.tideline.server.access.Permit} checks the store that it names. And wherever the name of a
+ * store is looked up for it, the permit is asked again. Start reading at the doorkeeper.
  */
 @NullMarked
 package io.tideline.server.access;

@@ -5,6 +5,7 @@ import io.tideline.manager.NodePlace;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.manager.balance.Plan;
+import io.tideline.proto.internal.v1.AccessChange;
 import io.tideline.proto.internal.v1.AlterStore;
 import io.tideline.proto.internal.v1.BeginMerge;
 import io.tideline.proto.internal.v1.BeginMove;
@@ -151,6 +152,9 @@ public interface Catalog {
 
   /** Switches that off, and on again after so many milliseconds. May be repeated. */
   CompletableFuture<WriteOutcome<Changed>> pauseBalance(long millis);
+
+  /** Changes accounts. Completes when this node's image shows it. */
+  CompletableFuture<WriteOutcome<Changed>> changeAccess(AccessChange change);
 
   /**
    * Says where this node stands; the others know of it as soon as the catalog takes changes, if

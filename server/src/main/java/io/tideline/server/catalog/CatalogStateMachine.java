@@ -6,10 +6,14 @@ import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.WriteBatch;
+import io.tideline.manager.AccessDelta;
+import io.tideline.manager.AccessImage;
 import io.tideline.manager.CatalogDelta;
 import io.tideline.manager.CatalogImage;
 import io.tideline.manager.CatalogTransition;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.AccessRecord;
+import io.tideline.proto.internal.v1.AccountRecord;
 import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.DrainedNodes;
@@ -26,6 +30,7 @@ import io.tideline.server.command.StateMachine;
 import io.tideline.server.failpoint.Failpoint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -43,15 +48,14 @@ import org.jspecify.annotations.Nullable;
 final class CatalogStateMachine implements StateMachine {
 
   // Keys in the CATALOG table, on disk, never renumbered: one byte, and for stores and partitions
-  // their id.
+  // their id, for accounts their name.
   private static final byte NEXT_IDS = 1;
   private static final byte STORE = 2;
   private static final byte DRAINED_NODES = 3;
   private static final byte NODES = 4;
   private static final byte PARTITION = 5;
-
-  /** Where the partitions end. */
-  private static final byte END = 6;
+  private static final byte ACCOUNT = 6;
+  private static final byte ACCESS = 7;
 
   /**
    * An image and up to which index of the log it has every change.
@@ -127,7 +131,8 @@ final class CatalogStateMachine implements StateMachine {
               : Set.of();
       return new Shown(
           engine.appliedState().position().index(),
-          CatalogImage.of(stores, next.getStoreId(), next.getPartitionId(), drained, nodes(view)));
+          CatalogImage.of(stores, next.getStoreId(), next.getPartitionId(), drained, nodes(view))
+              .with(access(view)));
     } catch (IllegalArgumentException e) {
       FormatException wrapped = new FormatException("records of stores: " + e.getMessage());
       wrapped.initCause(e);
@@ -138,7 +143,7 @@ final class CatalogStateMachine implements StateMachine {
   private static List<StoreDescriptor> stores(ReadView view) throws IOException {
     Map<Long, List<PartitionRecord>> partitions = new HashMap<>();
     try (RecordCursor records =
-        view.records(RecordTables.CATALOG, new byte[] {PARTITION}, new byte[] {END})) {
+        view.records(RecordTables.CATALOG, new byte[] {PARTITION}, new byte[] {ACCOUNT})) {
       while (records.next()) {
         PartitionRecord record =
             ProtoFormat.parse(PartitionRecord.parser(), records.value(), "partition record");
@@ -163,6 +168,22 @@ final class CatalogStateMachine implements StateMachine {
     return stored.isPresent()
         ? ProtoFormat.parse(ClusterNodes.parser(), stored.get(), "record of nodes")
         : ClusterNodes.getDefaultInstance();
+  }
+
+  private static AccessImage access(ReadView view) throws IOException {
+    List<AccountRecord> accounts = new ArrayList<>();
+    try (RecordCursor records =
+        view.records(RecordTables.CATALOG, new byte[] {ACCOUNT}, new byte[] {ACCESS})) {
+      while (records.next()) {
+        accounts.add(ProtoFormat.parse(AccountRecord.parser(), records.value(), "account record"));
+      }
+    }
+    Optional<byte[]> stored = view.record(RecordTables.CATALOG, new byte[] {ACCESS});
+    return AccessImage.of(
+        accounts,
+        stored.isPresent()
+            ? ProtoFormat.parse(AccessRecord.parser(), stored.get(), "record of access")
+            : AccessRecord.getDefaultInstance());
   }
 
   private static NextIds nextIds(long storeId, long partitionId) {
@@ -248,6 +269,25 @@ final class CatalogStateMachine implements StateMachine {
     if (next != null) {
       put(out, new byte[] {NEXT_IDS}, next);
     }
+    write(delta.access(), out);
+  }
+
+  private static void write(AccessDelta delta, WriteBatch out) {
+    for (AccountRecord account : delta.accounts()) {
+      put(out, accountKey(account.getAccount().getName()), account);
+    }
+    for (String name : delta.dropped()) {
+      out.deleteRecord(RecordTables.CATALOG, accountKey(name));
+    }
+    AccessRecord settings = delta.settings();
+    if (settings != null) {
+      put(out, new byte[] {ACCESS}, settings);
+    }
+  }
+
+  private static byte[] accountKey(String name) {
+    byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
+    return ByteBuffer.allocate(1 + bytes.length).put(ACCOUNT).put(bytes).array();
   }
 
   private static void put(WriteBatch out, byte[] key, MessageLite record) {

@@ -9,6 +9,7 @@ import io.tideline.manager.ReplicaMove;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.manager.balance.ClusterLoad;
 import io.tideline.manager.balance.Plan;
+import io.tideline.proto.internal.v1.AccessChange;
 import io.tideline.proto.internal.v1.AlterStore;
 import io.tideline.proto.internal.v1.BeginMerge;
 import io.tideline.proto.internal.v1.BeginMove;
@@ -527,6 +528,11 @@ public final class StoreCatalog implements Catalog, SplitWatch {
   @Override
   public CompletableFuture<WriteOutcome<Changed>> pauseBalance(long millis) {
     return submit(work, () -> change(CatalogChange.newBuilder().setPauseBalanceMs(millis)));
+  }
+
+  @Override
+  public CompletableFuture<WriteOutcome<Changed>> changeAccess(AccessChange change) {
+    return submit(work, () -> change(CatalogChange.newBuilder().setAccess(change)));
   }
 
   private void endBalancePauseIfDue(CatalogImage image) {

@@ -26,7 +26,8 @@ public enum ConfigKey {
   BIND_ADDRESS("network.bind_address", "127.0.0.1", "[0-9A-Za-z.:%_-]+"),
   ADVERTISED_ADDRESS("network.advertised_address", "", "[0-9A-Za-z.:%_-]*"),
 
-  SECURITY_MODE("security.mode", "", "|open|enforce"),
+  SECURITY_MODE("security.mode", "", "|open|observe|enforce"),
+  AUDIT_KEEP("security.audit_keep_ms", ConfigType.MILLIS, 90L * 86_400_000, 0, 3_650L * 86_400_000),
 
   TLS_DIRECTORY("tls.directory", "", ".*"),
   TLS_PUBLIC_DIRECTORY("tls.public_directory", "", ".*"),

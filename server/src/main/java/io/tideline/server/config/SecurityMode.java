@@ -6,6 +6,12 @@ public enum SecurityMode {
   /** Plain text; whoever reaches a port may do everything. */
   OPEN,
 
+  /**
+   * As {@link #ENFORCE} between nodes. But until the catalog says otherwise, clients without TLS,
+   * credentials or rights are served, and counted.
+   */
+  OBSERVE,
+
   /** TLS on every port, and callers must say who they are. */
   ENFORCE
 }

@@ -12,6 +12,8 @@ import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.manager.NodePlace;
+import io.tideline.proto.v1.AccessMode;
+import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
@@ -28,6 +30,7 @@ import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.partition.PartitionFailure;
 import io.tideline.server.replica.ReadSettings;
+import io.tideline.server.service.AccessGuard;
 import io.tideline.server.service.CallMemory;
 import io.tideline.server.service.CallRunner;
 import io.tideline.server.service.CallThreads;
@@ -42,6 +45,7 @@ import io.tideline.server.service.Tails;
 import io.tideline.server.tls.GrpcTls;
 import io.tideline.server.tls.NodeTls;
 import io.tideline.server.tls.PeerTransport;
+import io.tideline.server.tls.TlsOrPlainText;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -231,10 +235,13 @@ public final class TidelineServer implements AutoCloseable {
         new CallRunner(
             callMemory, metrics.rpc(), config.number(ConfigKey.GRPC_WAIT), memory.networkBytes());
     runner.refuseUntilStarted();
+    Doorkeeper door =
+        AccessSetup.doorkeeper(
+            config, host.catalog(), host.clock(), audit -> opened("audit log", audit));
     HealthStatusManager health = new HealthStatusManager();
     InboundBudget inbound = new InboundBudget(memory.networkBytes());
     // Before the host serves: other members may need its snapshots to make a majority with it.
-    Server grpc = openGrpc(grpcAddress, host, runner, inbound, health, metrics);
+    Server grpc = openGrpc(grpcAddress, host, door, runner, inbound, health, metrics);
     host.serve();
     host.catalog()
         .standsAt(
@@ -246,6 +253,7 @@ public final class TidelineServer implements AutoCloseable {
     inbound.bindTo(metrics);
     callMemory.bindTo(metrics);
     runner.bindTo(metrics);
+    door.bindTo(metrics);
     NodeInfo node = describe(host.catalog().members(), grpc.getPort(), http.port(), memory);
     info.complete(node);
     ready.write(node.address(), node.version());
@@ -462,6 +470,7 @@ public final class TidelineServer implements AutoCloseable {
   private Server openGrpc(
       InetSocketAddress address,
       ReplicaHost host,
+      Doorkeeper door,
       CallRunner runner,
       InboundBudget inbound,
       HealthStatusManager health,
@@ -483,6 +492,7 @@ public final class TidelineServer implements AutoCloseable {
             .permitKeepAliveTime(
                 config.number(ConfigKey.GRPC_KEEPALIVE_PERMITTED), TimeUnit.MILLISECONDS)
             .permitKeepAliveWithoutCalls(true)
+            .intercept(new AccessGuard(door, runner))
             .intercept(new ClusterGuard(host.catalog().members()))
             .addService(ServerInterceptors.intercept(health.getHealthService(), new InboundGuard()))
             .addService(ServerInterceptors.intercept(host.peerService(), new InboundGuard()))
@@ -491,7 +501,11 @@ public final class TidelineServer implements AutoCloseable {
                 ServerInterceptors.intercept(
                     ProtoReflectionServiceV1.newInstance(), new InboundGuard()));
     Optional<NodeTls> tls = host.catalog().members().transport().tls();
-    tls.ifPresent(it -> builder.sslContext(GrpcTls.server(it)));
+    if (door.configuredMode() == AccessMode.ACCESS_MODE_OBSERVE) {
+      TlsOrPlainText.use(builder, GrpcTls.server(tls.orElseThrow()));
+    } else {
+      tls.ifPresent(it -> builder.sslContext(GrpcTls.server(it)));
+    }
     CallThreads.use(builder, threads);
     ScheduledThreadPoolExecutor heartbeats =
         new ScheduledThreadPoolExecutor(
@@ -505,15 +519,18 @@ public final class TidelineServer implements AutoCloseable {
             host.watchers(),
             new Tails.Threads(heartbeats, threads, clock),
             runner,
+            door,
             host.clock(),
             config.count(ConfigKey.MESSAGE_BYTES_MAX),
             info::join,
             host::logBytes,
             host::replayedEntries,
             () ->
-                Stream.concat(
-                        host.warnings().stream(),
-                        tls.stream().flatMap(it -> it.warnings().stream()))
+                Stream.of(
+                        host.warnings(),
+                        tls.map(NodeTls::warnings).orElse(List.of()),
+                        door.warnings())
+                    .flatMap(List::stream)
                     .toList());
     services.definitions().forEach(builder::addService);
     services.bindTo(metrics);

@@ -7,6 +7,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABL
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Metadata;
+import io.tideline.server.access.Permit;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.WriteOutcome;
@@ -55,6 +56,7 @@ final class CallContext {
 
   private final @Nullable Deadline callerDeadline;
   private final long waitMillisMax;
+  private final Permit permit;
   private final boolean forwarded;
   private final int entryBytesMax;
   private final CallMemory memory;
@@ -87,6 +89,8 @@ final class CallContext {
   private volatile RightOfWay.@Nullable Claim claim;
 
   /**
+   * Of a call to an open node.
+   *
    * @param callerDeadline null if the caller set none
    * @param waitMillisMax longest wait for a partition, whatever the caller allows
    */
@@ -95,11 +99,13 @@ final class CallContext {
   }
 
   /**
+   * Of a call to an open node.
+   *
    * @param forwarded whether another node has passed the call on
    */
   CallContext(
       @Nullable Deadline callerDeadline, long waitMillisMax, CallMemory memory, boolean forwarded) {
-    this(callerDeadline, waitMillisMax, memory, forwarded, PeerCalls.NO_LIMIT);
+    this(callerDeadline, waitMillisMax, memory, Permit.OPEN, forwarded, PeerCalls.NO_LIMIT);
   }
 
   /**
@@ -109,13 +115,20 @@ final class CallContext {
       @Nullable Deadline callerDeadline,
       long waitMillisMax,
       CallMemory memory,
+      Permit permit,
       boolean forwarded,
       int entryBytesMax) {
+    this.permit = permit;
     this.forwarded = forwarded;
     this.entryBytesMax = entryBytesMax;
     this.callerDeadline = callerDeadline;
     this.waitMillisMax = waitMillisMax;
     this.memory = memory;
+  }
+
+  /** What the caller may do. */
+  Permit permit() {
+    return permit;
   }
 
   /** Whether another node has passed the call on: it is not to be passed on again. */
@@ -157,7 +170,8 @@ final class CallContext {
   Part part(long millisMax) {
     endHeavyWork();
     Deadline end = Deadline.after(Math.min(millisMax, millisLeft()), TimeUnit.MILLISECONDS);
-    CallContext part = new CallContext(end, waitMillisMax, memory, forwarded);
+    CallContext part =
+        new CallContext(end, waitMillisMax, memory, permit, forwarded, PeerCalls.NO_LIMIT);
     part.claim = claim;
     part.connection = connection;
     return new Part(part);

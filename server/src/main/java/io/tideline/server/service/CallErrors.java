@@ -6,6 +6,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REPLICA_FAILED;
 
 import io.tideline.lsm.CorruptionException;
+import io.tideline.server.access.AccessRefusal;
 import io.tideline.server.search.query.InvalidSearchException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -28,6 +29,11 @@ public final class CallErrors {
   public static Failure toFailure(Throwable thrown) {
     return switch (cause(thrown)) {
       case FailureException failure -> failure.failure();
+      case AccessRefusal refusal ->
+          Failure.of(refusal.reason(), String.valueOf(refusal.getMessage()))
+              .withStore(refusal.store())
+              .withLimit(refusal.limit())
+              .withRetryAfterMillis(refusal.retryAfterMillis());
       case InvalidSearchException invalid ->
           Failure.of(invalid.reason(), String.valueOf(invalid.getMessage()))
               .withField(invalid.path())

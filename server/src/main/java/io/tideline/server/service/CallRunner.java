@@ -11,12 +11,14 @@ import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.tideline.server.access.Permit;
 import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.metrics.NodeMetrics;
@@ -72,7 +74,8 @@ public final class CallRunner {
 
     /**
      * Refuses, with IN_FLIGHT_BYTES, to send so many bytes while the callers of this node's streams
-     * leave more untaken than it has memory for. Small messages have as much room again.
+     * leave more untaken than it has memory for. Small messages have as much room again. Refuses
+     * with RATE_LIMITED while the caller's account is above its limit of bytes.
      */
     void requireRoom(long bytes);
 
@@ -181,6 +184,18 @@ public final class CallRunner {
     starting = false;
   }
 
+  /** Refuses a call while the node starts. */
+  void requireStarted() {
+    if (starting) {
+      throw Failure.of(
+              ERROR_REASON_PARTITION_UNAVAILABLE,
+              "the node is starting and waits for a majority of the members; retry on another"
+                  + " node, or soon")
+          .withRetryAfterMillis(START_RETRY_MILLIS)
+          .toException();
+    }
+  }
+
   /** Refuses calls that arrive from now on. */
   public void stopAccepting() {
     stopping = true;
@@ -198,6 +213,7 @@ public final class CallRunner {
     return (call, headers) -> {
       // Two, so that a second message is seen and refused rather than waited for.
       call.request(2);
+      Permit permit = AccessGuard.permit();
       UnaryListener<Q> listener =
           new UnaryListener<>(
               method,
@@ -207,8 +223,9 @@ public final class CallRunner {
               isRepeatable,
               refusesLate,
               call,
-              headers.containsKey(PeerCalls.FORWARDED_BY),
-              entryBytesMax(headers));
+              permit,
+              isForwarded(headers, permit),
+              entryBytesMax(headers, permit));
       InboundBudget.Arriving arriving = listener.arriving;
       if (arriving != null) {
         arriving.onRefused(() -> listener.fail(arriving.failure(), 0));
@@ -217,10 +234,15 @@ public final class CallRunner {
     };
   }
 
+  /** Anybody can send the header; it counts from nodes only. */
+  private static boolean isForwarded(Metadata headers, Permit permit) {
+    return headers.containsKey(PeerCalls.FORWARDED_BY) && permit.isOfANode();
+  }
+
   /** What another node allows; nothing if it cannot be read. */
-  private static int entryBytesMax(Metadata headers) {
+  private static int entryBytesMax(Metadata headers, Permit permit) {
     String given = headers.get(PeerCalls.ENTRY_BYTES_MAX);
-    if (given == null) {
+    if (given == null || !permit.isOfANode()) {
       return PeerCalls.NO_LIMIT;
     }
     Integer bytes = Ints.tryParse(given);
@@ -252,6 +274,7 @@ public final class CallRunner {
         boolean isRepeatable,
         boolean refusesLate,
         ServerCall<InputStream, InputStream> call,
+        Permit permit,
         boolean forwarded,
         int entryBytesMax) {
       this.prototype = prototype;
@@ -263,7 +286,12 @@ public final class CallRunner {
       this.measured = metrics.start(method);
       this.context =
           new CallContext(
-              Context.current().getDeadline(), waitMillisMax, memory, forwarded, entryBytesMax);
+              Context.current().getDeadline(),
+              waitMillisMax,
+              memory,
+              permit,
+              forwarded,
+              entryBytesMax);
     }
 
     @Override
@@ -287,6 +315,7 @@ public final class CallRunner {
       context.claim(rightOfWay);
       try {
         Reply reply = run();
+        context.permit().answered(Status.Code.OK.name(), reply.size());
         call.sendHeaders(new Metadata());
         call.sendMessage(reply.toStream());
         // Before the caller can know of the answer: his next call must not be refused for this one.
@@ -295,6 +324,7 @@ public final class CallRunner {
         measured.finish(Status.Code.OK.name(), requestSize, reply.size());
       } catch (Exception e) {
         Failure failure = CallErrors.toFailure(e);
+        context.permit().answered(ErrorMapper.code(failure.reason()).name(), 0);
         if (refusesLate && LateRefusals.isCallersFault(failure)) {
           refuseLate(failure, requestSize);
         } else {
@@ -385,14 +415,7 @@ public final class CallRunner {
               "the node is shutting down; retry on another node, or when it is back")
           .toException();
     }
-    if (starting) {
-      throw Failure.of(
-              ERROR_REASON_PARTITION_UNAVAILABLE,
-              "the node is starting and waits for a majority of the members; retry on another"
-                  + " node, or soon")
-          .withRetryAfterMillis(START_RETRY_MILLIS)
-          .toException();
-    }
+    requireStarted();
     if (bytes == null || tooManyRequests) {
       throw Failure.of(
               ERROR_REASON_MALFORMED_REQUEST,
@@ -417,6 +440,7 @@ public final class CallRunner {
       @SuppressWarnings("unchecked")
       Q request =
           (Q) DiscardUnknownFieldsParser.wrap(prototype.getParserForType()).parseFrom(bytes);
+      context.permit().accept(request, bytes.length);
       return request;
     } catch (InvalidProtocolBufferException e) {
       throw WireDiagnosis.of(prototype.getDescriptorForType(), bytes).toException();
@@ -428,14 +452,10 @@ public final class CallRunner {
     ObjectSize objects = ObjectSize.of(prototype.getDescriptorForType());
     return (call, headers) -> {
       call.request(2);
+      Permit permit = AccessGuard.permit();
       StreamListener<Q> listener =
           new StreamListener<>(
-              method,
-              prototype,
-              objects,
-              handler,
-              call,
-              headers.containsKey(PeerCalls.FORWARDED_BY));
+              method, prototype, objects, handler, call, permit, isForwarded(headers, permit));
       listener.arriving.onRefused(() -> listener.close(listener.arriving.failure()));
       return listener;
     };
@@ -449,6 +469,7 @@ public final class CallRunner {
     private final StreamHandler<Q> handler;
     private final ServerCall<InputStream, InputStream> call;
     private final RpcMetrics.Call measured;
+    private final Permit permit;
     private final boolean forwarded;
     private final InboundBudget.Arriving arriving =
         Objects.requireNonNull(InboundBudget.current(), "the server has no InboundBudget");
@@ -469,7 +490,9 @@ public final class CallRunner {
         ObjectSize objects,
         StreamHandler<Q> handler,
         ServerCall<InputStream, InputStream> call,
+        Permit permit,
         boolean forwarded) {
+      this.permit = permit;
       this.prototype = prototype;
       this.objects = objects;
       this.handler = handler;
@@ -492,14 +515,16 @@ public final class CallRunner {
         return;
       }
       requestSize = request == null ? 0 : request.length;
-      CallContext context =
-          new CallContext(Context.current().getDeadline(), waitMillisMax, memory, forwarded);
+      CallContext context = newContext(Context.current().getDeadline());
       try {
         Q accepted = accept(prototype, objects, request, tooManyRequests, context, arriving);
         call.sendHeaders(new Metadata());
         stream = handler.open(accepted, context, this);
+        permit.answered(Status.Code.OK.name(), 0);
       } catch (Exception e) {
-        close(CallErrors.toFailure(e));
+        Failure failure = CallErrors.toFailure(e);
+        permit.answered(ErrorMapper.code(failure.reason()).name(), 0);
+        close(failure);
       } finally {
         request = null;
         context.releaseAll();
@@ -543,6 +568,7 @@ public final class CallRunner {
 
     @Override
     public synchronized void send(Reply reply) {
+      permit.sent(reply.size());
       sentBytes.addAndGet(reply.size());
       untaken += reply.size();
       untakenBytes.addAndGet(reply.size());
@@ -564,6 +590,7 @@ public final class CallRunner {
 
     @Override
     public void requireRoom(long bytes) {
+      permit.requireBytes();
       long untakenByAll = untakenBytes.get();
       long limit = CallMemory.isSmall(bytes) ? 2 * untakenBytesMax : untakenBytesMax;
       if (untakenByAll >= limit) {
@@ -600,7 +627,12 @@ public final class CallRunner {
 
     @Override
     public CallContext newContext() {
-      return new CallContext(null, waitMillisMax, memory, forwarded);
+      return newContext(null);
+    }
+
+    private CallContext newContext(@Nullable Deadline deadline) {
+      return new CallContext(
+          deadline, waitMillisMax, memory, permit, forwarded, PeerCalls.NO_LIMIT);
     }
   }
 }

@@ -38,20 +38,25 @@ public final class ClusterGuard implements ServerInterceptor {
     if (meant.equals(clusterId)) {
       return next.startCall(call, headers);
     }
-    StatusRuntimeException refusal =
-        ErrorMapper.toStatus(
-            Failure.of(
-                    ERROR_REASON_WRONG_CLUSTER,
-                    "node "
-                        + nodeId
-                        + " is in cluster "
-                        + clusterId
-                        + ", but the call is for cluster "
-                        + Texts.shorten(meant, Limits.ERROR_VALUE_CHARS_MAX)
-                        + "; nothing was done. Another cluster now has this address: remove it from"
-                        + " the client's or the nodes' settings")
-                .withField("tideline-cluster-id")
-                .withValue(clusterId));
+    return refuse(
+        call,
+        Failure.of(
+                ERROR_REASON_WRONG_CLUSTER,
+                "node "
+                    + nodeId
+                    + " is in cluster "
+                    + clusterId
+                    + ", but the call is for cluster "
+                    + Texts.shorten(meant, Limits.ERROR_VALUE_CHARS_MAX)
+                    + "; nothing was done. Another cluster now has this address: remove it from"
+                    + " the client's or the nodes' settings")
+            .withField("tideline-cluster-id")
+            .withValue(clusterId));
+  }
+
+  /** Ends a call whose request nobody has asked for. */
+  static <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call, Failure failure) {
+    StatusRuntimeException refusal = ErrorMapper.toStatus(failure);
     call.close(
         refusal.getStatus(), Objects.requireNonNullElseGet(refusal.getTrailers(), Metadata::new));
     InboundBudget.Arriving arriving = InboundBudget.current();

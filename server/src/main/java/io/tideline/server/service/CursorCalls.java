@@ -90,7 +90,7 @@ final class CursorCalls {
 
   Reply commit(CommitCursorsRequest request, CallContext context) throws Exception {
     CursorValidator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore());
+    StoreDescriptor store = stores.require(request.getStore(), context);
     context.reserve((long) CURSOR_BYTES * request.getCursorsCount());
     CursorResult[] results = new CursorResult[request.getCursorsCount()];
     List<Failure> refusals = new ArrayList<>();
@@ -372,7 +372,7 @@ final class CursorCalls {
       Elsewhere<R> elsewhere,
       Function<Failure, R> failed)
       throws Exception {
-    StoreDescriptor store = stores.require(storeName);
+    StoreDescriptor store = stores.require(storeName, context);
     List<byte[]> keys = ManyTimelines.encode(TIMELINES, timelines, store);
     context.reserve((long) (CURSOR_BYTES + reader.length()) * keys.size());
     byte[] readerBytes = bytes(reader);
@@ -395,7 +395,7 @@ final class CursorCalls {
 
   private Reply list(ListCursorsRequest request, CallContext context) throws Exception {
     CursorValidator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore());
+    StoreDescriptor store = stores.require(request.getStore(), context);
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     byte[] from = firstReader(request.getPageToken());

@@ -2,6 +2,7 @@ package io.tideline.server.service;
 
 import io.grpc.ServerServiceDefinition;
 import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.cluster.PeerAdmin;
@@ -70,6 +71,7 @@ public final class GrpcServices {
    * @param calls passes calls on to them
    * @param watchers told of news in timelines
    * @param tailThreads what runs tails
+   * @param door knows who calls
    * @param node asked per call, for what is known only once the ports are open
    * @param logBytes bytes of the shared log on disk
    * @param replayedEntries log entries applied again at start
@@ -82,6 +84,7 @@ public final class GrpcServices {
       TimelineWatchers watchers,
       Tails.Threads tailThreads,
       CallRunner runner,
+      Doorkeeper door,
       InstantSource clock,
       int messageBytesMax,
       Supplier<NodeInfo> node,
@@ -110,6 +113,8 @@ public final class GrpcServices {
         new TailedReplicas(TailedReplicas.questions(catalog, forwarding), tailThreads);
     replicas.begin();
     NewsCalls newsCalls = new NewsCalls(catalog, watchers, tailThreads.workers());
+    TailRights rights = new TailRights(door);
+    rights.lookBy(tailThreads);
     Tails tails =
         new Tails(
             stores,
@@ -119,10 +124,12 @@ public final class GrpcServices {
             watchers,
             newsElsewhere,
             replicas,
+            rights,
             tailThreads,
             TAILS_SHARE * runner.memory().limitBytes());
     ClusterNodes cluster = new ClusterNodes(catalog, peers);
     PartitionSearches searches = new PartitionSearches(catalog, stores, runner.rightOfWay());
+    AccessCalls access = new AccessCalls(catalog, stores, calls, door, node, messageBytesMax);
     return new GrpcServices(
         tails,
         newsElsewhere,
@@ -134,6 +141,8 @@ public final class GrpcServices {
             timelines(stores, forwarding, messages, validator, clock, sync, tails, runner),
             new MetaCalls(stores, forwarding, messages).bind(runner),
             new CursorCalls(stores, forwarding).bind(runner),
+            access.bind(runner),
+            access.bindForNodes(runner),
             searches.bind(runner),
             new SearchCalls(
                     stores,

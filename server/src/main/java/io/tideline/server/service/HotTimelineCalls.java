@@ -3,6 +3,7 @@ package io.tideline.server.service;
 import io.tideline.proto.v1.HotTimeline;
 import io.tideline.proto.v1.ListHotTimelinesRequest;
 import io.tideline.proto.v1.ListHotTimelinesResponse;
+import io.tideline.proto.v1.Need;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.PeerAdmin;
@@ -72,6 +73,8 @@ final class HotTimelineCalls {
         reply.addSilentNodeIds(one.getKey().nodeId());
       }
     }
+    // Identifiers are personal data.
+    all.removeIf(timeline -> !context.permit().allows(Need.NEED_READ, timeline.getStore()));
     all.sort(Comparator.comparingLong(HotTimeline::getLoad).reversed());
     return Reply.of(reply.addAllTimelines(all.subList(0, Math.min(limit, all.size()))).build());
   }

@@ -45,7 +45,7 @@ final class IndexDescriptions {
 
   Reply describe(DescribeIndexesRequest request, CallContext context) throws Exception {
     StoreValidator.validateName(FieldPath.of("store"), request.getStore());
-    StoreDescriptor store = stores.requireCurrent(request.getStore());
+    StoreDescriptor store = stores.requireCurrent(request.getStore(), context);
     List<Place> places = new ArrayList<>();
     for (PartitionDescriptor partition : store.partitions()) {
       for (IndexKind kind : PartitionIndexes.KINDS) {

@@ -49,7 +49,7 @@ final class ManyTimelineReads {
 
   Reply heads(HeadsRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore());
+    StoreDescriptor store = stores.require(request.getStore(), context);
     List<byte[]> keys = ManyTimelines.encode(TIMELINES, request.getTimelinesList(), store);
     context.reserve((long) HEAD_BYTES * keys.size());
     try (ManyTimelines many =
@@ -131,7 +131,7 @@ final class ManyTimelineReads {
 
   Reply latest(LatestRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore());
+    StoreDescriptor store = stores.require(request.getStore(), context);
     List<byte[]> keys = ManyTimelines.encode(TIMELINES, request.getTimelinesList(), store);
     try (ManyTimelines many =
         ManyTimelines.open(stores, forwarding, store, keys, request.getRead(), context)) {

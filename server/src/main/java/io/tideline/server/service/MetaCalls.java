@@ -88,7 +88,7 @@ final class MetaCalls {
 
   private Reply put(PutMetaRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore());
+    StoreDescriptor store = stores.require(request.getStore(), context);
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));
@@ -121,7 +121,7 @@ final class MetaCalls {
 
   private Reply update(UpdateMetaRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore());
+    StoreDescriptor store = stores.require(request.getStore(), context);
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));
@@ -239,7 +239,7 @@ final class MetaCalls {
 
   private Reply get(GetMetaRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore());
+    StoreDescriptor store = stores.require(request.getStore(), context);
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     Partition partition = stores.route(store, key, request.getRoute());
@@ -274,7 +274,7 @@ final class MetaCalls {
 
   private Reply delete(DeleteMetaRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore());
+    StoreDescriptor store = stores.require(request.getStore(), context);
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));

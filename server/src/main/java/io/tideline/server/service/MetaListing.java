@@ -71,7 +71,7 @@ final class MetaListing {
 
   Reply list(ListMetaRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore());
+    StoreDescriptor store = stores.require(request.getStore(), context);
     KeyRange range = range(request, store);
     Page page =
         new Page(

@@ -53,14 +53,15 @@ final class PartitionListing {
           .others()
           .forEach(member -> asked.put(member, peers.replicas(member, request.getStore())));
     }
-    List<PartitionStatus> all = new ArrayList<>(ownReplicas(request.getStore()));
+    List<PartitionStatus> all = new ArrayList<>(ownReplicas(request.getStore(), context));
     ListPartitionsResponse.Builder reply = ListPartitionsResponse.newBuilder();
     for (Map.Entry<Member, CompletableFuture<List<PartitionStatus>>> one : asked.entrySet()) {
       ClusterNodes.answer(one.getValue())
           .ifPresentOrElse(all::addAll, () -> reply.addSilentNodeIds(one.getKey().nodeId()));
     }
     if (request.getAllNodes()) {
-      all.addAll(untold(request.getStore(), all, reply.getSilentNodeIdsList()));
+      all.addAll(
+          untold(partitionsOf(request.getStore(), context), all, reply.getSilentNodeIdsList()));
     }
     all.sort(
         Comparator.comparingLong((PartitionStatus s) -> s.getPartition().getPartitionId())
@@ -73,7 +74,9 @@ final class PartitionListing {
    * missing from the list, and everything would look well.
    */
   private List<PartitionStatus> untold(
-      String store, List<PartitionStatus> told, List<String> silentNodeIds) {
+      List<PartitionDescriptor> partitions,
+      List<PartitionStatus> told,
+      List<String> silentNodeIds) {
     Map<Long, Set<String>> toldBy = new HashMap<>();
     for (PartitionStatus status : told) {
       toldBy
@@ -81,7 +84,7 @@ final class PartitionListing {
           .add(status.getNodeId());
     }
     List<PartitionStatus> untold = new ArrayList<>();
-    for (PartitionDescriptor partition : partitionsOf(store)) {
+    for (PartitionDescriptor partition : partitions) {
       Set<String> tellers = toldBy.getOrDefault(partition.getPartitionId(), Set.of());
       for (var replica : partition.getReplicasList()) {
         if (!tellers.contains(replica.getNodeId())) {
@@ -98,14 +101,14 @@ final class PartitionListing {
     return untold;
   }
 
-  private List<PartitionDescriptor> partitionsOf(String store) {
+  private List<PartitionDescriptor> partitionsOf(String store, CallContext context) {
     List<PartitionDescriptor> partitions = new ArrayList<>();
     List<StoreDescriptor> named;
     if (store.isEmpty()) {
       partitions.add(protos.catalogPartition());
       named = catalog.list(false);
     } else {
-      named = List.of(stores.require(store));
+      named = List.of(stores.require(store, context));
     }
     for (StoreDescriptor each : named) {
       each.partitions().forEach(p -> partitions.add(protos.partition(each.name(), p)));
@@ -113,7 +116,7 @@ final class PartitionListing {
     return partitions;
   }
 
-  private List<PartitionStatus> ownReplicas(String store) {
+  private List<PartitionStatus> ownReplicas(String store, CallContext context) {
     ListPartitionsResponse.Builder own = ListPartitionsResponse.newBuilder();
     if (store.isEmpty()) {
       PartitionDescriptor ofCatalog = protos.catalogPartition();
@@ -124,7 +127,7 @@ final class PartitionListing {
               .orElseGet(() -> notRunning(ofCatalog)));
       catalog.list(false).forEach(each -> addPartitions(own, each));
     } else {
-      addPartitions(own, stores.require(store));
+      addPartitions(own, stores.require(store, context));
     }
     return own.getPartitionsList();
   }

@@ -70,7 +70,8 @@ final class PartitionSearches {
             PartitionSearchServiceGrpc.getDescribeOwnIndexesMethod(),
             (request, context) ->
                 Reply.of(
-                    describe(store(request.getStore(), request.getOptionsRevision())), context))
+                    describe(store(request.getStore(), request.getOptionsRevision(), context)),
+                    context))
         .build();
   }
 
@@ -85,13 +86,13 @@ final class PartitionSearches {
   }
 
   /** The store, with options that are not older than those of the node that asks. */
-  private StoreDescriptor store(String name, long optionsRevision) {
-    StoreDescriptor store = stores.require(name);
-    return store.optionsRevision() < optionsRevision ? stores.requireCurrent(name) : store;
+  private StoreDescriptor store(String name, long optionsRevision, CallContext context) {
+    StoreDescriptor store = stores.require(name, context);
+    return store.optionsRevision() < optionsRevision ? stores.requireCurrent(name, context) : store;
   }
 
   private Reply searchPartition(PartitionSearch request, CallContext context) throws Exception {
-    StoreDescriptor store = store(request.getStore(), request.getOptionsRevision());
+    StoreDescriptor store = store(request.getStore(), request.getOptionsRevision(), context);
     validate(request);
     PartitionDescriptor partition =
         store.partition(request.getPartitionId()).orElseThrow(() -> gone(request.getPartitionId()));

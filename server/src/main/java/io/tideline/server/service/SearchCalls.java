@@ -276,7 +276,7 @@ final class SearchCalls {
       this.asked = asked;
       this.failures = failures;
       this.context = context;
-      this.store = stores.require(asked.store());
+      this.store = stores.require(asked.store(), context);
       this.schema = IndexSchemas.require(store, asked.kind());
       this.scope = scope(asked.scope());
     }

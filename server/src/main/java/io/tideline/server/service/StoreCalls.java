@@ -29,6 +29,7 @@ import io.tideline.proto.v1.DropStoreResponse;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.ListStoresRequest;
 import io.tideline.proto.v1.ListStoresResponse;
+import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StorageType;
 import io.tideline.proto.v1.StoreOptions;
@@ -111,8 +112,8 @@ final class StoreCalls {
     StoreValidator.validateName(NAME, request.getName());
     StoreDescriptor store =
         request.getSelfOnly()
-            ? stores.require(request.getName())
-            : stores.requireCurrent(request.getName());
+            ? stores.require(request.getName(), context)
+            : stores.requireCurrent(request.getName(), context);
     return Reply.of(
         DescribeStoreResponse.newBuilder()
             .setStore(StoreProtos.store(store))
@@ -124,7 +125,9 @@ final class StoreCalls {
     stores.awaitCurrent();
     ListStoresResponse.Builder reply = ListStoresResponse.newBuilder();
     for (StoreDescriptor store : catalog.list(request.getIncludeDropped())) {
-      reply.addStores(StoreProtos.store(store));
+      if (context.permit().allows(Need.NEED_ANY_RIGHT, store.name())) {
+        reply.addStores(StoreProtos.store(store));
+      }
     }
     return Reply.of(reply.build());
   }
@@ -138,14 +141,15 @@ final class StoreCalls {
       StoreValidator.validateReplicasFit(options.getReplicas(), catalog.placeable().size());
     }
     if (isCountNew || isTypeNew) {
-      StoreOptions present = stores.require(request.getName()).options();
+      StoreOptions present = stores.require(request.getName(), context).options();
       requireDisks(
           isCountNew ? options.getReplicas() : present.getReplicas(),
           isTypeNew ? options.getStorageType() : present.getStorageType());
     }
     if (request.getUpdateFieldsList().contains("retention_max_entries")) {
       StoreValidator.validateRetention(
-          request.getOptions(), stores.require(request.getName()).options().getSequenceMode());
+          request.getOptions(),
+          stores.require(request.getName(), context).options().getSequenceMode());
     }
     AlterStore.Builder alter =
         AlterStore.newBuilder()
@@ -229,7 +233,7 @@ final class StoreCalls {
     Changed changed = context.awaitApplied(future).result();
     CatalogOutcome outcome = changed.outcome();
     return switch (outcome.getOutcomeCase()) {
-      case DONE, DRAINED, NODES -> changed;
+      case DONE, DRAINED, NODES, ACCESS -> changed;
       case STORE_EXISTS -> throw exists(outcome.getStoreExists()).toException();
       case STORE_NOT_FOUND ->
           throw Stores.notFound(outcome.getStoreNotFound()).withField("name").toException();

@@ -37,20 +37,26 @@ final class Stores {
   /**
    * The live store of this name. One that was dropped through another node may still be found,
    * until this node hears of it.
+   *
+   * <p>This is the gate: every name of a store that a call uses becomes a store here, and the
+   * caller's right is checked first. So he learns nothing of stores that are not his, and causes no
+   * question to other nodes.
    */
-  StoreDescriptor require(String name) {
+  StoreDescriptor require(String name, CallContext context) {
+    context.permit().requireStore(name);
     return catalog
         .find(name)
         .orElseGet(
             () -> {
               // No store has a name that none may have, so only one that is not found is looked at.
               StoreValidator.validateName(STORE, name);
-              return requireCurrent(name);
+              return requireCurrent(name, context);
             });
   }
 
   /** The live store of this name, whichever node has created, altered or dropped it before. */
-  StoreDescriptor requireCurrent(String name) {
+  StoreDescriptor requireCurrent(String name, CallContext context) {
+    context.permit().requireStore(name);
     awaitCurrent();
     return catalog.find(name).orElseThrow(() -> notFound(name).toException());
   }

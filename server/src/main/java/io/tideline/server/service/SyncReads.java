@@ -45,7 +45,7 @@ final class SyncReads {
 
   Reply sync(SyncRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    return sync(request, stores.require(request.getStore()), context);
+    return sync(request, stores.require(request.getStore(), context), context);
   }
 
   /**
@@ -53,7 +53,7 @@ final class SyncReads {
    * another one of its name.
    */
   Reply readOn(SyncRequest request, long storeId, CallContext context) throws Exception {
-    StoreDescriptor store = stores.require(request.getStore());
+    StoreDescriptor store = stores.require(request.getStore(), context);
     if (store.storeId() != storeId) {
       throw Failure.of(
               ERROR_REASON_STORE_NOT_FOUND,

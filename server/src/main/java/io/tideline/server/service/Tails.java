@@ -68,6 +68,7 @@ public final class Tails {
   private final TimelineWatchers watchers;
   private final NewsElsewhere elsewhere;
   private final TailedReplicas replicas;
+  private final TailRights rights;
   private final Threads threads;
   private final Set<TailStream> open = ConcurrentHashMap.newKeySet();
   private final AtomicInteger openCount = new AtomicInteger();
@@ -99,8 +100,10 @@ public final class Tails {
       TimelineWatchers watchers,
       NewsElsewhere elsewhere,
       TailedReplicas replicas,
+      TailRights rights,
       Threads threads,
       long bytesMax) {
+    this.rights = rights;
     this.bytesMax = bytesMax;
     this.stores = stores;
     this.forwarding = forwarding;
@@ -121,7 +124,7 @@ public final class Tails {
   CallRunner.OpenStream open(TailRequest request, CallContext context, Outbound out)
       throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore());
+    StoreDescriptor store = stores.require(request.getStore(), context);
     List<byte[]> keys = SyncReads.encode(POSITIONS, request.getPositionsList(), store);
     int heartbeat =
         request.getHeartbeatIntervalMs() == 0
@@ -163,6 +166,8 @@ public final class Tails {
             out,
             new TailStream.Surroundings(sync::readOn, store.storeId(), threads, held::giveBack));
     try {
+      held.add(context.permit().takeTail());
+      held.add(rights.watch(stream, context.permit(), request.getStore()));
       open.add(stream);
       held.add(() -> open.remove(stream));
       partitions.forEach(

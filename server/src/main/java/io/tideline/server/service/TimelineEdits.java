@@ -310,7 +310,7 @@ final class TimelineEdits {
 
   Reply deleteTimeline(DeleteTimelineRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore());
+    StoreDescriptor store = stores.require(request.getStore(), context);
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));
@@ -347,7 +347,7 @@ final class TimelineEdits {
   }
 
   private Target target(EntryCall call, CallContext context) {
-    StoreDescriptor store = stores.require(call.store());
+    StoreDescriptor store = stores.require(call.store(), context);
     byte[] key = Identifiers.encode(TIMELINE, call.hasTimeline(), call.timeline(), store.schema());
     TimelineValidator.validateEntryId(
         SEQUENCE_ID, call.sequenceId(), store.options().getSequenceMode());

@@ -42,7 +42,7 @@ final class TimelineReads {
 
   Reply get(GetRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore());
+    StoreDescriptor store = stores.require(request.getStore(), context);
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     long id = request.getSequenceId();
@@ -102,7 +102,7 @@ final class TimelineReads {
 
   Reply scan(ScanRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore());
+    StoreDescriptor store = stores.require(request.getStore(), context);
     SequenceMode mode = store.options().getSequenceMode();
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());

@@ -52,7 +52,7 @@ final class TimelineWrites {
 
   Reply append(AppendRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore());
+    StoreDescriptor store = stores.require(request.getStore(), context);
     requireAppends(store);
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
@@ -183,7 +183,7 @@ final class TimelineWrites {
 
   Reply put(PutRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore());
+    StoreDescriptor store = stores.require(request.getStore(), context);
     if (store.options().getSequenceMode() != SequenceMode.SEQUENCE_MODE_MANUAL) {
       throw putNeedsManual(store).toException();
     }
@@ -249,7 +249,7 @@ final class TimelineWrites {
 
   Reply trim(TrimRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore());
+    StoreDescriptor store = stores.require(request.getStore(), context);
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     long through = request.getThroughSequenceId();

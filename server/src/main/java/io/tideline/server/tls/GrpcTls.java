@@ -16,7 +16,7 @@ public final class GrpcTls {
 
   /** For the gRPC port. TLS 1.2 is for older phones, with the ciphers that HTTP/2 allows. */
   public static SslContext server(NodeTls tls) {
-    return http2(tls.serverContext(), false, ClientAuth.REQUIRE, "TLSv1.3", "TLSv1.2");
+    return http2(tls.serverContext(), false, ClientAuth.OPTIONAL, "TLSv1.3", "TLSv1.2");
   }
 
   /** For a call to another node. */

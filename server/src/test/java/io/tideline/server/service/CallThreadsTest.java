@@ -14,6 +14,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.AppendResponse;
 import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.metrics.RpcMetrics;
 import io.tideline.server.service.Marshallers.Reply;
 import java.net.InetAddress;
@@ -102,6 +103,7 @@ final class CallThreadsTest {
             .maxConcurrentCallsPerConnection(CALLS)
             .flowControlWindow(REQUEST_BYTES)
             .addStreamTracerFactory(budget)
+            .intercept(new AccessGuard(Doorkeeper.open(), runner))
             .addService(
                 new ServiceTable(TimelineServiceGrpc.getServiceDescriptor(), runner, true)
                     .on(

@@ -14,6 +14,7 @@ import io.tideline.proto.v1.SyncResult;
 import io.tideline.proto.v1.TailRequest;
 import io.tideline.proto.v1.TailResponse;
 import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.metrics.RpcMetrics;
 import io.tideline.server.service.CallRunner.OpenStream;
 import io.tideline.server.service.CallRunner.Outbound;
@@ -65,6 +66,7 @@ final class StreamResetsTest {
     Server server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .addStreamTracerFactory(new InboundBudget(64 << 20))
+            .intercept(new AccessGuard(Doorkeeper.open(), runner))
             .addService(
                 new ServiceTable(TimelineServiceGrpc.getServiceDescriptor(), runner, true)
                     .onStream(

@@ -76,6 +76,15 @@ public final class ClientErrors {
           "The node indexes more slowly than it is written to. Write less at once, or index fewer fields.";
       case SEARCH_BUSY ->
           "Try again in a moment. Searches in few timelines and in the default order cost least.";
+      case UNAUTHENTICATED, CREDENTIAL_EXPIRED ->
+          "Give a token with --token-file or a certificate with --certs; 'tideline login' keeps them.";
+      case PERMISSION_DENIED -> "'tideline access whoami' shows your rights.";
+      case ACCOUNT_NOT_FOUND, ACCOUNT_ALREADY_EXISTS ->
+          "See which accounts there are: 'tideline account list'.";
+      case TOKEN_NOT_FOUND -> "See which tokens there are: 'tideline token list'.";
+      case RATE_LIMITED ->
+          "Try again, with a longer --timeout; 'tideline account list' shows the limits.";
+      case FEATURE_NOT_ACTIVE -> "'tideline access check' shows the mode of each node.";
       case INVALID_TOKEN -> "Repeat the command that gave the token, with nothing else changed.";
       case DISK_FULL -> "Free space on the node's disk; it accepts writes again by itself.";
       case NOT_IMPLEMENTED -> "This version of the node cannot do it yet.";

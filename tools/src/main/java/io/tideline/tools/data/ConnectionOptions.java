@@ -5,24 +5,26 @@ import io.tideline.client.TidelineClientBuilder;
 import io.tideline.tools.cli.Humans;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** {@code --endpoint}, {@code --timeout} and those of TLS, for commands that talk to a node. */
+/** {@code --endpoint}, {@code --timeout} and credentials, for commands that talk to a node. */
 public final class ConnectionOptions {
   @Option(
       names = {"-e", "--endpoint"},
       paramLabel = "HOST:PORT",
       split = ",",
-      defaultValue = "${env:TIDELINE_ENDPOINT:-localhost:7420}",
+      defaultValue = "${env:TIDELINE_ENDPOINT}",
       converter = EndpointConverter.class,
       description =
           "Any node of the cluster, its gRPC port, or several with commas; also from the"
-              + " environment variable TIDELINE_ENDPOINT (default: ${DEFAULT-VALUE}).")
-  private String[] endpoints;
+              + " environment variable TIDELINE_ENDPOINT (default: that of 'tideline login', or localhost:7420).")
+  private String @Nullable [] endpoints;
 
   @Option(
       names = "--timeout",
@@ -32,26 +34,59 @@ public final class ConnectionOptions {
           "How long one call may take, retries included (default: 10s). If it is given, a node that is not there yet is waited for.")
   private @Nullable Duration timeout;
 
-  @Mixin private TlsFlags tls;
+  @Mixin private CredentialFlags credentials;
+
+  private Map<String, String> environment = Map.of();
+
+  /** Null until it is needed. A token's file may be a pipe, which can be read only once. */
+  private @Nullable Login resolved;
+
+  /** Has it look for a token and for logins there; before the command runs. */
+  public void use(Map<String, String> variables) {
+    environment = variables;
+  }
 
   /** For other nodes than those that are named, with the same credentials. */
   public TidelineClientBuilder builder(String... addresses) {
-    return tls.applyTo(TidelineClient.builder().addresses(addresses));
+    return CredentialFlags.client(login(), List.of(addresses));
   }
 
   /** Whether calls go in plain text, which only open nodes take. */
   public boolean isPlainText() {
-    return !tls.isGiven();
+    return !login().hasTls();
   }
 
   /** A client; the caller closes it. */
   public TidelineClient connect() {
-    TidelineClientBuilder client = builder(endpoints);
+    Login login = login();
+    TidelineClientBuilder client = CredentialFlags.client(login, login.endpoints());
     if (timeout != null) {
       return client.deadline(timeout).build();
     }
-    Reachability.requireAny(List.of(endpoints));
+    Reachability.requireAny(login.endpoints());
     return client.build();
+  }
+
+  private synchronized Login login() {
+    if (resolved == null) {
+      resolved = resolve();
+    }
+    return resolved;
+  }
+
+  /** Who gives TLS gives all of his credentials; who gives only a token keeps the login's TLS. */
+  private Login resolve() {
+    List<String> named = endpoints == null ? List.of() : List.of(endpoints);
+    Optional<Login> kept = Logins.of(environment).find(named);
+    List<String> nodes =
+        named.isEmpty() ? kept.map(Login::endpoints).orElse(List.of("localhost:7420")) : named;
+    Login given = credentials.given(nodes, environment);
+    if (given.hasTls() || kept.isEmpty()) {
+      return given;
+    }
+    Login login = kept.get();
+    return new Login(
+        nodes, login.certs(), login.ca(), given.token().isEmpty() ? login.token() : given.token());
   }
 
   /** Reads durations such as {@code 14d}. */

@@ -32,6 +32,28 @@ public final class TlsFlags {
               + " TIDELINE_CA.")
   private @Nullable String ca;
 
+  /** As if these had been given; an empty one was not. */
+  static TlsFlags of(String folder, String ca) {
+    TlsFlags flags = new TlsFlags();
+    flags.folder = folder;
+    flags.ca = ca;
+    return flags;
+  }
+
+  /** The value of {@code --certs} as it holds in any working directory; empty if there is none. */
+  String folderPath() {
+    return given(folder).map(TlsFlags::absolute).orElse("");
+  }
+
+  /** The same of {@code --ca}. */
+  String caPath() {
+    return given(ca).map(name -> name.equals(SYSTEM) ? name : absolute(name)).orElse("");
+  }
+
+  private static String absolute(String path) {
+    return Path.of(path).toAbsolutePath().toString();
+  }
+
   /**
    * Has a client use TLS, if that is asked for.
    *

@@ -11,6 +11,7 @@ import io.tideline.tools.cli.OutputOptions;
 import io.tideline.tools.cli.PathHint;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
+import io.tideline.tools.data.Logins;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -146,7 +147,8 @@ public final class DevCommand implements Callable<Integer> {
 
   private void greet(String endpoint, Path directory) {
     PrintWriter out = context.out();
-    String option = endpoint.endsWith(":7420") ? "" : " --endpoint " + endpoint;
+    boolean isDefault = endpoint.endsWith(":7420") && !Logins.of(context.environment()).hasAny();
+    String option = isDefault ? "" : " --endpoint " + endpoint;
     out.println("Tideline serves on " + endpoint + "; data in " + directory.toAbsolutePath() + ".");
     out.println();
     out.println("In another terminal:");

@@ -1,10 +1,10 @@
 package io.tideline.tools.transfer;
 
 import io.tideline.client.ErrorCode;
-import io.tideline.client.NodeStatus;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
+import io.tideline.client.access.CallerInfo;
 import io.tideline.tools.chat.LineReader;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Humans;
@@ -150,7 +150,7 @@ public final class ImportCommand implements Callable<Integer> {
     Output output = outputOptions.output(context);
     try (LineReader reader = open(options);
         TidelineClient client = connection.connect()) {
-      NodeStatus node = client.withDeadline(retryFor).admin().nodeStatus();
+      CallerInfo node = client.withDeadline(retryFor).access().caller();
       Checkpoint start = start(client.withDeadline(retryFor), node.clusterId(), options, output);
       if (index) {
         ChatStores.index(client.withDeadline(retryFor), conversations);

@@ -6,6 +6,7 @@ import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.lsm.fs.RealFileSystem;
+import io.tideline.manager.AccessDelta;
 import io.tideline.manager.CatalogDelta;
 import io.tideline.manager.CatalogImage;
 import io.tideline.manager.StoreDescriptor;
@@ -108,7 +109,8 @@ record CatalogFiles(long bytes, long snapshotMillis, long startMillis) {
                 .setPartitionId(other.nextPartitionId())
                 .build(),
         other == null ? null : other.drained(),
-        other == null ? null : other.nodes());
+        other == null ? null : other.nodes(),
+        AccessDelta.NONE);
   }
 
   private static void apply(Engine engine, WriteBatch batch)

@@ -1,0 +1,140 @@
+package io.tideline.client;
+
+import io.grpc.CallCredentials;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall;
+import io.grpc.ForwardingClientCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends the application's token with every request. A tail that ends because its token did is
+ * opened again if the application has another one by then.
+ *
+ * <p>Thread-safe.
+ */
+final class BearerToken implements ClientInterceptor {
+
+  private static final Logger LOG = LoggerFactory.getLogger(BearerToken.class);
+
+  private static final Metadata.Key<String> AUTHORIZATION =
+      Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+  /** What RFC 6750 allows. */
+  private static final Pattern FORM = Pattern.compile("[A-Za-z0-9._~+/=-]+");
+
+  /** A token and its header, which is made once. */
+  private record Known(String token, String header) {}
+
+  private final Supplier<String> tokens;
+  private volatile @Nullable Known last;
+
+  BearerToken(Supplier<String> tokens) {
+    this.tokens = tokens;
+  }
+
+  /**
+   * The header's value.
+   *
+   * @throws IllegalArgumentException if no header can carry it; the message does not repeat it
+   */
+  static String headerOf(String token) {
+    String stripped = token.strip();
+    if (!FORM.matcher(stripped).matches()) {
+      throw new IllegalArgumentException(
+          "the token is empty, or has spaces or other characters that no token has; copy it again");
+    }
+    return "Bearer " + stripped;
+  }
+
+  private String header() {
+    String token = tokens.get();
+    Known known = last;
+    if (known == null || !known.token().equals(token)) {
+      known = new Known(token, headerOf(token));
+      last = known;
+    }
+    return known.header();
+  }
+
+  @Override
+  public <Q, R> ClientCall<Q, R> interceptCall(
+      MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+    Sent sent = new Sent();
+    ClientCall<Q, R> call = next.newCall(method, options.withCallCredentials(sent));
+    if (method.getType() != MethodDescriptor.MethodType.SERVER_STREAMING) {
+      return call;
+    }
+    return new ForwardingClientCall.SimpleForwardingClientCall<>(call) {
+      @Override
+      public void start(Listener<R> listener, Metadata headers) {
+        super.start(new Renewing<>(listener, sent), headers);
+      }
+    };
+  }
+
+  /** The token of one request. */
+  private final class Sent extends CallCredentials {
+
+    /** Null until it is sent. */
+    private volatile @Nullable String value;
+
+    @Override
+    public void applyRequestMetadata(RequestInfo info, Executor executor, MetadataApplier applier) {
+      String present;
+      try {
+        present = header();
+      } catch (RuntimeException e) {
+        applier.fail(
+            Status.UNAUTHENTICATED
+                .withDescription("the supplier gave no token: " + e)
+                .withCause(e));
+        return;
+      }
+      value = present;
+      Metadata headers = new Metadata();
+      headers.put(AUTHORIZATION, present);
+      applier.apply(headers);
+    }
+
+    boolean isReplaced() {
+      try {
+        return value != null && !header().equals(value);
+      } catch (RuntimeException e) {
+        LOG.warn("the supplier gave no token for a tail whose token has ended", e);
+        return false;
+      }
+    }
+  }
+
+  /** Tells the end of a token that has been replaced as a broken connection. */
+  private static final class Renewing<R>
+      extends ForwardingClientCallListener.SimpleForwardingClientCallListener<R> {
+
+    private final Sent sent;
+
+    Renewing(ClientCall.Listener<R> listener, Sent sent) {
+      super(listener);
+      this.sent = sent;
+    }
+
+    @Override
+    public void onClose(Status status, Metadata trailers) {
+      if (status.getCode() == Status.Code.UNAUTHENTICATED && sent.isReplaced()) {
+        super.onClose(Status.UNAVAILABLE.withDescription("the token was replaced"), new Metadata());
+      } else {
+        super.onClose(status, trailers);
+      }
+    }
+  }
+}

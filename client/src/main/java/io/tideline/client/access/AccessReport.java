@@ -1,0 +1,23 @@
+package io.tideline.client.access;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * How near a cluster is to enforcing rights.
+ *
+ * @param modes of the nodes that answered, by their ids in order
+ * @param offences of all of them, at most 200 of each, the newest first
+ * @param silentNodeIds nodes that did not answer
+ */
+public record AccessReport(
+    Map<String, AccessMode> modes, List<Offence> offences, List<String> silentNodeIds) {
+  /** Keeps copies of the collections. */
+  public AccessReport {
+    modes = Collections.unmodifiableMap(new TreeMap<>(modes));
+    offences = List.copyOf(offences);
+    silentNodeIds = List.copyOf(silentNodeIds);
+  }
+}

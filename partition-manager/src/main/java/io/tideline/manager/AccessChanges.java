@@ -1,0 +1,165 @@
+package io.tideline.manager;
+
+import io.tideline.proto.internal.v1.AccessChange;
+import io.tideline.proto.internal.v1.AccessOutcome;
+import io.tideline.proto.internal.v1.AccessRecord;
+import io.tideline.proto.internal.v1.AccountRecord;
+import io.tideline.proto.internal.v1.AddToken;
+import io.tideline.proto.internal.v1.AlterAccount;
+import io.tideline.proto.internal.v1.CatalogOutcome;
+import io.tideline.proto.v1.Account;
+import io.tideline.proto.v1.Grant;
+import io.tideline.proto.v1.Right;
+import io.tideline.proto.v1.TokenInfo;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** Changes of accounts, their grants and their tokens. */
+final class AccessChanges {
+  private final CatalogEdit edit;
+  private final long timeMillis;
+
+  AccessChanges(CatalogEdit edit, long timeMillis) {
+    this.edit = edit;
+    this.timeMillis = timeMillis;
+  }
+
+  CatalogOutcome apply(AccessChange change) {
+    AccessOutcome.Builder outcome =
+        switch (change.getChangeCase()) {
+          case CREATE_ACCOUNT -> create(change.getCreateAccount());
+          case ALTER_ACCOUNT ->
+              ofAccount(
+                  change.getAlterAccount().getName(),
+                  record -> alter(record, change.getAlterAccount()));
+          case DROP_ACCOUNT -> ofAccount(change.getDropAccount(), this::drop);
+          case ADD_TOKEN ->
+              ofAccount(
+                  change.getAddToken().getAccount(), record -> add(record, change.getAddToken()));
+          case REVOKE_TOKEN ->
+              ofToken(change.getRevokeToken(), record -> revoke(record, change.getRevokeToken()));
+          case TOKEN_USED ->
+              ofToken(change.getTokenUsed(), record -> used(record, change.getTokenUsed()));
+          case ENFORCE -> enforce(change.getEnforce());
+          case CHANGE_NOT_SET -> throw new IllegalArgumentException("the change is empty");
+        };
+    return CatalogOutcome.newBuilder().setAccess(outcome).build();
+  }
+
+  private AccessOutcome.Builder ofAccount(
+      String name, Function<AccountRecord, AccessOutcome.Builder> change) {
+    return edit.access().find(name).map(change).orElseGet(() -> outcome().setAccountNotFound(name));
+  }
+
+  private AccessOutcome.Builder ofToken(
+      String id, Function<AccountRecord, AccessOutcome.Builder> change) {
+    return edit.access().ownerOf(id).map(change).orElseGet(() -> outcome().setTokenNotFound(id));
+  }
+
+  private AccessOutcome.Builder create(Account asked) {
+    if (edit.access().find(asked.getName()).isPresent()) {
+      return outcome().setAccountExists(asked.getName());
+    }
+    if (edit.access().accounts().size() >= AccessImage.ACCOUNTS_MAX) {
+      return outcome().setTooManyAccounts(AccessImage.ACCOUNTS_MAX);
+    }
+    return withGrants(
+        AccountRecord.newBuilder().setAccount(asked.toBuilder().setCreateTimeMs(timeMillis)),
+        Grants.changed(List.of(), List.of(), asked.getGrantsList()));
+  }
+
+  private AccessOutcome.Builder alter(AccountRecord record, AlterAccount change) {
+    List<Grant> left =
+        Grants.changed(record.getAccount().getGrantsList(), change.getRevokeList(), List.of());
+    Optional<Grant> still = stillGranted(left, change.getRevokeList());
+    if (still.isPresent()) {
+      return outcome().setStillGranted(still.get());
+    }
+    AccountRecord.Builder changed = record.toBuilder();
+    changed.getAccountBuilder().mergeLimits(change.getLimits());
+    return withGrants(changed, Grants.changed(left, List.of(), change.getGrantList()));
+  }
+
+  /** Who takes a right away must be able to rely on its being gone. */
+  private static Optional<Grant> stillGranted(List<Grant> left, List<Grant> taken) {
+    for (Grant gone : taken) {
+      for (Right right : gone.getRightsList()) {
+        for (Grant grant : left) {
+          if (grant.getRightsList().contains(right)
+              && Grants.overlap(grant.getStores(), gone.getStores())) {
+            return Optional.of(grant.toBuilder().clearRights().addRights(right).build());
+          }
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private AccessOutcome.Builder withGrants(AccountRecord.Builder record, List<Grant> grants) {
+    if (grants.size() > AccessImage.GRANTS_MAX) {
+      return outcome().setTooManyGrants(AccessImage.GRANTS_MAX);
+    }
+    record.getAccountBuilder().clearGrants().addAllGrants(grants);
+    return put(record);
+  }
+
+  private AccessOutcome.Builder drop(AccountRecord record) {
+    edit.dropAccount(record.getAccount().getName());
+    return outcome().setDone(record.getAccount());
+  }
+
+  private AccessOutcome.Builder add(AccountRecord record, AddToken token) {
+    if (edit.access().ownerOf(token.getTokenId()).isPresent()) {
+      return outcome().setTokenIdTaken(token.getTokenId());
+    }
+    if (record.getAccount().getTokensCount() >= AccessImage.TOKENS_MAX) {
+      return outcome().setTooManyTokens(AccessImage.TOKENS_MAX);
+    }
+    AccountRecord.Builder changed = record.toBuilder().addTokenHashes(token.getSha256());
+    changed
+        .getAccountBuilder()
+        .addTokens(
+            TokenInfo.newBuilder()
+                .setTokenId(token.getTokenId())
+                .setNote(token.getNote())
+                .setCreateTimeMs(timeMillis)
+                .setEndTimeMs(token.getTtlMs() == 0 ? 0 : timeMillis + token.getTtlMs()));
+    return put(changed);
+  }
+
+  private AccessOutcome.Builder revoke(AccountRecord record, String tokenId) {
+    int index = AccessImage.indexOfToken(record, tokenId);
+    var hashes = new ArrayList<>(record.getTokenHashesList());
+    hashes.remove(index);
+    AccountRecord.Builder changed = record.toBuilder().clearTokenHashes().addAllTokenHashes(hashes);
+    changed.getAccountBuilder().removeTokens(index);
+    return put(changed);
+  }
+
+  private AccessOutcome.Builder used(AccountRecord record, String tokenId) {
+    AccountRecord.Builder changed = record.toBuilder();
+    changed
+        .getAccountBuilder()
+        .getTokensBuilder(AccessImage.indexOfToken(record, tokenId))
+        .setLastUseTimeMs(timeMillis);
+    return put(changed);
+  }
+
+  private AccessOutcome.Builder enforce(boolean enforced) {
+    AccessRecord settings = edit.access().settings().toBuilder().setEnforced(enforced).build();
+    edit.setAccessSettings(settings);
+    return outcome().setSettings(settings);
+  }
+
+  private AccessOutcome.Builder put(AccountRecord.Builder changed) {
+    AccountRecord record = changed.build();
+    edit.putAccount(record);
+    return outcome().setDone(record.getAccount());
+  }
+
+  private static AccessOutcome.Builder outcome() {
+    return AccessOutcome.newBuilder();
+  }
+}

@@ -1,0 +1,153 @@
+package io.tideline.server.access;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
+import com.google.common.base.Ascii;
+import com.google.protobuf.Message;
+import com.google.protobuf.TextFormat;
+import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.identifier.IdentifierCodec;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * One line of the audit log, while it is put together. It takes of a request either its timelines
+ * alone, or all of one that has neither content nor a token.
+ *
+ * <p>Threading: safe for many threads.
+ */
+final class AuditLine {
+  /** Names are the callers' own: none may end a line, or steer the terminal of who reads it. */
+  private static final JsonFactory JSON =
+      JsonFactory.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build();
+
+  /** As many as a read may name. Searches and fan-outs may name more, which are counted. */
+  private static final int TIMELINES_MAX = 1_000;
+
+  /** Of a field of an identifier: enough to know it, and all of a line stays below 4 MiB. */
+  private static final int FIELD_CHARS_MAX = 128;
+
+  /** Room for all grants of an account. */
+  private static final int REQUEST_CHARS_MAX = 16 << 10;
+
+  /** Larger ones are split points, or not valid; their text would be several times as large. */
+  private static final int REQUEST_BYTES_MAX = 64 << 10;
+
+  // Guarded by this.
+  private final Map<String, String> fields = new LinkedHashMap<>();
+  private final Set<String> stores = new LinkedHashSet<>();
+  private final List<List<String>> timelines = new ArrayList<>();
+  private long moreTimelines;
+  private long count;
+
+  AuditLine(String caller, String address, String method) {
+    fields.put("caller", caller);
+    fields.put("address", address);
+    fields.put("method", method);
+  }
+
+  synchronized AuditLine put(String name, String value) {
+    fields.put(name, value);
+    return this;
+  }
+
+  synchronized void addStore(String store) {
+    stores.add(store);
+  }
+
+  /** The line stands for so many calls. */
+  synchronized AuditLine withCount(long calls) {
+    count = calls;
+    return this;
+  }
+
+  /** Only of a method that changes stores, partitions or accounts. */
+  AuditLine withRequest(Message request) {
+    String text =
+        request.getSerializedSize() > REQUEST_BYTES_MAX
+            ? request.getSerializedSize() + " bytes"
+            : TextFormat.printer().emittingSingleLine(true).printToString(request).strip();
+    return put("request", Ascii.truncate(text, REQUEST_CHARS_MAX, "..."));
+  }
+
+  /** Those that it names, at whatever depth. */
+  synchronized AuditLine withTimelinesOf(Message request) {
+    collect(request);
+    return this;
+  }
+
+  private void collect(Object value) {
+    switch (value) {
+      case TimelineId timeline -> add(timeline.getFieldsList());
+      case List<?> values when !values.isEmpty() && values.getFirst() instanceof IdentifierValue ->
+          add(values.stream().map(IdentifierValue.class::cast).toList());
+      case List<?> values -> values.forEach(this::collect);
+      case Message message -> message.getAllFields().values().forEach(this::collect);
+      default -> {}
+    }
+  }
+
+  private void add(List<IdentifierValue> identifier) {
+    if (timelines.size() < TIMELINES_MAX) {
+      timelines.add(
+          identifier.stream().limit(IdentifierCodec.FIELDS_MAX).map(AuditLine::text).toList());
+    } else {
+      moreTimelines++;
+    }
+  }
+
+  private static String text(IdentifierValue value) {
+    String text =
+        switch (value.getKindCase()) {
+          case STRING_VALUE -> value.getStringValue();
+          case INT64_VALUE -> Long.toString(value.getInt64Value());
+          case BYTES_VALUE -> HexFormat.of().formatHex(value.getBytesValue().toByteArray());
+          case KIND_NOT_SET -> "";
+        };
+    return Ascii.truncate(text, FIELD_CHARS_MAX, "...");
+  }
+
+  /** One JSON object in ASCII, and the end of the line. */
+  synchronized String toJson(Instant time) {
+    StringWriter text = new StringWriter();
+    try (JsonGenerator json = JSON.createGenerator(text)) {
+      json.writeStartObject();
+      json.writeStringField("time", time.toString());
+      for (Map.Entry<String, String> field : fields.entrySet()) {
+        json.writeStringField(field.getKey(), field.getValue());
+      }
+      if (!stores.isEmpty()) {
+        json.writeFieldName("stores");
+        json.writeArray(stores.toArray(String[]::new), 0, stores.size());
+      }
+      if (!timelines.isEmpty()) {
+        json.writeArrayFieldStart("timelines");
+        for (List<String> timeline : timelines) {
+          json.writeArray(timeline.toArray(String[]::new), 0, timeline.size());
+        }
+        json.writeEndArray();
+      }
+      if (moreTimelines > 0) {
+        json.writeNumberField("more_timelines", moreTimelines);
+      }
+      if (count > 0) {
+        json.writeNumberField("count", count);
+      }
+      json.writeEndObject();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return Tokens.withoutSecrets(text.toString()) + "\n";
+  }
+}

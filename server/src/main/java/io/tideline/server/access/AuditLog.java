@@ -1,0 +1,208 @@
+package io.tideline.server.access;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES;
+
+import io.tideline.proto.v1.ErrorReason;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Who did what on this node, as lines of JSON. Lines wait in memory and are synced each second.
+ *
+ * <p>While they cannot be written, people get no content: there would be no trace of it. Changes of
+ * the cluster go on, for they may be what frees the disk.
+ *
+ * <p>Threading: safe for many threads; only {@link #close} blocks.
+ */
+public final class AuditLog implements AutoCloseable {
+  /** Name of its directory in the node's. */
+  public static final String DIRECTORY = "audit";
+
+  private static final long SYNC_MILLIS = 1_000;
+
+  /** Lines of a second: some 20,000 usual ones. Those of calls under way get as much again. */
+  static final long WAITING_CHARS_MAX = 4 << 20;
+
+  /** Refusals of one kind get a line at once, and one with their count after so long. */
+  private static final long COUNT_MILLIS = 60_000;
+
+  /** Kinds of refusals in that time: strangers can fill the disk with 70 MB a day at most. */
+  static final int KINDS_MAX = 100;
+
+  private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
+
+  /** Refusals that are counted together. */
+  record Refusal(Offences.Kind kind, String method, ErrorReason reason) {}
+
+  private final AuditFiles files;
+  private final InstantSource clock;
+  private final ScheduledExecutorService writer =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofPlatform().daemon().name("audit").factory());
+
+  // Guarded by this.
+  private final List<String> waiting = new ArrayList<>();
+  private long waitingChars;
+  private long lostLines;
+
+  /** How many of each kind have no line yet. Guarded by this. */
+  private final Map<Refusal, Long> refusals = new HashMap<>();
+
+  /** Why the last lines could not be written; null if they could. */
+  private volatile @Nullable String failure;
+
+  AuditLog(AuditFiles files, InstantSource clock) {
+    this.files = files;
+    this.clock = clock;
+  }
+
+  /**
+   * Begins to write.
+   *
+   * @param keep how long lines are kept; zero for ever
+   */
+  public static AuditLog open(Path directory, Duration keep, InstantSource clock) {
+    AuditLog log = new AuditLog(new AuditFiles(directory, keep), clock);
+    var _ = log.writer.scheduleAtFixedRate(log::sync, 0, SYNC_MILLIS, TimeUnit.MILLISECONDS);
+    var _ =
+        log.writer.scheduleAtFixedRate(
+            log::endMinute, COUNT_MILLIS, COUNT_MILLIS, TimeUnit.MILLISECONDS);
+    return log;
+  }
+
+  /** Refuses a call that must not be served without a line. */
+  synchronized void requireWorking() {
+    boolean isFailing = failure != null;
+    if (isFailing || waitingChars >= WAITING_CHARS_MAX) {
+      throw new AccessRefusal(
+          ERROR_REASON_IN_FLIGHT_BYTES,
+          "this node's audit log "
+              + (isFailing ? "cannot be written" : "is behind")
+              + ", and calls of people need a line in it; nothing was done. Retry later, or on"
+              + " another node",
+          "",
+          "audit log",
+          SYNC_MILLIS);
+    }
+  }
+
+  void write(AuditLine line) {
+    String json = line.toJson(clock.instant());
+    synchronized (this) {
+      if (waitingChars >= 2 * WAITING_CHARS_MAX) {
+        lostLines++;
+        return;
+      }
+      waiting.add(json);
+      waitingChars += json.length();
+    }
+  }
+
+  synchronized void refused(Refusal refusal) {
+    Refusal counted =
+        refusals.size() < KINDS_MAX || refusals.containsKey(refusal)
+            ? refusal
+            : new Refusal(Offences.Kind.OTHERS, "", refusal.reason());
+    if (refusals.putIfAbsent(counted, 0L) == null) {
+      write(line(counted, 1));
+    } else {
+      refusals.merge(counted, 1L, Long::sum);
+    }
+  }
+
+  private static AuditLine line(Refusal refusal, long count) {
+    Offences.Kind kind = refusal.kind();
+    AuditLine line =
+        new AuditLine(kind.caller(), kind.address(), refusal.method())
+            .put("result", refusal.reason().name().substring("ERROR_REASON_".length()))
+            .put("lacks", kind.lacks())
+            .withCount(count);
+    if (!kind.store().isEmpty()) {
+      line.addStore(kind.store());
+    }
+    return line;
+  }
+
+  /** On the writer's thread. */
+  void endMinute() {
+    synchronized (this) {
+      refusals.forEach(
+          (refusal, count) -> {
+            if (count > 0) {
+              write(line(refusal, count));
+            }
+          });
+      refusals.clear();
+    }
+    try {
+      files.deleteOld(clock.instant());
+    } catch (IOException e) {
+      LOG.warn("old files of the audit log in {} cannot be deleted: {}", files, e.toString());
+    }
+  }
+
+  /** On the writer's thread. */
+  void sync() {
+    List<String> lines;
+    synchronized (this) {
+      lines = List.copyOf(waiting);
+    }
+    try {
+      if (lines.isEmpty()) {
+        files.createDirectory();
+      } else {
+        files.append(lines, clock.instant());
+      }
+    } catch (IOException | RuntimeException e) {
+      if (failure == null) {
+        LOG.error("the audit log in {} cannot be written; this is tried each second", files, e);
+      }
+      failure = e.toString();
+      return;
+    }
+    failure = null;
+    synchronized (this) {
+      waiting.subList(0, lines.size()).clear();
+      waitingChars -= lines.stream().mapToLong(String::length).sum();
+    }
+  }
+
+  synchronized long lostLines() {
+    return lostLines;
+  }
+
+  /** What an operator should see to. */
+  Optional<String> problem() {
+    return Optional.ofNullable(failure)
+        .map(
+            why ->
+                "its audit log in "
+                    + files
+                    + " cannot be written ("
+                    + why
+                    + "); until it can, people cannot read or write stores through this node");
+  }
+
+  /** Writes what waits; after the last call has ended. */
+  @Override
+  public void close() {
+    if (!writer.isShutdown()) {
+      writer.execute(this::endMinute);
+      writer.execute(this::sync);
+    }
+    writer.close();
+  }
+}

@@ -1,0 +1,54 @@
+package io.tideline.server.access;
+
+/**
+ * Who a call's credentials say that its caller is. What he may do is looked up each time, for a
+ * call may last for days.
+ */
+public sealed interface Caller {
+  /** The account whose certificate may do everything, whatever the catalog says. */
+  String ADMIN = "admin";
+
+  /** Who has shown nothing that counts. */
+  String ANONYMOUS = "anonymous";
+
+  /** In messages and in the audit log. */
+  String name();
+
+  /** Has the certificate of a node of this cluster. */
+  record Node(String nodeId) implements Caller {
+    @Override
+    public String name() {
+      return "node:" + nodeId;
+    }
+  }
+
+  /**
+   * Has the certificate of an account of this cluster, which need not exist.
+   *
+   * @param endMillis of the certificate: a connection may outlast it
+   */
+  record Certified(String name, long endMillis) implements Caller {}
+
+  /** Has a token of an account. */
+  record Bearer(String name, String tokenId) implements Caller {}
+
+  /**
+   * Has neither.
+   *
+   * @param lacks in a word
+   * @param problem why, and what to do
+   */
+  record Stranger(String lacks, String problem) implements Caller {
+    /** What most lack. */
+    static final String CREDENTIALS = "credentials";
+
+    Stranger(String problem) {
+      this(CREDENTIALS, problem);
+    }
+
+    @Override
+    public String name() {
+      return ANONYMOUS;
+    }
+  }
+}

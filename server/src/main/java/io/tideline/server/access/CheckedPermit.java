@@ -1,0 +1,221 @@
+package io.tideline.server.access;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PERMISSION_DENIED;
+
+import com.google.common.base.Ascii;
+import com.google.protobuf.Message;
+import io.tideline.proto.v1.Account;
+import io.tideline.proto.v1.AccountKind;
+import io.tideline.proto.v1.Grant;
+import io.tideline.proto.v1.Need;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The permit of a call to a node that is not open. */
+final class CheckedPermit implements Permit {
+  /** No store has a longer name, and a request may name anything. */
+  private static final int STORE_CHARS_MAX = 64;
+
+  private final Doorkeeper door;
+  private final MethodRule rule;
+  private final Caller caller;
+  private final @Nullable SocketAddress from;
+
+  /** Null unless the call is audited and not answered yet. */
+  private volatile @Nullable AuditLine line;
+
+  /** The last that was let pass, so that a call counts once however often it is checked. */
+  private volatile Offences.@Nullable Kind passed;
+
+  CheckedPermit(Doorkeeper door, MethodRule rule, Caller caller, @Nullable SocketAddress from) {
+    this.door = door;
+    this.rule = rule;
+    this.caller = caller;
+    this.from = from;
+  }
+
+  /** Requires all that can be known before the request has arrived. */
+  void admit() {
+    Standing standing = door.standingOf(caller);
+    if (rule.audience() == MethodRule.Audience.NODES) {
+      requireNode(standing);
+      return;
+    }
+    require(standing, rule.isAboutAStore() ? Need.NEED_IDENTITY : rule.need(), "");
+    door.noteUse(standing.token());
+    door.usage().takeCall(standing.account());
+  }
+
+  private void requireNode(Standing standing) {
+    if (caller instanceof Caller.Node) {
+      return;
+    }
+    AccessRefusal invalid = standing.invalid();
+    AccessRefusal refusal =
+        invalid != null
+            ? invalid
+            : denied(rule.name() + " is for the nodes of the cluster only", "", "node certificate");
+    refuse(refusal, false);
+  }
+
+  private void require(Standing standing, Need need, String store) {
+    if (!standing.meets(need, store)) {
+      AccessRefusal invalid = standing.invalid();
+      // No application of an open cluster needs secure, and it would outlast the observing.
+      refuse(
+          invalid != null ? invalid : lacks(need, shorten(store)),
+          !door.isEnforcing() && rule.need() != Need.NEED_SECURE);
+    }
+  }
+
+  private AccessRefusal lacks(Need need, String store) {
+    String right =
+        need == Need.NEED_ANY_RIGHT
+            ? "any right"
+            : Ascii.toLowerCase(need.name().substring("NEED_".length()));
+    return denied(
+        rule.name()
+            + " needs "
+            + (need == Need.NEED_ANY_RIGHT ? "a right" : "the right " + right)
+            + (rule.isAboutAStore() ? " on store \"" + store + "\"" : " on the cluster")
+            + ", which "
+            + caller.name()
+            + " does not have; nothing was done. `tideline account grant` gives rights",
+        store,
+        right);
+  }
+
+  private static AccessRefusal denied(String message, String store, String lacks) {
+    return new AccessRefusal(ERROR_REASON_PERMISSION_DENIED, message, store, lacks, 0);
+  }
+
+  private void refuse(AccessRefusal refusal, boolean isLetPass) {
+    Offences.Kind kind =
+        new Offences.Kind(caller.name(), address(), refusal.limit(), refusal.store());
+    if (!isLetPass) {
+      // Refusals are counted, not written one by one.
+      line = null;
+      door.refused(kind, rule, refusal);
+      throw refusal;
+    }
+    if (!kind.equals(passed)) {
+      passed = kind;
+      door.letPass(kind);
+    }
+  }
+
+  private static String shorten(String store) {
+    return Ascii.truncate(store, STORE_CHARS_MAX, "...");
+  }
+
+  private String address() {
+    return from instanceof InetSocketAddress ip ? ip.getHostString() : "";
+  }
+
+  @Override
+  public String callerName() {
+    return caller.name();
+  }
+
+  @Override
+  public List<Grant> grants() {
+    return door.standingOf(caller).account().getGrantsList();
+  }
+
+  @Override
+  public boolean isOfANode() {
+    return caller instanceof Caller.Node;
+  }
+
+  @Override
+  public void accept(Message request, int requestBytes) {
+    if (rule.audience() == MethodRule.Audience.NODES) {
+      return;
+    }
+    Standing standing = door.standingOf(caller);
+    String store = rule.isAboutAStore() ? rule.storeOf(request) : "";
+    door.usage().takeBytes(standing.account(), requestBytes);
+    // All of it again: a caller may begin a call, and send its request after he has lost a right.
+    require(standing, rule.need(), store);
+    switch (rule.need()) {
+      case NEED_MANAGE, NEED_OPERATE, NEED_SECURE -> {
+        if (!(caller instanceof Caller.Node)) {
+          line = newLine(store).withRequest(request);
+        }
+      }
+      case NEED_READ, NEED_APPEND, NEED_EDIT -> {
+        if (standing.account().getKind() == AccountKind.ACCOUNT_KIND_PERSON) {
+          door.audit().requireWorking();
+          line = newLine(store).withTimelinesOf(request);
+        }
+      }
+      case NEED_MONITOR, NEED_ANY_RIGHT, NEED_IDENTITY, NEED_UNSPECIFIED, UNRECOGNIZED -> {}
+    }
+  }
+
+  private AuditLine newLine(String store) {
+    AuditLine begun = new AuditLine(caller.name(), address(), rule.name());
+    if (caller instanceof Caller.Bearer bearer) {
+      begun.put("token_id", bearer.tokenId());
+    }
+    if (rule.isAboutAStore()) {
+      begun.addStore(shorten(store));
+    }
+    return begun;
+  }
+
+  @Override
+  public void requireStore(String store) {
+    if (rule.isAboutAStore()) {
+      require(door.standingOf(caller), rule.need(), store);
+      AuditLine begun = line;
+      if (begun != null) {
+        begun.addStore(shorten(store));
+      }
+    }
+  }
+
+  @Override
+  public boolean allows(Need need, String store) {
+    return !door.isEnforcing() || door.standingOf(caller).meets(need, store);
+  }
+
+  @Override
+  public void note(String name, String value) {
+    AuditLine begun = line;
+    if (begun != null) {
+      begun.put(name, value);
+    }
+  }
+
+  @Override
+  public void answered(String code, long replyBytes) {
+    sent(replyBytes);
+    AuditLine begun = line;
+    if (begun != null) {
+      line = null;
+      door.audit().write(begun.put("result", code));
+    }
+  }
+
+  @Override
+  public Runnable takeTail() {
+    return door.usage().takeTail(account());
+  }
+
+  @Override
+  public void requireBytes() {
+    door.usage().requireBytes(account());
+  }
+
+  @Override
+  public void sent(long bytes) {
+    door.usage().takeBytes(account(), bytes);
+  }
+
+  private Account account() {
+    return door.accountOf(caller);
+  }
+}

@@ -1,0 +1,100 @@
+package io.tideline.server.access;
+
+import io.grpc.Metadata;
+import io.tideline.manager.AccessImage;
+import io.tideline.proto.internal.v1.AccountRecord;
+import io.tideline.server.tls.CertificateIdentity;
+import java.security.MessageDigest;
+import java.security.cert.X509Certificate;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/** Finds out who calls, from memory alone: a stranger causes no work on other nodes. */
+final class Credentials {
+  private static final Metadata.Key<String> AUTHORIZATION =
+      Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+  private static final String BEARER = "Bearer ";
+
+  /** Under which a TLS session keeps its caller, so that its certificate is read once. */
+  private static final String KEPT = Caller.class.getName();
+
+  private static final Caller PLAIN =
+      new Caller.Stranger("TLS", "the connection is not encrypted; connect with TLS");
+  private static final Caller NOBODY =
+      new Caller.Stranger(
+          "the call has no credentials; send the header \"authorization: Bearer TOKEN\", or"
+              + " connect with the certificate of an account");
+  private static final Caller DAMAGED =
+      new Caller.Stranger(
+          "the header authorization has no whole token; it must be \"Bearer \", \"tl_\" and 84"
+              + " hexadecimal digits. Copy the token again");
+  private static final Caller UNKNOWN =
+      new Caller.Stranger(
+          "the token is unknown here: it was revoked, or is of another cluster. Ask for a new one");
+  private static final Caller FOREIGN =
+      new Caller.Stranger("the certificate is of another cluster; connect with one of this");
+
+  private Credentials() {}
+
+  /**
+   * A token counts before a certificate, also a wrong one: a proxy with a certificate of its own
+   * must not lend it to those whose calls it passes on.
+   *
+   * @param session null on a connection without TLS
+   */
+  static Caller identify(
+      Metadata headers, @Nullable SSLSession session, String clusterId, AccessImage accounts) {
+    if (session == null) {
+      return PLAIN;
+    }
+    String authorization = headers.get(AUTHORIZATION);
+    if (authorization != null) {
+      return authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())
+          ? bearer(authorization.substring(BEARER.length()), accounts)
+          : DAMAGED;
+    }
+    if (session.getValue(KEPT) instanceof Caller kept) {
+      return kept;
+    }
+    Caller caller = certified(session, clusterId);
+    session.putValue(KEPT, caller);
+    return caller;
+  }
+
+  private static Caller bearer(String token, AccessImage accounts) {
+    String id = Tokens.id(token);
+    AccountRecord owner = accounts.ownerOf(id).orElse(null);
+    if (owner != null
+        && MessageDigest.isEqual(
+            Tokens.hash(token),
+            owner.getTokenHashes(AccessImage.indexOfToken(owner, id)).toByteArray())) {
+      return new Caller.Bearer(owner.getAccount().getName(), id);
+    }
+    return Tokens.isWhole(token) ? UNKNOWN : DAMAGED;
+  }
+
+  private static Caller certified(SSLSession session, String clusterId) {
+    CertificateIdentity identity = CertificateIdentity.of(session).orElse(null);
+    if (identity == null) {
+      return NOBODY;
+    }
+    return switch (identity) {
+      case CertificateIdentity.Node(String cluster, String nodeId) ->
+          cluster.equals(clusterId) ? new Caller.Node(nodeId) : FOREIGN;
+      case CertificateIdentity.Account(String cluster, String name) ->
+          cluster.equals(clusterId) ? new Caller.Certified(name, endMillis(session)) : FOREIGN;
+    };
+  }
+
+  private static long endMillis(SSLSession session) {
+    try {
+      return ((X509Certificate) session.getPeerCertificates()[0])
+          .getNotAfter()
+          .toInstant()
+          .toEpochMilli();
+    } catch (SSLPeerUnverifiedException e) {
+      throw new IllegalStateException("a session has an identity but no certificate", e);
+    }
+  }
+}

@@ -1,0 +1,217 @@
+package io.tideline.server.access;
+
+import static io.tideline.proto.v1.AccessMode.ACCESS_MODE_ENFORCE;
+import static io.tideline.proto.v1.AccessMode.ACCESS_MODE_OBSERVE;
+import static io.tideline.proto.v1.AccessMode.ACCESS_MODE_OPEN;
+
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.tideline.manager.AccessImage;
+import io.tideline.proto.internal.v1.AccountRecord;
+import io.tideline.proto.v1.AccessMode;
+import io.tideline.proto.v1.Account;
+import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.Offence;
+import io.tideline.proto.v1.TokenInfo;
+import io.tideline.server.metrics.NodeMetrics;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets calls into a node, and gives each a {@link Permit}. It decides by this node's copy of the
+ * catalog and asks nobody.
+ *
+ * <p>Threading: safe for many threads. Nothing blocks: calls are admitted on the network's thread.
+ */
+public final class Doorkeeper {
+  /** How old the catalog's note of a token's last use may get: each note is a log entry. */
+  private static final long USE_MILLIS = Duration.ofDays(1).toMillis();
+
+  /** How long such a note is waited for before it is made again. */
+  private static final long USE_RETRY_MILLIS = Duration.ofMinutes(1).toMillis();
+
+  /**
+   * What it needs of the cluster.
+   *
+   * @param accounts as this node knows them at the moment
+   * @param tokenUsed has the catalog note the use of a token, by its id; returns at once
+   */
+  public record Cluster(String id, Supplier<AccessImage> accounts, Consumer<String> tokenUsed) {}
+
+  private final AccessMode configured;
+  private final Cluster cluster;
+  private final InstantSource clock;
+  private final @Nullable AuditLog audit;
+  private final Usage usage;
+  private final Offences offences = new Offences();
+
+  /** When the catalog was told last that a token is in use, by its id. */
+  private final Map<String, Long> toldUses = new ConcurrentHashMap<>();
+
+  private final LongAdder unauthenticated = new LongAdder();
+  private final LongAdder denied = new LongAdder();
+
+  /**
+   * @param configured the node's {@code security.mode}
+   * @param audit null if, and only if, that is open
+   */
+  public Doorkeeper(
+      AccessMode configured,
+      Cluster cluster,
+      InstantSource clock,
+      LongSupplier monotonicNanos,
+      @Nullable AuditLog audit) {
+    if ((configured == ACCESS_MODE_OPEN) != (audit == null)) {
+      throw new IllegalArgumentException("the audit log does not fit " + configured);
+    }
+    this.configured = configured;
+    this.cluster = cluster;
+    this.clock = clock;
+    this.audit = audit;
+    this.usage = new Usage(monotonicNanos);
+  }
+
+  /** That of an open node: it looks at nothing. */
+  public static Doorkeeper open() {
+    return new Doorkeeper(
+        ACCESS_MODE_OPEN,
+        new Cluster("", () -> AccessImage.EMPTY, tokenId -> {}),
+        InstantSource.system(),
+        () -> 0,
+        null);
+  }
+
+  /**
+   * Lets a call begin.
+   *
+   * @param connection has the TLS session, if there is one, and the caller's address
+   * @throws AccessRefusal if it may not, whatever its request will be
+   */
+  public Permit admit(MethodRule rule, Metadata headers, Attributes connection) {
+    if (isOpen() || rule.audience() == MethodRule.Audience.ANYBODY) {
+      return Permit.OPEN;
+    }
+    SSLSession session = connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+    CheckedPermit permit =
+        new CheckedPermit(
+            this,
+            rule,
+            Credentials.identify(headers, session, cluster.id(), accounts()),
+            connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+    permit.admit();
+    return permit;
+  }
+
+  /** Whether all calls get {@link Permit#OPEN}. */
+  public boolean isOpen() {
+    return configured == ACCESS_MODE_OPEN;
+  }
+
+  /** The node's {@code security.mode}. */
+  public AccessMode configuredMode() {
+    return configured;
+  }
+
+  /** What it does at the moment. The catalog can make that stricter than configured, never less. */
+  public AccessMode mode() {
+    return configured == ACCESS_MODE_OBSERVE && accounts().settings().getEnforced()
+        ? ACCESS_MODE_ENFORCE
+        : configured;
+  }
+
+  /** Another object whenever something about accounts has changed. */
+  public AccessImage accounts() {
+    return cluster.accounts().get();
+  }
+
+  /** What it has let pass while it observed, the newest first. */
+  public List<Offence> offences() {
+    return offences.list();
+  }
+
+  /** What an operator should see to. */
+  public List<String> warnings() {
+    List<String> warnings = new ArrayList<>();
+    if (mode() == ACCESS_MODE_OBSERVE) {
+      warnings.add(
+          "it only observes access: it serves callers without credentials or rights. `tideline"
+              + " access check` lists them, `tideline access enforce` refuses them");
+    }
+    if (audit != null) {
+      audit.problem().ifPresent(warnings::add);
+    }
+    return warnings;
+  }
+
+  /** Registers the counts of refusals. */
+  public void bindTo(NodeMetrics metrics) {
+    metrics.counter(
+        "tideline.auth.failures", "Calls refused for their credentials", unauthenticated::sum);
+    metrics.counter("tideline.access.denied", "Calls refused for want of a right", denied::sum);
+    metrics.counter(
+        "tideline.rate.limited", "Calls refused by a limit of their account", usage::refusals);
+    metrics.counter(
+        "tideline.audit.lost",
+        "Lines that the audit log had no room for",
+        () -> audit == null ? 0 : audit.lostLines());
+  }
+
+  boolean isEnforcing() {
+    return mode() == ACCESS_MODE_ENFORCE;
+  }
+
+  Standing standingOf(Caller caller) {
+    return Standing.of(caller, accounts(), clock.millis());
+  }
+
+  /** Whose limits a call counts against: an empty account for those who have none. */
+  Account accountOf(Caller caller) {
+    return accounts()
+        .find(caller.name())
+        .map(AccountRecord::getAccount)
+        .orElse(Account.getDefaultInstance());
+  }
+
+  Usage usage() {
+    return usage;
+  }
+
+  AuditLog audit() {
+    return Objects.requireNonNull(audit);
+  }
+
+  void noteUse(@Nullable TokenInfo token) {
+    if (token == null) {
+      return;
+    }
+    long now = clock.millis();
+    if (now - token.getLastUseTimeMs() >= USE_MILLIS) {
+      toldUses.values().removeIf(told -> now - told >= USE_RETRY_MILLIS);
+      if (toldUses.putIfAbsent(token.getTokenId(), now) == null) {
+        cluster.tokenUsed().accept(token.getTokenId());
+      }
+    }
+  }
+
+  void refused(Offences.Kind kind, MethodRule rule, AccessRefusal refusal) {
+    boolean isDenied = refusal.reason() == ErrorReason.ERROR_REASON_PERMISSION_DENIED;
+    (isDenied ? denied : unauthenticated).increment();
+    audit().refused(new AuditLog.Refusal(kind, rule.name(), refusal.reason()));
+  }
+
+  void letPass(Offences.Kind kind) {
+    offences.add(kind, clock.millis());
+  }
+}

@@ -1,0 +1,54 @@
+package io.tideline.server.access;
+
+import com.google.protobuf.Message;
+import io.tideline.proto.v1.Grant;
+import io.tideline.proto.v1.Need;
+import java.util.List;
+
+/**
+ * What one call may do. Each question is answered by the accounts as they are at that moment;
+ * methods that require something throw an {@link AccessRefusal}. No method blocks.
+ *
+ * <p>Threading: safe for many threads.
+ */
+public interface Permit {
+  /** Of every call to an open node. */
+  Permit OPEN = new OpenPermit();
+
+  /** As {@link Caller#name}. */
+  String callerName();
+
+  /** What holds for the caller when rights are enforced. */
+  List<Grant> grants();
+
+  /** Whether headers that nodes send to each other are to be believed. */
+  boolean isOfANode();
+
+  /** The request is there, and nothing was done yet: requires the right on the store it names. */
+  void accept(Message request, int requestBytes);
+
+  /** Requires the method's right on a store, whether it exists or not. */
+  void requireStore(String store);
+
+  /** Whether an answer may tell of a store what needs so much. */
+  boolean allows(Need need, String store);
+
+  /** Adds to the call's line in the audit log, if it has one. */
+  void note(String name, String value);
+
+  /**
+   * The call is answered, or its stream is open.
+   *
+   * @param code gRPC status code by name
+   */
+  void answered(String code, long replyBytes);
+
+  /** Takes one of the account's tails; what is returned gives it back, once. */
+  Runnable takeTail();
+
+  /** Requires that the account's limit of bytes allows a stream to send more. */
+  void requireBytes();
+
+  /** A stream has sent so much. */
+  void sent(long bytes);
+}

@@ -1,0 +1,145 @@
+package io.tideline.server.access;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CREDENTIAL_EXPIRED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_UNAUTHENTICATED;
+import static io.tideline.proto.v1.Right.RIGHT_APPEND;
+import static io.tideline.proto.v1.Right.RIGHT_EDIT;
+import static io.tideline.proto.v1.Right.RIGHT_MANAGE;
+import static io.tideline.proto.v1.Right.RIGHT_MONITOR;
+import static io.tideline.proto.v1.Right.RIGHT_OPERATE;
+import static io.tideline.proto.v1.Right.RIGHT_READ;
+import static io.tideline.proto.v1.Right.RIGHT_SECURE;
+
+import io.tideline.manager.AccessImage;
+import io.tideline.manager.Grants;
+import io.tideline.proto.internal.v1.AccountRecord;
+import io.tideline.proto.v1.Account;
+import io.tideline.proto.v1.AccountKind;
+import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.Grant;
+import io.tideline.proto.v1.Need;
+import io.tideline.proto.v1.Right;
+import io.tideline.proto.v1.TokenInfo;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a caller may do at one moment.
+ *
+ * @param account without grants if the credentials do not count
+ * @param token the one that he has shown, if he has
+ * @param invalid why the credentials do not count; null if they do
+ */
+record Standing(Account account, @Nullable TokenInfo token, @Nullable AccessRefusal invalid) {
+  private static final Standing ADMIN =
+      builtIn(
+          AccountKind.ACCOUNT_KIND_PERSON,
+          List.of(RIGHT_MONITOR, RIGHT_OPERATE, RIGHT_SECURE),
+          List.of(RIGHT_READ, RIGHT_APPEND, RIGHT_EDIT, RIGHT_MANAGE));
+
+  /** What nodes pass on to each other, after the first of them has checked its caller. */
+  private static final Standing NODE =
+      builtIn(
+          AccountKind.ACCOUNT_KIND_SERVICE,
+          List.of(RIGHT_MONITOR, RIGHT_OPERATE),
+          List.of(RIGHT_READ, RIGHT_APPEND, RIGHT_EDIT));
+
+  private static Standing builtIn(AccountKind kind, List<Right> onCluster, List<Right> onStores) {
+    return new Standing(
+        Account.newBuilder()
+            .setKind(kind)
+            .addGrants(Grant.newBuilder().setStores(Grants.CLUSTER).addAllRights(onCluster))
+            .addGrants(Grant.newBuilder().setStores(Grants.ANY).addAllRights(onStores))
+            .build(),
+        null,
+        null);
+  }
+
+  static Standing of(Caller caller, AccessImage accounts, long nowMillis) {
+    return switch (caller) {
+      case Caller.Node _ -> NODE;
+      case Caller.Certified certified -> of(certified, accounts, nowMillis);
+      case Caller.Bearer bearer -> of(bearer, accounts, nowMillis);
+      case Caller.Stranger(String lacks, String problem) ->
+          none(ERROR_REASON_UNAUTHENTICATED, problem, lacks);
+    };
+  }
+
+  private static Standing of(Caller.Certified caller, AccessImage accounts, long nowMillis) {
+    if (nowMillis > caller.endMillis()) {
+      return ended("the certificate of " + caller.name(), caller.endMillis());
+    }
+    if (caller.name().equals(Caller.ADMIN)) {
+      return ADMIN;
+    }
+    return accounts
+        .find(caller.name())
+        .map(record -> new Standing(record.getAccount(), null, null))
+        .orElseGet(
+            () ->
+                none(
+                    ERROR_REASON_UNAUTHENTICATED,
+                    "the certificate is of account "
+                        + caller.name()
+                        + ", but there is no such account; `tideline account create` makes one"));
+  }
+
+  private static Standing of(Caller.Bearer caller, AccessImage accounts, long nowMillis) {
+    AccountRecord owner = accounts.find(caller.name()).orElse(null);
+    int index = owner == null ? -1 : AccessImage.indexOfToken(owner, caller.tokenId());
+    if (owner == null || index < 0) {
+      return none(
+          ERROR_REASON_UNAUTHENTICATED,
+          "token " + caller.tokenId() + " was revoked; ask for a new one");
+    }
+    TokenInfo token = owner.getAccount().getTokens(index);
+    return token.getEndTimeMs() != 0 && nowMillis >= token.getEndTimeMs()
+        ? ended("token " + caller.tokenId(), token.getEndTimeMs())
+        : new Standing(owner.getAccount(), token, null);
+  }
+
+  private static Standing ended(String what, long endMillis) {
+    return none(
+        ERROR_REASON_CREDENTIAL_EXPIRED,
+        what + " ended at " + Instant.ofEpochMilli(endMillis) + "; repeat the call with a new one");
+  }
+
+  private static Standing none(ErrorReason reason, String problem) {
+    return none(reason, problem, Caller.Stranger.CREDENTIALS);
+  }
+
+  private static Standing none(ErrorReason reason, String problem, String lacks) {
+    return new Standing(
+        Account.getDefaultInstance(), null, new AccessRefusal(reason, problem, "", lacks, 0));
+  }
+
+  /**
+   * Whether he has what a method needs.
+   *
+   * @param store is not looked at if that is a right on the cluster
+   */
+  boolean meets(Need need, String store) {
+    return switch (need) {
+      case NEED_READ -> has(RIGHT_READ, store);
+      case NEED_APPEND -> has(RIGHT_APPEND, store);
+      case NEED_EDIT -> has(RIGHT_EDIT, store);
+      case NEED_MANAGE -> has(RIGHT_MANAGE, store);
+      case NEED_MONITOR -> has(RIGHT_MONITOR, Grants.CLUSTER);
+      case NEED_OPERATE -> has(RIGHT_OPERATE, Grants.CLUSTER);
+      case NEED_SECURE -> has(RIGHT_SECURE, Grants.CLUSTER);
+      case NEED_ANY_RIGHT ->
+          has(RIGHT_READ, store)
+              || has(RIGHT_APPEND, store)
+              || has(RIGHT_EDIT, store)
+              || has(RIGHT_MANAGE, store)
+              || has(RIGHT_MONITOR, Grants.CLUSTER);
+      case NEED_IDENTITY -> invalid == null;
+      case NEED_UNSPECIFIED, UNRECOGNIZED -> false;
+    };
+  }
+
+  private boolean has(Right right, String store) {
+    return Grants.give(account.getGrantsList(), right, store);
+  }
+}

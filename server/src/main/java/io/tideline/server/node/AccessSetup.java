@@ -1,0 +1,52 @@
+package io.tideline.server.node;
+
+import io.tideline.proto.internal.v1.AccessChange;
+import io.tideline.proto.v1.AccessMode;
+import io.tideline.server.access.AuditLog;
+import io.tideline.server.access.Doorkeeper;
+import io.tideline.server.catalog.Catalog;
+import io.tideline.server.cluster.ClusterClock;
+import io.tideline.server.config.ConfigException;
+import io.tideline.server.config.ConfigKey;
+import io.tideline.server.config.NodeConfig;
+import io.tideline.server.config.SecurityMode;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.function.UnaryOperator;
+
+/** Makes the doorkeeper that {@code security.mode} asks for. */
+final class AccessSetup {
+  private AccessSetup() {}
+
+  /**
+   * @param clock by which tokens end
+   * @param opened is given the audit log, if there is one, and closes it after the ports
+   */
+  static Doorkeeper doorkeeper(
+      NodeConfig config, Catalog catalog, InstantSource clock, UnaryOperator<AuditLog> opened)
+      throws ConfigException {
+    SecurityMode mode = config.securityMode();
+    if (mode == SecurityMode.OPEN) {
+      return Doorkeeper.open();
+    }
+    AuditLog audit =
+        AuditLog.open(
+            config.dataDirectory().resolve(AuditLog.DIRECTORY),
+            Duration.ofMillis(config.number(ConfigKey.AUDIT_KEEP)),
+            clock);
+    return new Doorkeeper(
+        mode == SecurityMode.OBSERVE
+            ? AccessMode.ACCESS_MODE_OBSERVE
+            : AccessMode.ACCESS_MODE_ENFORCE,
+        new Doorkeeper.Cluster(
+            catalog.members().clusterId(),
+            () -> catalog.image().access(),
+            tokenId -> {
+              // If this fails, a later use of the token does it again.
+              var _ = catalog.changeAccess(AccessChange.newBuilder().setTokenUsed(tokenId).build());
+            }),
+        clock,
+        ClusterClock.MONOTONIC_NANOS,
+        opened.apply(audit));
+  }
+}

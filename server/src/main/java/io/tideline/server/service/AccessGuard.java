@@ -1,0 +1,71 @@
+package io.tideline.server.service;
+
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.tideline.server.access.AccessRefusal;
+import io.tideline.server.access.Doorkeeper;
+import io.tideline.server.access.MethodRule;
+import io.tideline.server.access.Permit;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Asks the doorkeeper for every call, before its request is read. It stands before the whole
+ * server, so a service that is added is behind it too; and {@link CallRunner} runs no call that has
+ * not passed it.
+ */
+public final class AccessGuard implements ServerInterceptor {
+  /** Bound while a call begins. */
+  private static final ScopedValue<Permit> PERMIT = ScopedValue.newInstance();
+
+  private final Doorkeeper door;
+  private final CallRunner runner;
+  private final Map<String, MethodRule> rules = new ConcurrentHashMap<>();
+
+  /**
+   * @param runner knows whether the node serves yet
+   */
+  public AccessGuard(Doorkeeper door, CallRunner runner) {
+    this.door = door;
+    this.runner = runner;
+  }
+
+  /** Of the call that begins in this thread. */
+  static Permit permit() {
+    return PERMIT.orElseThrow(() -> new IllegalStateException("the server has no AccessGuard"));
+  }
+
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    Permit permit;
+    try {
+      permit = door.isOpen() ? Permit.OPEN : admit(call, headers);
+    } catch (AccessRefusal | FailureException refusal) {
+      return ClusterGuard.refuse(call, CallErrors.toFailure(refusal));
+    }
+    return ScopedValue.where(PERMIT, permit).call(() -> next.startCall(call, headers));
+  }
+
+  private Permit admit(ServerCall<?, ?> call, Metadata headers) {
+    MethodDescriptor<?, ?> method = call.getMethodDescriptor();
+    MethodRule rule = rules.computeIfAbsent(method.getFullMethodName(), name -> ruleOf(method));
+    if (rule.audience() == MethodRule.Audience.ACCOUNTS) {
+      // Until then its accounts are those of the last flush: it would refuse a new token for good.
+      runner.requireStarted();
+    }
+    return door.admit(rule, headers, call.getAttributes());
+  }
+
+  private static MethodRule ruleOf(MethodDescriptor<?, ?> method) {
+    MethodRule rule = MethodRule.of(method);
+    if (rule.isAboutAStore() && !Marshallers.STREAM.equals(method.getRequestMarshaller())) {
+      throw new IllegalStateException(
+          rule.name() + " is not bound by a ServiceTable, so nobody would check its store");
+    }
+    return rule;
+  }
+}

@@ -1,0 +1,74 @@
+package io.tideline.server.service;
+
+import io.tideline.manager.AccessImage;
+import io.tideline.server.access.AccessRefusal;
+import io.tideline.server.access.Doorkeeper;
+import io.tideline.server.access.Permit;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Ends the tails whose readers have lost their right or their credentials. Each read of a tail is
+ * checked by itself, so nothing more is sent to them; this is for those that have nothing to read.
+ *
+ * <p>Threading: safe for many threads.
+ */
+final class TailRights {
+  /** How soon a change of accounts is noticed. Looking costs one comparison. */
+  private static final long LOOK_MILLIS = 250;
+
+  /** Credentials end without a change: all tails are checked at every so many looks, 10 s. */
+  private static final int LOOKS_PER_ROUND = 40;
+
+  private record Reader(Permit permit, String store) {}
+
+  private final Doorkeeper door;
+  private final Map<TailStream, Reader> readers = new ConcurrentHashMap<>();
+
+  // Confined to the timer's thread.
+  private @Nullable AccessImage seen;
+  private int looks;
+
+  TailRights(Doorkeeper door) {
+    this.door = door;
+  }
+
+  /** Until the timer stops. */
+  void lookBy(Tails.Threads threads) {
+    if (!door.isOpen()) {
+      var _ =
+          threads
+              .timer()
+              .scheduleWithFixedDelay(
+                  () -> look(threads), LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  /** Before the tail's first read; what is returned ends the watch. */
+  Runnable watch(TailStream stream, Permit permit, String store) {
+    if (door.isOpen()) {
+      return () -> {};
+    }
+    readers.put(stream, new Reader(permit, store));
+    return () -> readers.remove(stream);
+  }
+
+  private void look(Tails.Threads threads) {
+    AccessImage accounts = door.accounts();
+    looks = (looks + 1) % LOOKS_PER_ROUND;
+    if ((accounts != seen || looks == 0) && !readers.isEmpty()) {
+      threads.workers().execute(() -> readers.forEach(TailRights::check));
+    }
+    seen = accounts;
+  }
+
+  private static void check(TailStream stream, Reader reader) {
+    try {
+      reader.permit().requireStore(reader.store());
+    } catch (AccessRefusal refusal) {
+      stream.close(CallErrors.toFailure(refusal));
+    }
+  }
+}

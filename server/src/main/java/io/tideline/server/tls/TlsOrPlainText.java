@@ -1,0 +1,90 @@
+package io.tideline.server.tls;
+
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.InternalProtocolNegotiator;
+import io.grpc.netty.InternalProtocolNegotiators;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.ProtocolNegotiationEvent;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.ssl.SslContext;
+import io.netty.util.AsciiString;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Has one gRPC port take both TLS and plain text, told apart by a connection's first byte. So the
+ * applications of a cluster that is being closed can change one by one, and keep its addresses.
+ *
+ * <p>gRPC has no public way to do this; its two negotiators are used as its own extensions do.
+ */
+public final class TlsOrPlainText implements InternalProtocolNegotiator.ProtocolNegotiator {
+
+  /** The type of TLS's first record. HTTP/2 begins with a letter. */
+  private static final byte HANDSHAKE = 22;
+
+  private final InternalProtocolNegotiator.ProtocolNegotiator tls;
+  private final InternalProtocolNegotiator.ProtocolNegotiator plainText =
+      InternalProtocolNegotiators.serverPlaintext();
+
+  private TlsOrPlainText(SslContext context) {
+    this.tls = InternalProtocolNegotiators.serverTls(context);
+  }
+
+  /** In place of {@link NettyServerBuilder#sslContext}. */
+  public static void use(NettyServerBuilder server, SslContext context) {
+    server.protocolNegotiator(new TlsOrPlainText(context));
+  }
+
+  @Override
+  public AsciiString scheme() {
+    return tls.scheme();
+  }
+
+  @Override
+  public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+    return new FirstByte(grpc);
+  }
+
+  @Override
+  public void close() {
+    tls.close();
+    plainText.close();
+  }
+
+  /** Holds the negotiation back until it knows whose it is, then makes room for that one. */
+  private final class FirstByte extends ChannelInboundHandlerAdapter {
+
+    private final GrpcHttp2ConnectionHandler grpc;
+    private @Nullable ProtocolNegotiationEvent begin;
+
+    FirstByte(GrpcHttp2ConnectionHandler grpc) {
+      this.grpc = grpc;
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+      if (event instanceof ProtocolNegotiationEvent negotiation) {
+        begin = negotiation;
+      } else {
+        context.fireUserEventTriggered(event);
+      }
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+      ByteBuf bytes = (ByteBuf) message;
+      if (!bytes.isReadable()) {
+        bytes.release();
+        return;
+      }
+      boolean isTls = bytes.getByte(bytes.readerIndex()) == HANDSHAKE;
+      context.pipeline().addAfter(context.name(), null, (isTls ? tls : plainText).newHandler(grpc));
+      context.fireUserEventTriggered(Objects.requireNonNull(begin));
+      context.fireChannelRead(bytes);
+      context.pipeline().remove(this);
+    }
+  }
+}

@@ -1,0 +1,190 @@
+package io.tideline.server.access;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_UNAUTHENTICATED;
+import static io.tideline.proto.v1.Right.RIGHT_APPEND;
+import static io.tideline.proto.v1.Right.RIGHT_READ;
+import static io.tideline.server.access.Callers.access;
+import static io.tideline.server.access.Callers.account;
+import static io.tideline.server.access.Callers.detail;
+import static io.tideline.server.access.Callers.on;
+import static io.tideline.server.access.Callers.scan;
+import static io.tideline.server.access.Callers.service;
+import static io.tideline.server.access.Callers.tail;
+import static io.tideline.server.access.Callers.timelines;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.grpc.Channel;
+import io.tideline.proto.v1.AccountKind;
+import io.tideline.proto.v1.RevokeTokenRequest;
+import io.tideline.proto.v1.SequenceMode;
+import io.tideline.server.node.TestNode;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+final class AuditTest {
+  private static final String CONTENT = "a-private-word";
+  private static final InstantSource NOON =
+      InstantSource.fixed(Instant.parse("2027-03-10T12:00:00Z"));
+
+  @TempDir private Path directory;
+
+  @Test
+  void s20LogTellsWhoDidWhatAndNothingHasTokensOrContent() throws Exception {
+    Logger ours = (Logger) LoggerFactory.getLogger("io.tideline");
+    Level level = ours.getLevel();
+    ListAppender<ILoggingEvent> logged = new ListAppender<>();
+    logged.start();
+    ours.addAppender(logged);
+    ours.setLevel(Level.DEBUG);
+    Path data = directory.resolve("data");
+    List<String> told = new ArrayList<>();
+    String token;
+    try (Callers callers = new Callers(directory);
+        TestNode node = callers.start(data, InstantSource.system())) {
+      node.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE);
+      token =
+          account(node, "ana", AccountKind.ACCOUNT_KIND_PERSON, on("im", RIGHT_READ, RIGHT_APPEND));
+      Channel ana = callers.bearer(node, token);
+      var _ = timelines(ana).append(TestNode.appending("im", "c", CONTENT));
+      scan(ana, "im");
+      tail(ana, "im", "line\nbreak");
+      scan(callers.bearer(node, service(node, "chat", on("im", RIGHT_READ))), "im");
+      RevokeTokenRequest mistaken = RevokeTokenRequest.newBuilder().setTokenId(token).build();
+      for (Runnable refused :
+          List.<Runnable>of(
+              () -> scan(ana, "other"),
+              () -> scan(ana, "other"),
+              () -> scan(ana, "other"),
+              () -> scan(callers.bearer(node, token + "0"), "im"),
+              () -> access(node.channel()).revokeToken(mistaken))) {
+        var thrown = (io.grpc.StatusRuntimeException) catchThrowable(refused::run);
+        told.add(thrown.getMessage() + detail(thrown));
+      }
+    } finally {
+      ours.detachAppender(logged);
+      ours.setLevel(level);
+    }
+
+    List<String> lines = lines(data.resolve(AuditLog.DIRECTORY));
+    String ana = "\"caller\":\"ana\",\"address\":\"127.0.0.1\",\"method\":\"TimelineService/";
+    String done =
+        "\",\"token_id\":\"" + Tokens.id(token) + "\",\"result\":\"OK\",\"stores\":[\"im\"]";
+    String denied =
+        "Scan\",\"result\":\"PERMISSION_DENIED\",\"lacks\":\"read\",\"stores\":[\"other\"]";
+    assertThat(String.join("\n", lines))
+        .contains(
+            "\"caller\":\"admin\",\"address\":\"127.0.0.1\",\"method\":\"StoreService/CreateStore\"",
+            "\"new_token_id\":\"" + Tokens.id(token),
+            ana + "Append" + done + ",\"timelines\":[[\"c\"]]",
+            ana + "Scan" + done + ",\"timelines\":[[\"c\"]]",
+            ana + "Tail" + done + ",\"timelines\":[[\"line\\nbreak\"]]",
+            ana + denied + ",\"count\":1",
+            ana + denied + ",\"count\":2",
+            "\"result\":\"UNAUTHENTICATED\"",
+            "\"result\":\"INVALID_ARGUMENT\"")
+        .doesNotContain("\"caller\":\"chat\"");
+    assertThat(logged.list).isNotEmpty();
+    logged.list.forEach(event -> told.add(event.getFormattedMessage()));
+    told.addAll(lines);
+    String secret = token.substring(20, 50);
+    assertThat(told).noneMatch(text -> text.contains(secret) || text.contains(CONTENT));
+    try (Stream<Path> files = Files.walk(data)) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        assertThat(Files.readString(file, StandardCharsets.ISO_8859_1).contains(secret))
+            .as("%s has the token", file)
+            .isFalse();
+      }
+    }
+  }
+
+  @Test
+  void whileItCannotBeWrittenPeopleAreRefusedAndNoLineIsLost() throws IOException {
+    Path folder = Files.createFile(directory.resolve("audit"));
+    try (AuditLog log = new AuditLog(new AuditFiles(folder, Duration.ZERO), NOON)) {
+      log.write(new AuditLine("ana", "", "A/B"));
+      log.sync();
+      assertThatThrownBy(log::requireWorking).hasMessageContaining("cannot be written");
+      assertThat(log.problem()).isPresent();
+
+      Files.delete(folder);
+      log.sync();
+
+      log.requireWorking();
+      assertThat(lines(folder)).singleElement().asString().contains("\"caller\":\"ana\"");
+    }
+  }
+
+  @Test
+  void whatWaitsIsBounded() {
+    try (AuditLog log = new AuditLog(new AuditFiles(directory, Duration.ZERO), NOON)) {
+      String large = "x".repeat((int) AuditLog.WAITING_CHARS_MAX);
+      log.write(new AuditLine("ana", "", large));
+      assertThatThrownBy(log::requireWorking).hasMessageContaining("is behind");
+
+      log.write(new AuditLine("ana", "", large));
+      log.write(new AuditLine("ana", "", "A/B"));
+
+      assertThat(log.lostLines()).isOne();
+    }
+  }
+
+  @Test
+  void strangersOfAThousandAddressesGetAHundredLinesAndAreAllCounted() throws IOException {
+    try (AuditLog log = new AuditLog(new AuditFiles(directory, Duration.ZERO), NOON)) {
+      for (int i = 0; i < 1_000; i++) {
+        Offences.Kind kind = new Offences.Kind("anonymous", "host" + i, "credentials", "");
+        log.refused(new AuditLog.Refusal(kind, "A/B", ERROR_REASON_UNAUTHENTICATED));
+      }
+    }
+
+    assertThat(lines(directory))
+        .hasSize(AuditLog.KINDS_MAX + 2)
+        .last()
+        .asString()
+        .contains(":899}");
+  }
+
+  @Test
+  void oldDaysAreDeletedAndHalfALineSpoilsNoOther() throws IOException {
+    for (String name :
+        List.of("2027-03-07.jsonl", "2027-03-08.jsonl", "2027-03-10.jsonl", "1.txt")) {
+      Files.writeString(directory.resolve(name), "{\"half");
+    }
+    AuditFiles files = new AuditFiles(directory, Duration.ofDays(2));
+
+    files.append(List.of("{}\n"), NOON.instant());
+    files.deleteOld(NOON.instant());
+
+    assertThat(directory.toFile().list())
+        .containsExactlyInAnyOrder("2027-03-08.jsonl", "2027-03-10.jsonl", "1.txt");
+    assertThat(Files.readAllLines(directory.resolve("2027-03-10.jsonl")))
+        .containsExactly("{\"half", "{}");
+  }
+
+  private static List<String> lines(Path folder) throws IOException {
+    List<String> lines = new ArrayList<>();
+    try (Stream<Path> files = Files.list(folder)) {
+      for (Path file : files.sorted().toList()) {
+        lines.addAll(Files.readAllLines(file));
+      }
+    }
+    return lines;
+  }
+}

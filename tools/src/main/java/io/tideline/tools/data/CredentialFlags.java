@@ -1,0 +1,89 @@
+package io.tideline.tools.data;
+
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineClientBuilder;
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.ToolException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * Those of TLS and {@code --token-file}. No option takes a token itself: others on the machine can
+ * read command lines.
+ */
+public final class CredentialFlags {
+  @Mixin private TlsFlags tls;
+
+  @Option(
+      names = "--token-file",
+      paramLabel = "FILE",
+      description = "Has an account's token; or put the token itself into TIDELINE_TOKEN.")
+  private @Nullable Path tokenFile;
+
+  /**
+   * What the options and the environment say, and nothing of earlier logins.
+   *
+   * @throws ToolException if the token's file cannot be read
+   */
+  public Login given(List<String> endpoints, Map<String, String> environment) {
+    return new Login(endpoints, tls.folderPath(), tls.caPath(), token(environment));
+  }
+
+  private String token(Map<String, String> environment) {
+    if (tokenFile == null) {
+      return environment.getOrDefault("TIDELINE_TOKEN", "").strip();
+    }
+    String token;
+    try {
+      token = Files.readString(tokenFile).strip();
+    } catch (IOException e) {
+      // Without its name: that may be the token itself.
+      throw new ToolException(
+          ExitCode.NO_INPUT,
+          "the file of --token-file cannot be read (" + e.getClass().getSimpleName() + ")",
+          "Name a file that has the token; 'tideline token create ACCOUNT > FILE' makes one.");
+    }
+    if (token.isEmpty()) {
+      throw new ToolException(
+          ExitCode.NO_INPUT,
+          tokenFile + " is empty",
+          "'tideline token create ACCOUNT > FILE' puts a token there.");
+    }
+    return token;
+  }
+
+  /**
+   * A client of some nodes with the credentials of a login.
+   *
+   * @throws ToolException if they cannot be used
+   */
+  public static TidelineClientBuilder client(Login login, List<String> addresses) {
+    TidelineClientBuilder client =
+        TlsFlags.of(login.certs(), login.ca())
+            .applyTo(TidelineClient.builder().addresses(addresses.toArray(String[]::new)));
+    if (login.token().isEmpty()) {
+      return client;
+    }
+    if (!login.hasTls()) {
+      throw new ToolException(
+          ExitCode.USAGE,
+          "there is a token, but no TLS: whoever listens could take it",
+          "Give --ca; for an open node, leave out --token-file and unset TIDELINE_TOKEN.");
+    }
+    try {
+      return client.token(login.token());
+    } catch (IllegalArgumentException wrongForm) {
+      throw new ToolException(
+          ExitCode.DATA,
+          String.valueOf(wrongForm.getMessage()),
+          "Correct --token-file or TIDELINE_TOKEN.",
+          wrongForm);
+    }
+  }
+}

@@ -1,0 +1,244 @@
+package io.tideline.tools;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tideline.client.AccessClient;
+import io.tideline.client.ErrorCode;
+import io.tideline.client.Identifier;
+import io.tideline.client.Tail;
+import io.tideline.client.TailEvent;
+import io.tideline.client.TailSpec;
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineClientBuilder;
+import io.tideline.client.TidelineException;
+import io.tideline.client.TlsOptions;
+import io.tideline.client.access.AccountKind;
+import io.tideline.client.access.AccountLimits;
+import io.tideline.client.access.Grant;
+import io.tideline.client.access.NewToken;
+import io.tideline.client.access.Role;
+import io.tideline.server.config.NodeConfig;
+import io.tideline.server.node.TidelineServer;
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.ToolContext;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Accounts, tokens and logins by the command line and the Java client, against a closed node. */
+class AccessCommandsTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+  @TempDir static Path directory;
+  private static Path certs;
+  private static TidelineServer server;
+  private static String address;
+
+  @BeforeAll
+  static void start() throws Exception {
+    certs = directory.resolve("certs");
+    admin(ExitCode.OK, "certs create node-1=localhost --dir " + certs);
+    server =
+        TidelineServer.start(
+            NodeConfig.defaults()
+                .with(
+                    "node.data_directory=" + directory.resolve("data"),
+                    "tls.directory=" + certs.resolve("nodes/node-1"),
+                    "security.mode=observe",
+                    "grpc.port=0",
+                    "raft.port=0",
+                    "http.port=0",
+                    "log.segment_bytes=1MiB",
+                    "memory.off_heap_bytes=128MiB"));
+    address = server.info().address().grpcAddress();
+    admin(ExitCode.OK, "login " + address + " --certs " + certs.resolve("accounts/admin"));
+    admin(ExitCode.OK, "store create im_inbox --id user");
+    admin(ExitCode.OK, "access enforce");
+  }
+
+  @AfterAll
+  static void stop() {
+    server.stop();
+  }
+
+  @Test
+  void accountGetsATokenLogsInAndLosesItsRights() throws Exception {
+    assertThat(admin(ExitCode.OK, "account create ana writer:im_* edit:log"))
+        .contains("ana has writer:im_* edit:log.");
+    String token = admin(ExitCode.OK, "token create ana --ttl 1d").lines().findFirst().get();
+    assertThat(token).matches("tl_[0-9a-f]{84}");
+    Path file = Files.writeString(directory.resolve("ana.token"), token + "\n");
+    String login = "login " + address + " --token-file " + file;
+
+    assertThat(run("ana", ExitCode.USAGE, login)).contains("no TLS");
+    assertThat(run("ana", ExitCode.OK, login + " --ca " + certs.resolve("ca.crt")))
+        .contains("as ana");
+
+    Path kept = directory.resolve("ana/.config/tideline/logins");
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(kept)))
+        .isEqualTo("rw-------");
+    run("ana", ExitCode.OK, "timeline append im_inbox ana --field text=hello");
+    assertThat(run("ana", ExitCode.FAILED, "store drop im_inbox --yes")).contains("right manage");
+    assertThat(run("ana", ExitCode.OK, "access whoami -e " + address)).contains("writer:im_*");
+    String otherName = "access whoami -e " + address.replace("127.0.0.1", "localhost");
+    assertThat(run("ana", ExitCode.FAILED, otherName))
+        .as("gets no token")
+        .contains("not encrypted");
+
+    assertThat(admin(ExitCode.FAILED, "account revoke ana append:im_inbox")).contains("on im_*");
+    admin(ExitCode.OK, "account revoke ana writer:im_* --keep reader:im_inbox");
+    run("ana", ExitCode.FAILED, "timeline append im_inbox ana --field text=again");
+    assertThat(run("ana", ExitCode.OK, "timeline scan im_inbox ana")).contains("hello");
+
+    String id = token.substring(3, 15);
+    assertThat(admin(ExitCode.OK, "token list ana")).contains(id).doesNotContain(token);
+    admin(ExitCode.OK, "token revoke " + id);
+    assertThat(run("ana", ExitCode.FAILED, "store list")).contains("revoked");
+    run("ana", ExitCode.OK, "logout");
+    assertThat(kept).doesNotExist();
+  }
+
+  @Test
+  void limitsAndGrantsAreListedAsTheyWereWritten() {
+    admin(ExitCode.OK, "account create root admin --service");
+    admin(ExitCode.OK, "account limit root --calls 500 --tails 3");
+    admin(ExitCode.OK, "account limit root --bytes 1MiB --tails 0");
+
+    assertThat(admin(ExitCode.OK, "account list -o json"))
+        .containsPattern(
+            "\"root\",\"kind\":\"service\",\"grants_text\":\"admin\".*"
+                + "\"calls_per_second\":500,\"bytes_per_second\":1048576}");
+    assertThat(admin(ExitCode.USAGE, "account grant root writer")).contains("names no stores");
+    assertThat(admin(ExitCode.USAGE, "account grant root viewer:x")).contains("on the cluster");
+    assertThat(admin(ExitCode.USAGE, "account grant root boss")).contains("none of reader");
+    admin(ExitCode.OK, "account drop root");
+    admin(ExitCode.FAILED, "account grant root viewer");
+  }
+
+  @Test
+  void s19EnforcingWaitsUntilNobodyWouldBeLockedOut() {
+    String asBefore = "timeline scan im_inbox bob -e " + address;
+    admin(ExitCode.OK, "access observe");
+    try {
+      run("old", ExitCode.OK, asBefore);
+
+      assertThat(admin(ExitCode.FAILED, "access check"))
+          .containsPattern("anonymous +127.0.0.1 +TLS");
+      assertThat(admin(ExitCode.FAILED, "access enforce")).contains("would be locked out");
+      run("old", ExitCode.OK, asBefore);
+    } finally {
+      admin(ExitCode.OK, "access enforce --force");
+    }
+    run("old", ExitCode.FAILED, asBefore);
+  }
+
+  @Test
+  void tailGoesOnWithTheSuppliersNextTokenAndEndsWithTheLast() throws Exception {
+    try (TidelineClient admin = client("accounts/admin").build()) {
+      AccessClient access = admin.access();
+      access.createAccount("app", AccountKind.SERVICE, List.of(Grant.on("im_*", Role.READER)));
+      NewToken first = access.createToken("app", "", Duration.ZERO);
+      NewToken second = access.createToken("app", "", Duration.ZERO);
+      AtomicReference<String> present = new AtomicReference<>(first.token());
+      TailSpec spec = TailSpec.builder("im_inbox").fromFirst(Identifier.of("eve")).build();
+      try (TidelineClient app = client("").token(present::get).build();
+          Tail tail = app.tail(spec)) {
+        assertThat(tail.next(PATIENCE)).containsInstanceOf(TailEvent.Heartbeat.class);
+
+        present.set(second.token());
+        access.revokeToken(first.info().id());
+        admin(ExitCode.OK, "timeline append im_inbox eve --field text=news");
+
+        assertThat(nextEntries(tail).result().entries()).hasSize(1);
+        access.revokeToken(second.info().id());
+        assertThatThrownBy(() -> nextEntries(tail))
+            .isInstanceOfSatisfying(
+                TidelineException.class,
+                e -> assertThat(e.code()).isEqualTo(ErrorCode.UNAUTHENTICATED));
+      }
+    }
+  }
+
+  private static TailEvent.Entries nextEntries(Tail tail) throws InterruptedException {
+    while (true) {
+      if (tail.next(PATIENCE).orElseThrow() instanceof TailEvent.Entries entries) {
+        return entries;
+      }
+    }
+  }
+
+  @Test
+  void s18ClientWaitsOutItsLimit() {
+    try (TidelineClient admin = client("accounts/admin").build()) {
+      admin.access().createAccount("slow", AccountKind.SERVICE, List.of());
+      admin.access().limit("slow", new AccountLimits(10, 0, 0));
+      String token = admin.access().createToken("slow", "", Duration.ZERO).token();
+      try (TidelineClient slow = client("").token(token).build()) {
+        long began = System.nanoTime();
+
+        for (int i = 0; i < 15; i++) {
+          assertThat(slow.access().caller().name()).isEqualTo("slow");
+        }
+
+        assertThat(Duration.ofNanos(System.nanoTime() - began).toMillis()).isGreaterThan(450);
+      }
+    }
+  }
+
+  @Test
+  void clientSendsNoTokenInPlainTextAndTellsOfASupplierThatFails() {
+    assertThatThrownBy(() -> TidelineClient.builder().addresses(address).token("tl_x").build())
+        .hasMessageContaining("needs tls");
+    try (TidelineClient client = client("").token(() -> "two words").build()) {
+      assertThatThrownBy(() -> client.access().caller())
+          .hasMessageContaining("the supplier gave no token")
+          .hasMessageNotContaining("two words");
+    }
+  }
+
+  /** The folder of all certificates has the CA alone. */
+  private static TidelineClientBuilder client(String folder) {
+    return TidelineClient.builder()
+        .addresses(address)
+        .tls(TlsOptions.folder(certs.resolve(folder)));
+  }
+
+  private static String admin(int exitCode, String line) {
+    return run("admin", exitCode, line);
+  }
+
+  /** Both streams, of a user with a home of his own. */
+  private static String run(String user, int exitCode, String line) {
+    StringWriter text = new StringWriter();
+    PrintWriter both = new PrintWriter(text, true);
+    ToolContext context =
+        new ToolContext(
+            InputStream.nullInputStream(),
+            OutputStream.nullOutputStream(),
+            both,
+            both,
+            false,
+            100,
+            Map.of("HOME", directory.resolve(user).toString()),
+            InstantSource.system(),
+            System::nanoTime);
+    List<String> words = List.of(line.split(" "));
+    int ended = Main.commandLine(context, List.of(), words).execute(words.toArray(String[]::new));
+    assertThat(ended).as("%s: %s", line, text).isEqualTo(exitCode);
+    return text.toString();
+  }
+}

@@ -108,7 +108,7 @@ public final class JoinCall {
     ManagedChannel channel = transport.toAnyNode(address).build();
     try {
       return ReplicaServiceGrpc.newBlockingStub(channel)
-          .withDeadlineAfter(millis, TimeUnit.MILLISECONDS)
+          .withDeadlineAfter(millis + transport.handshakeMillis(), TimeUnit.MILLISECONDS)
           .join(request);
     } finally {
       channel.shutdownNow();

@@ -109,11 +109,24 @@ public final class PeerClocks {
     return hasOldData;
   }
 
+  /** As {@link #ask}, of a node that starts: its handshakes must not use up the time to answer. */
+  public CompletableFuture<Void> askFirst() {
+    long handshakeMillis = members.transport().handshakeMillis();
+    if (handshakeMillis == 0) {
+      return ask();
+    }
+    return CompletableFuture.allOf(
+            members.others().stream()
+                .map(member -> differenceTo(member, handshakeMillis))
+                .toArray(CompletableFuture<?>[]::new))
+        .thenCompose(connected -> ask());
+  }
+
   /** Completes when the clock was judged by all who answer within half a second. */
   public CompletableFuture<Void> ask() {
     long steps = clock.steps();
     List<CompletableFuture<@Nullable Long>> answers = new ArrayList<>();
-    members.others().forEach(member -> answers.add(differenceTo(member)));
+    members.others().forEach(member -> answers.add(differenceTo(member, ANSWER_MILLIS)));
     return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
         .thenRun(
             () -> {
@@ -128,11 +141,11 @@ public final class PeerClocks {
   }
 
   /** How far a member's clock is ahead; null if it does not tell. */
-  private CompletableFuture<@Nullable Long> differenceTo(Member member) {
+  private CompletableFuture<@Nullable Long> differenceTo(Member member, long deadlineMillis) {
     long askedMillis = clock.machineMillis();
     return Answers.<TellTimeResponse, @Nullable Long>of(
             ReplicaServiceGrpc.newFutureStub(channels.to(member))
-                .withDeadlineAfter(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+                .withDeadlineAfter(deadlineMillis, TimeUnit.MILLISECONDS)
                 .tellTime(question),
             answer -> {
               // It was read somewhere between question and answer. Of one that lay there while this

@@ -157,7 +157,7 @@ public final class ReplicaHost implements AutoCloseable {
     this.clock = clock;
     this.clocks = peers.clocks(clock, settings.dataId());
     // Before this node can lead: a wrong clock must not stamp a single entry.
-    clocks.ask().join();
+    clocks.askFirst().join();
     HandOver handOver = new HandOver(peers, answers);
     this.admission =
         new Admission(

@@ -38,7 +38,7 @@ import javax.net.ssl.SSLException;
  */
 final class TlsChannels implements ChannelSecurity {
 
-  /** It takes milliseconds; the first one of a process that starts on a busy machine, a second. */
+  /** Far more than it takes: until then a caller that says nothing keeps its connection. */
   private static final long HANDSHAKE_MILLIS = 5_000;
 
   /** Attribute of an accepted connection: the {@link CertificateIdentity.Node} at its other end. */

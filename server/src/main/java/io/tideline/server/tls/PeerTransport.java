@@ -21,6 +21,14 @@ public record PeerTransport(Optional<NodeTls> tls) {
    */
   private static final String SERVER_NAME = "node.tideline.invalid";
 
+  /** It takes milliseconds; the first one of a process that starts on a busy machine, a second. */
+  private static final long HANDSHAKE_MILLIS = 2_000;
+
+  /** What the first call on a connection needs beside its own time; 0 in plain text. */
+  public long handshakeMillis() {
+    return tls.isPresent() ? HANDSHAKE_MILLIS : 0;
+  }
+
   /**
    * To one node; another one at its address is refused.
    *

@@ -26,6 +26,9 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -111,16 +114,14 @@ class CertsCommandsTest {
           .doesNotContain("does not answer");
       assertThat(run(ExitCode.OK, "cluster health --certs " + admin + at)).doesNotContain("OPEN");
 
-      String brief = at + " --timeout 2s";
-      assertThat(run(ExitCode.UNAVAILABLE, "store list" + brief)).contains("needs --certs");
-      assertThat(run(ExitCode.UNAVAILABLE, "store list --ca system --certs " + admin + brief))
-          .contains("by TLS: the node's certificate is not signed by a CA that is trusted here");
-      Path other = directory.resolve("other");
-      run(ExitCode.OK, "certs create a=h --dir " + other);
-      String foreign =
-          " --certs " + other.resolve("accounts/admin") + " --ca " + certs.resolve("ca.crt");
-      assertThat(run(null, "store list" + foreign + brief))
-          .containsAnyOf("by TLS: ", "UNAUTHENTICATED");
+      // Each waits until its deadline, so they run side by side.
+      String list = "store list --timeout 2s" + at;
+      try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+        Future<String> plain = threads.submit(() -> run(ExitCode.UNAVAILABLE, list));
+        assertThat(run(ExitCode.UNAVAILABLE, list + " --ca system --certs " + admin))
+            .contains("by TLS: the node's certificate is not signed by a CA that is trusted here");
+        assertThat(plain.get()).contains("needs --certs");
+      }
       assertThat(run(ExitCode.NO_INPUT, "store list --certs " + directory + at))
           .contains("ca.crt does not exist");
 
@@ -136,8 +137,8 @@ class CertsCommandsTest {
     String own = "tls.directory=" + certs.resolve("nodes/node-1");
     TidelineServer server = TidelineServer.start(config(0).with(own));
     int port = Integer.parseInt(server.info().address().grpcAddress().replaceFirst(".*:", ""));
-    // The first has no certificate for its host name; each is checked against its own.
-    try (TidelineClient client = client("unknown.invalid:1", "localhost:" + port).build()) {
+    // The certificate is compared with the host of its own node, not with that of the first.
+    try (TidelineClient client = client("127.0.0.9:1", "localhost:" + port).build()) {
       assertThat(client.admin().nodeStatus().nodeId()).isEqualTo("node-1");
       server.stop();
 

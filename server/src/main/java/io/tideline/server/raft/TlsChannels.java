@@ -44,6 +44,8 @@ final class TlsChannels implements ChannelSecurity {
   /** Attribute of an accepted connection: the {@link CertificateIdentity.Node} at its other end. */
   private static final String CALLER = "tideline.caller";
 
+  private static final String CLOSED = "it closed the connection: it stops, or runs without TLS";
+
   private final NodeTls tls;
   private final SSLContext context;
 
@@ -67,7 +69,7 @@ final class TlsChannels implements ChannelSecurity {
       throws RemotingException, InterruptedException {
     SslHandler handler = connection.getChannel().pipeline().get(SslHandler.class);
     if (handler == null) {
-      throw new RemotingException("it closed the connection; does it run without TLS?");
+      throw new RemotingException(CLOSED);
     }
     Future<Channel> handshake = handler.handshakeFuture();
     if (!handshake.await(HANDSHAKE_MILLIS)) {
@@ -77,7 +79,7 @@ final class TlsChannels implements ChannelSecurity {
       throw new RemotingException(
           handshake.cause() instanceof SSLException error
               ? "TLS failed: " + error.getMessage()
-              : "it closed the connection; does it run without TLS?",
+              : CLOSED,
           handshake.cause());
     }
     CertificateIdentity.Node found = node(handler).orElseThrow();

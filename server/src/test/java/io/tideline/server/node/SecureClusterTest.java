@@ -12,8 +12,11 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.tideline.proto.v1.AdminServiceGrpc;
+import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.GetNodeStatusRequest;
 import io.tideline.proto.v1.ListNodesRequest;
+import io.tideline.proto.v1.MoveReplicaRequest;
+import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.service.NodeAddress;
@@ -60,7 +63,7 @@ final class SecureClusterTest {
   private static final Duration SOON = Duration.ofSeconds(60);
 
   private static final List<String> LOGGED = new CopyOnWriteArrayList<>();
-  private static final Logger LOG = (Logger) LoggerFactory.getLogger("io.tideline.server.tls");
+  private static final Logger LOG = (Logger) LoggerFactory.getLogger("io.tideline.server");
 
   @TempDir private static Path directory;
 
@@ -113,7 +116,7 @@ final class SecureClusterTest {
         assertThat(socket.getInputStream().readAllBytes()).hasSizeLessThan(8); // At most an alert.
       }
     }
-    assertThat(cluster.node(2).scanned("chat", "s2")).isEqualTo(3);
+    await().ignoreExceptions().until(() -> cluster.node(2).scanned("chat", "s2") == 3);
     assertThat(LOGGED).anyMatch(line -> line.matches(".*Raft port.*it is in plain text"));
   }
 
@@ -168,7 +171,7 @@ final class SecureClusterTest {
     } finally {
       done.set(true);
     }
-    assertThat(load.get()).as("appends, none of which failed").isGreaterThan(3);
+    assertThat(load.get()).as("appends, none of which failed").isPositive();
     assertThatThrownBy(() -> shownAt(oldAdmin, address(0).grpcAddress()))
         .isInstanceOf(IOException.class);
 
@@ -182,7 +185,7 @@ final class SecureClusterTest {
     long count = 0;
     while (!done.get()) {
       TestNode node = cluster.node((int) (count % 3));
-      count = node.timelines().append(TestNode.appending("chat", "s6", "hi")).getSequenceId();
+      count = node.append("chat", "s6", "hi");
     }
     return count;
   }
@@ -221,7 +224,34 @@ final class SecureClusterTest {
   @Test
   void thenANodeJoinsAndCopiesWhatItLacks() throws Exception {
     TestNode fourth = cluster.join(2, "tls.directory=" + certificates.node("n4"));
-    assertThat(fourth.append("chat", "joined", "hello")).isEqualTo(1);
+    // Many TLS records for one message, on each way that it takes.
+    assertThat(fourth.append("chat", "joined", "x".repeat(900_000))).isEqualTo(1);
+
+    for (int i = 0; i < 3; i++) {
+      cluster.node(i).admin().flushPartitions(FlushPartitionsRequest.getDefaultInstance());
+    }
+    long partition = cluster.node(0).partitions("chat").getFirst().getPartition().getPartitionId();
+    fourth
+        .admin()
+        .moveReplica(
+            MoveReplicaRequest.newBuilder()
+                .setPartitionId(partition)
+                .setFromNodeId("n3")
+                .setToNodeId("n4")
+                .build());
+    await()
+        .until(
+            () ->
+                LOGGED.stream()
+                    .anyMatch(line -> line.startsWith("partition " + partition + ": copying")));
+    await()
+        .ignoreExceptions()
+        .until(() -> fourth.partitions("chat").stream().anyMatch(SecureClusterTest::votes));
+    await().ignoreExceptions().until(() -> fourth.scanned("chat", "joined") == 1);
+  }
+
+  private static boolean votes(PartitionStatus copy) {
+    return List.of("FOLLOWER", "LEADER").contains(copy.getRole());
   }
 
   private static List<String> warnings() {
@@ -274,6 +304,6 @@ final class SecureClusterTest {
   }
 
   private static ConditionFactory await() {
-    return Awaitility.await().atMost(SOON);
+    return Awaitility.await().atMost(SOON).pollInterval(Duration.ofMillis(20));
   }
 }

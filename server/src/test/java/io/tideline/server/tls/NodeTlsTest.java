@@ -3,6 +3,7 @@ package io.tideline.server.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tideline.server.metrics.NodeMetrics;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -167,6 +168,14 @@ final class NodeTlsTest {
   @Test
   void theEndIsToldOfThirtyDaysBefore() throws Exception {
     Instant end = Certificates.end(CertifiedKey.read(own).certificate());
+    try (NodeMetrics metrics = new NodeMetrics()) {
+      tls.bindTo(metrics);
+      tls.refused("for the count");
+      assertThat(metrics.scrape())
+          .contains(
+              "tideline_certificate_expiry_timestamp_seconds " + (double) end.getEpochSecond(),
+              "tideline_tls_refusals_total 1.0");
+    }
     now.set(end.minus(Duration.ofDays(31)));
     assertThat(tls.warnings()).isEmpty();
     now.set(end.minus(Duration.ofDays(29)));

@@ -37,6 +37,14 @@ class DiagnosisTest {
         List.of());
   }
 
+  @Test
+  void onlyLoopbackIsOffTheNetwork() {
+    assertThat(List.of("127.0.0.2", "localhost", "[::1]"))
+        .noneMatch(host -> Diagnosis.isOnNetwork(node(host, true)));
+    assertThat(List.of("0.0.0.0", "10.0.0.1", "db1", "127.example.org"))
+        .allMatch(host -> Diagnosis.isOnNetwork(node(host, true)));
+  }
+
   private static List<Diagnosis.Problem> problems(PartitionStatus... replicas) {
     return Diagnosis.of(
         List.of(node("node-1", true), node("node-2", true), node("node-3", true)),

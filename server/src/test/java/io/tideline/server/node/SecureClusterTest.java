@@ -12,12 +12,13 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.tideline.proto.v1.AdminServiceGrpc;
-import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.GetNodeStatusRequest;
 import io.tideline.proto.v1.ListNodesRequest;
 import io.tideline.proto.v1.MoveReplicaRequest;
 import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.SetBalanceRequest;
+import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.service.NodeAddress;
 import io.tideline.server.tls.CertificateAuthority;
@@ -223,22 +224,25 @@ final class SecureClusterTest {
 
   @Test
   void thenANodeJoinsAndCopiesWhatItLacks() throws Exception {
+    cluster.node(0).admin().setBalance(SetBalanceRequest.newBuilder().setEnabled(false).build());
     TestNode fourth = cluster.join(2, "tls.directory=" + certificates.node("n4"));
     // Many TLS records for one message, on each way that it takes.
     assertThat(fourth.append("chat", "joined", "x".repeat(900_000))).isEqualTo(1);
 
-    for (int i = 0; i < 3; i++) {
-      cluster.node(i).admin().flushPartitions(FlushPartitionsRequest.getDefaultInstance());
-    }
-    long partition = cluster.node(0).partitions("chat").getFirst().getPartition().getPartitionId();
-    fourth
-        .admin()
-        .moveReplica(
-            MoveReplicaRequest.newBuilder()
-                .setPartitionId(partition)
-                .setFromNodeId("n3")
-                .setToNodeId("n4")
-                .build());
+    // A part begins with files, which no log has.
+    SplitPartitionRequest split =
+        SplitPartitionRequest.newBuilder()
+            .setPartitionId(1)
+            .setSplitPoint(TestNode.timeline("k"))
+            .build();
+    long partition = cluster.node(0).admin().splitPartition(split).getLeft().getPartitionId();
+    MoveReplicaRequest move =
+        MoveReplicaRequest.newBuilder()
+            .setPartitionId(partition)
+            .setFromNodeId("n3")
+            .setToNodeId("n4")
+            .build();
+    await().ignoreExceptions().until(() -> fourth.admin().moveReplica(move).hasPartition());
     await()
         .until(
             () ->

@@ -42,7 +42,8 @@ final class StaleRoutesTest {
   private static final TimelineKey TIMELINE = TimelineKey.of("im", "z");
 
   private static final Pattern QUESTIONS =
-      Pattern.compile("tideline_rpc_seconds_count\\{.*StoreService/DescribeStore.*} ([0-9.]+)");
+      Pattern.compile(
+          "tideline_rpc_duration_seconds_count\\{.*StoreService/DescribeStore.*} ([0-9.]+)");
 
   @TempDir private Path directory;
 
@@ -174,7 +175,7 @@ final class StaleRoutesTest {
             .map(ReplicaDescriptor::getGrpcAddress)
             .map(ServerAddress::parse)
             .toList();
-    return new Connection(addresses, "", List.of(new ClusterBinding(null)), clock, executor);
+    return new Connection(addresses, null, "", List.of(new ClusterBinding(null)), clock, executor);
   }
 
   private static ClientCore client(Caller caller) {

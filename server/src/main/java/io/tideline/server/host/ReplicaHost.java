@@ -158,7 +158,7 @@ public final class ReplicaHost implements AutoCloseable {
     this.clock = clock;
     this.clocks = peers.clocks(clock, settings.dataId());
     // Before this node can lead: a wrong clock must not stamp a single entry.
-    clocks.ask().join();
+    clocks.askFirst().join();
     HandOver handOver = new HandOver(peers, answers);
     this.admission =
         new Admission(
@@ -185,6 +185,7 @@ public final class ReplicaHost implements AutoCloseable {
               settings.members().self().nodeId(),
               id -> settings.members().byId(id).map(Member::raftAddress),
               settings.raftAddress(),
+              settings.members().transport(),
               settings.electionTimeout(),
               settings.reads().leaseReads());
       try {
@@ -336,6 +337,7 @@ public final class ReplicaHost implements AutoCloseable {
             .toList(),
         members.self().grpcAddress(),
         address -> members.others().stream().anyMatch(m -> m.grpcAddress().equals(address)),
+        members.transport(),
         TransferLimits.DEFAULTS.withReserveBytes(settings.diskReserveBytes()));
   }
 
@@ -521,15 +523,10 @@ public final class ReplicaHost implements AutoCloseable {
         "Bytes of the log that cannot be deleted because of one partition",
         "bytes",
         this::logBytesHeld);
-    metrics.gauge(
-        "tideline.log.syncs",
-        "Forces of log segments since the start",
-        "",
-        () -> logStats().syncs());
-    metrics.gauge(
-        "tideline.log.written",
-        "Bytes written to log segments since the start",
-        "bytes",
+    metrics.counter("tideline.log.syncs", "Forces of log segments", () -> logStats().syncs());
+    metrics.counter(
+        "tideline.log.written.bytes",
+        "Bytes written to log segments",
         () -> logStats().writtenBytes());
     metrics.gauge(
         "tideline.log.replayed", "Log entries applied again at start", "", this::replayedEntries);

@@ -12,6 +12,8 @@ import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.manager.NodePlace;
+import io.tideline.proto.v1.AccessMode;
+import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
@@ -28,6 +30,7 @@ import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.partition.PartitionFailure;
 import io.tideline.server.replica.ReadSettings;
+import io.tideline.server.service.AccessGuard;
 import io.tideline.server.service.CallMemory;
 import io.tideline.server.service.CallRunner;
 import io.tideline.server.service.CallThreads;
@@ -39,6 +42,10 @@ import io.tideline.server.service.Limits;
 import io.tideline.server.service.NodeAddress;
 import io.tideline.server.service.NodeInfo;
 import io.tideline.server.service.Tails;
+import io.tideline.server.tls.GrpcTls;
+import io.tideline.server.tls.NodeTls;
+import io.tideline.server.tls.PeerTransport;
+import io.tideline.server.tls.TlsOrPlainText;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -54,6 +61,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -194,14 +202,18 @@ public final class TidelineServer implements AutoCloseable {
         ProcessHandle.current().pid());
     log.info("memory: {}", memory.describe());
 
+    Optional<NodeTls> tls = SecuritySetup.open(config, files).map(it -> opened("certificates", it));
+    PeerTransport transport = new PeerTransport(tls);
     NodeMetrics metrics = opened("metrics", new NodeMetrics());
+    tls.ifPresent(it -> it.bindTo(metrics));
+    metrics.tellVersion(Machine.version());
     HttpEndpoint http = openHttp(metrics);
     InetSocketAddress grpcAddress = bindAddress(ConfigKey.GRPC_PORT);
     if (grpcAddress.getPort() != 0) {
       Ports.requireFree(grpcAddress, ConfigKey.GRPC_PORT);
     }
 
-    DataDirectory directory = opened("data directory", openDirectory());
+    DataDirectory directory = opened("data directory", openDirectory(transport));
     ReadyFile ready = new ReadyFile(directory.path());
     ready.delete();
     EngineResources resources =
@@ -215,7 +227,7 @@ public final class TidelineServer implements AutoCloseable {
     resources.setCompactionBytesPerSecond(config.number(ConfigKey.ENGINE_COMPACTION_RATE));
     resources.setScrubPeriodMillis(config.number(ConfigKey.ENGINE_SCRUB_PERIOD));
     resources.setBackgroundReadBytesPerSecond(config.number(ConfigKey.ENGINE_SCRUB_RATE));
-    ReplicaHost host = openHost(directory, resources, memory);
+    ReplicaHost host = openHost(directory, resources, memory, transport);
     opened("flush before the stop", () -> flush(host, directory));
 
     CallMemory callMemory = new CallMemory(memory.callBytes());
@@ -223,10 +235,13 @@ public final class TidelineServer implements AutoCloseable {
         new CallRunner(
             callMemory, metrics.rpc(), config.number(ConfigKey.GRPC_WAIT), memory.networkBytes());
     runner.refuseUntilStarted();
+    Doorkeeper door =
+        AccessSetup.doorkeeper(
+            config, host.catalog(), host.clock(), audit -> opened("audit log", audit));
     HealthStatusManager health = new HealthStatusManager();
     InboundBudget inbound = new InboundBudget(memory.networkBytes());
     // Before the host serves: other members may need its snapshots to make a majority with it.
-    Server grpc = openGrpc(grpcAddress, host, runner, inbound, health, metrics);
+    Server grpc = openGrpc(grpcAddress, host, door, runner, inbound, health, metrics);
     host.serve();
     host.catalog()
         .standsAt(
@@ -238,6 +253,7 @@ public final class TidelineServer implements AutoCloseable {
     inbound.bindTo(metrics);
     callMemory.bindTo(metrics);
     runner.bindTo(metrics);
+    door.bindTo(metrics);
     NodeInfo node = describe(host.catalog().members(), grpc.getPort(), http.port(), memory);
     info.complete(node);
     ready.write(node.address(), node.version());
@@ -272,7 +288,7 @@ public final class TidelineServer implements AutoCloseable {
     }
   }
 
-  private DataDirectory openDirectory()
+  private DataDirectory openDirectory(PeerTransport transport)
       throws ConfigException, StartException, InterruptedException {
     List<Member> members = ClusterSetup.members(config);
     DataDirectory directory =
@@ -282,7 +298,7 @@ public final class TidelineServer implements AutoCloseable {
             config.text(ConfigKey.NODE_ID),
             config.clusterId(),
             config.disks().stream().map(DataDisk::directory).toList(),
-            () -> ClusterSetup.begin(config, members));
+            () -> ClusterSetup.begin(config, members, transport));
     try {
       requireSameCluster(directory, members);
       directory.configured(members);
@@ -311,7 +327,9 @@ public final class TidelineServer implements AutoCloseable {
           "this member starts with an empty data directory. If its disk is just not mounted, stop"
               + " the node now. Once it has joined, the data on that disk is outdated and must be"
               + " deleted before it is used again");
-      if (config.clusterId().isEmpty() && config.joinAddresses().isEmpty()) {
+      if (config.clusterId().isEmpty()
+          && config.joinAddresses().isEmpty()
+          && config.tlsDirectory().isEmpty()) {
         log.warn(
             "the cluster's id is derived from cluster.members. Set cluster.id if a member has moved"
                 + " since the others started, or if another cluster has or had the same members:"
@@ -325,7 +343,10 @@ public final class TidelineServer implements AutoCloseable {
   }
 
   private ReplicaHost openHost(
-      DataDirectory directory, EngineResources resources, MemoryPlan memory)
+      DataDirectory directory,
+      EngineResources resources,
+      MemoryPlan memory,
+      PeerTransport transport)
       throws InterruptedException, ConfigException, StartException, IOException {
     String raftHost = ClusterSetup.raftHost(config, config.members());
     InetSocketAddress raftAddress = Ports.address(raftHost, config.count(ConfigKey.RAFT_PORT));
@@ -337,7 +358,8 @@ public final class TidelineServer implements AutoCloseable {
         ClusterSetup.members(
             directory.identity(),
             Ports.join(raftHost, raftAddress.getPort()),
-            new ClusterBook(directory, config.joinAddresses()));
+            new ClusterBook(directory, config.joinAddresses(), transport),
+            transport);
     HostSettings settings =
         new HostSettings(
             directory.path(),
@@ -448,6 +470,7 @@ public final class TidelineServer implements AutoCloseable {
   private Server openGrpc(
       InetSocketAddress address,
       ReplicaHost host,
+      Doorkeeper door,
       CallRunner runner,
       InboundBudget inbound,
       HealthStatusManager health,
@@ -469,6 +492,7 @@ public final class TidelineServer implements AutoCloseable {
             .permitKeepAliveTime(
                 config.number(ConfigKey.GRPC_KEEPALIVE_PERMITTED), TimeUnit.MILLISECONDS)
             .permitKeepAliveWithoutCalls(true)
+            .intercept(new AccessGuard(door, runner))
             .intercept(new ClusterGuard(host.catalog().members()))
             .addService(ServerInterceptors.intercept(health.getHealthService(), new InboundGuard()))
             .addService(ServerInterceptors.intercept(host.peerService(), new InboundGuard()))
@@ -476,6 +500,12 @@ public final class TidelineServer implements AutoCloseable {
             .addService(
                 ServerInterceptors.intercept(
                     ProtoReflectionServiceV1.newInstance(), new InboundGuard()));
+    Optional<NodeTls> tls = host.catalog().members().transport().tls();
+    if (door.configuredMode() == AccessMode.ACCESS_MODE_OBSERVE) {
+      TlsOrPlainText.use(builder, GrpcTls.server(tls.orElseThrow()));
+    } else {
+      tls.ifPresent(it -> builder.sslContext(GrpcTls.server(it)));
+    }
     CallThreads.use(builder, threads);
     ScheduledThreadPoolExecutor heartbeats =
         new ScheduledThreadPoolExecutor(
@@ -489,12 +519,19 @@ public final class TidelineServer implements AutoCloseable {
             host.watchers(),
             new Tails.Threads(heartbeats, threads, clock),
             runner,
+            door,
             host.clock(),
             config.count(ConfigKey.MESSAGE_BYTES_MAX),
             info::join,
             host::logBytes,
             host::replayedEntries,
-            host::warnings);
+            () ->
+                Stream.of(
+                        host.warnings(),
+                        tls.map(NodeTls::warnings).orElse(List.of()),
+                        door.warnings())
+                    .flatMap(List::stream)
+                    .toList());
     services.definitions().forEach(builder::addService);
     services.bindTo(metrics);
     Server server = builder.build();

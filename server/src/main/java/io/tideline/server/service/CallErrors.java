@@ -6,6 +6,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REPLICA_FAILED;
 
 import io.tideline.lsm.CorruptionException;
+import io.tideline.server.access.AccessRefusal;
 import io.tideline.server.search.query.InvalidSearchException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -16,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Tells what serving a call threw as a {@link Failure}, and logs what is this server's doing. */
-final class CallErrors {
+public final class CallErrors {
 
   private static final Logger log = LoggerFactory.getLogger(CallErrors.class);
 
@@ -25,9 +26,14 @@ final class CallErrors {
 
   private CallErrors() {}
 
-  static Failure toFailure(Throwable thrown) {
+  public static Failure toFailure(Throwable thrown) {
     return switch (cause(thrown)) {
       case FailureException failure -> failure.failure();
+      case AccessRefusal refusal ->
+          Failure.of(refusal.reason(), String.valueOf(refusal.getMessage()))
+              .withStore(refusal.store())
+              .withLimit(refusal.limit())
+              .withRetryAfterMillis(refusal.retryAfterMillis());
       case InvalidSearchException invalid ->
           Failure.of(invalid.reason(), String.valueOf(invalid.getMessage()))
               .withField(invalid.path())

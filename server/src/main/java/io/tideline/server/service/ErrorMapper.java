@@ -15,12 +15,12 @@ import java.util.Optional;
 /**
  * The one place where failures take gRPC's form: a status code by reason, and one detail message.
  */
-final class ErrorMapper {
+public final class ErrorMapper {
 
   private ErrorMapper() {}
 
   /** The status code that goes with a reason; the pairs are part of the contract. */
-  static Status.Code code(ErrorReason reason) {
+  public static Status.Code code(ErrorReason reason) {
     return switch (reason) {
       case ERROR_REASON_REQUIRED,
           ERROR_REASON_OUT_OF_RANGE,
@@ -43,10 +43,13 @@ final class ErrorMapper {
           ERROR_REASON_ENTRY_NOT_FOUND,
           ERROR_REASON_TIMELINE_NOT_FOUND,
           ERROR_REASON_META_NOT_FOUND,
+          ERROR_REASON_ACCOUNT_NOT_FOUND,
+          ERROR_REASON_TOKEN_NOT_FOUND,
           ERROR_REASON_PARTITION_NOT_FOUND ->
           Status.Code.NOT_FOUND;
       case ERROR_REASON_STORE_ALREADY_EXISTS,
           ERROR_REASON_META_ALREADY_EXISTS,
+          ERROR_REASON_ACCOUNT_ALREADY_EXISTS,
           ERROR_REASON_SEQUENCE_ID_EXISTS ->
           Status.Code.ALREADY_EXISTS;
       case ERROR_REASON_SEQUENCE_MODE,
@@ -55,8 +58,12 @@ final class ErrorMapper {
           ERROR_REASON_NOT_RETAINED,
           ERROR_REASON_STALE_EPOCH,
           ERROR_REASON_INDEX_NOT_FOUND,
+          ERROR_REASON_FEATURE_NOT_ACTIVE,
           ERROR_REASON_WRONG_CLUSTER ->
           Status.Code.FAILED_PRECONDITION;
+      case ERROR_REASON_UNAUTHENTICATED, ERROR_REASON_CREDENTIAL_EXPIRED ->
+          Status.Code.UNAUTHENTICATED;
+      case ERROR_REASON_PERMISSION_DENIED -> Status.Code.PERMISSION_DENIED;
       case ERROR_REASON_MESSAGE_KEY_REUSED -> Status.Code.ABORTED;
       case ERROR_REASON_NOT_LEADER,
           ERROR_REASON_PARTITION_UNAVAILABLE,
@@ -73,6 +80,7 @@ final class ErrorMapper {
           ERROR_REASON_TOO_MANY_TAILS,
           ERROR_REASON_INDEX_LAG,
           ERROR_REASON_SEARCH_BUSY,
+          ERROR_REASON_RATE_LIMITED,
           ERROR_REASON_HOT_TIMELINE ->
           Status.Code.RESOURCE_EXHAUSTED;
       case ERROR_REASON_OUTCOME_UNKNOWN -> Status.Code.UNKNOWN;
@@ -84,7 +92,7 @@ final class ErrorMapper {
   }
 
   /** The failure of a whole call. */
-  static StatusRuntimeException toStatus(Failure failure) {
+  public static StatusRuntimeException toStatus(Failure failure) {
     return StatusProto.toStatusRuntimeException(
         com.google.rpc.Status.newBuilder()
             .setCode(code(failure.reason()).value())

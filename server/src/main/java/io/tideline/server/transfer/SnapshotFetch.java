@@ -8,6 +8,7 @@ import io.tideline.lsm.SnapshotReceiver;
 import io.tideline.lsm.fs.DiskFullException;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.server.failpoint.Failpoint;
+import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -59,6 +60,7 @@ public final class SnapshotFetch {
    */
   record Shared(
       FileSystem fileSystem,
+      PeerTransport transport,
       TransferLimits limits,
       RateLimit rate,
       AtomicLong receivedBytes,
@@ -89,7 +91,7 @@ public final class SnapshotFetch {
     this.uri = uri;
     this.staging = staging;
     this.engine = engine;
-    this.source = new SnapshotSource(uri, shared.limits().callMillis());
+    this.source = new SnapshotSource(shared.transport(), uri, shared.limits().callMillis());
   }
 
   private SnapshotFetch(Shared shared, FetchResult.Refused refused) {

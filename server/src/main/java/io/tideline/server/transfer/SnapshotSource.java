@@ -5,7 +5,6 @@ import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusException;
-import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.tideline.lsm.EngineSnapshot.FileInfo;
 import io.tideline.lsm.EngineState;
@@ -18,6 +17,7 @@ import io.tideline.proto.internal.v1.SnapshotFile;
 import io.tideline.proto.internal.v1.SnapshotIndexFile;
 import io.tideline.proto.internal.v1.SnapshotServiceGrpc;
 import io.tideline.proto.internal.v1.WithdrawSnapshotRequest;
+import io.tideline.server.tls.PeerTransport;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
@@ -48,14 +48,11 @@ final class SnapshotSource implements AutoCloseable {
   private final long callMillis;
   private final ManagedChannel channel;
 
-  SnapshotSource(SnapshotUri uri, long callMillis) {
+  SnapshotSource(PeerTransport transport, SnapshotUri uri, long callMillis) {
     this.uri = uri;
     this.callMillis = callMillis;
     this.channel =
-        NettyChannelBuilder.forTarget("dns:///" + uri.address())
-            .usePlaintext()
-            .maxInboundMessageSize(MESSAGE_BYTES_MAX)
-            .build();
+        transport.toAnyNode(uri.address()).maxInboundMessageSize(MESSAGE_BYTES_MAX).build();
   }
 
   Description describe() throws StatusException {

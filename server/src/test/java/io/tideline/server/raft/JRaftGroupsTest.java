@@ -23,6 +23,7 @@ import io.tideline.server.replica.PartitionStatus.Role;
 import io.tideline.server.replica.Proposal;
 import io.tideline.server.replica.RaftGroup;
 import io.tideline.server.replica.Refusal;
+import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -92,6 +93,7 @@ final class JRaftGroupsTest {
         RaftHosts.name(address),
         RaftHosts::address,
         address,
+        PeerTransport.PLAIN,
         Duration.ofSeconds(5),
         false);
   }

@@ -19,6 +19,7 @@ import io.tideline.server.replica.PartitionStatus.Role;
 import io.tideline.server.replica.Proposal;
 import io.tideline.server.replica.RaftGroup;
 import io.tideline.server.replica.Refusal;
+import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -71,6 +72,7 @@ final class RaftHosts implements AutoCloseable {
               RaftHosts.name(address),
               RaftHosts::address,
               address,
+              PeerTransport.PLAIN,
               electionTimeout,
               leaseReads);
     }

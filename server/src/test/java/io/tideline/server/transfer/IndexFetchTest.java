@@ -9,6 +9,7 @@ import io.grpc.StatusException;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.proto.internal.v1.SnapshotIndexFile;
 import io.tideline.server.search.index.IndexFiles;
+import io.tideline.server.tls.PeerTransport;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -64,6 +65,7 @@ final class IndexFetchTest {
     SnapshotFetch.Shared shared =
         new SnapshotFetch.Shared(
             new RealFileSystem(),
+            PeerTransport.PLAIN,
             TransferLimits.DEFAULTS.withReserveBytes(0),
             new RateLimit(Ticker.systemTicker(), Long.MAX_VALUE),
             new AtomicLong(),

@@ -176,6 +176,8 @@ public final class LocalCluster implements AutoCloseable {
       settings.add("cluster.members=" + members(hosts, ports));
     }
     settings.add("network.bind_address=" + hosts.addresses().get(node));
+    // Other addresses than loopback are those of a private network here.
+    settings.add("security.mode=open");
     settings.add("grpc.port=" + ports.get(node).grpc());
     settings.add("raft.port=" + ports.get(node).raft());
     settings.add("http.port=" + ports.get(node).http());

@@ -8,6 +8,7 @@ import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
 import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
+import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tideline.lsm.EngineResources;
@@ -16,6 +17,7 @@ import io.tideline.lsm.Pressure;
 import io.tideline.lsm.ScrubStatus;
 import io.tideline.server.replica.PartitionStatus;
 import io.tideline.server.replica.Replica;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -48,9 +50,9 @@ public final class NodeMetrics implements AutoCloseable {
   private volatile Supplier<List<Replica>> source = List::of;
 
   public NodeMetrics() {
+    bindProcessors();
     new JvmMemoryMetrics().bindTo(registry);
     new JvmThreadMetrics().bindTo(registry);
-    new ProcessorMetrics().bindTo(registry);
     new FileDescriptorMetrics().bindTo(registry);
     new UptimeMetrics().bindTo(registry);
     gc.bindTo(registry);
@@ -154,6 +156,33 @@ public final class NodeMetrics implements AutoCloseable {
   public void close() {
     gc.close();
     registry.close();
+  }
+
+  /** Two of Micrometer's names are against the conventions. Filters must come before all meters. */
+  private void bindProcessors() {
+    registry
+        .config()
+        .meterFilter(MeterFilter.denyNameStartsWith("process.cpu.time"))
+        .meterFilter(MeterFilter.denyNameStartsWith("system.cpu.count"));
+    new ProcessorMetrics().bindTo(registry);
+    gauge(
+        "system.cpus",
+        "Processors that the JVM may use",
+        "",
+        Runtime.getRuntime()::availableProcessors);
+    FunctionCounter.builder(
+            "process.cpu",
+            this,
+            _ ->
+                seconds(
+                    ProcessHandle.current()
+                        .info()
+                        .totalCpuDuration()
+                        .orElse(Duration.ZERO)
+                        .toMillis()))
+        .description("Processor time of the process")
+        .baseUnit("seconds")
+        .register(registry);
   }
 
   private void bindPartitions() {

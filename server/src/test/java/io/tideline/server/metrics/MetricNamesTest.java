@@ -53,7 +53,7 @@ final class MetricNamesTest {
   void o1NamesHaveBaseUnitsAndHelp() {
     for (Family family : families()) {
       assertThat(family.name())
-          .matches("[a-z]+(_[a-z]+)+")
+          .matches("[a-z]+(_[a-z0-9]+)+")
           .doesNotMatch(OTHER_UNIT)
           .doesNotMatch(".*_(count|sum|bucket|gauge|counter)");
       assertThat(page).containsPattern("# HELP " + family.name() + " \\S");
@@ -76,7 +76,7 @@ final class MetricNamesTest {
   private static List<Family> families() {
     List<Family> families =
         page.lines()
-            .filter(line -> line.startsWith("# TYPE tideline_"))
+            .filter(line -> line.startsWith("# TYPE "))
             .map(line -> line.split(" ", -1))
             .map(words -> new Family(words[2], words[3]))
             .toList();

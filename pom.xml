@@ -72,6 +72,7 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.22.4</jackson.version>
     <jctools.version>4.0.7</jctools.version>
+    <jetty.version>12.1.15</jetty.version>
     <jraft.version>1.4.1</jraft.version>
     <jspecify.version>1.0.1</jspecify.version>
     <logback.version>1.6.6</logback.version>
@@ -268,6 +269,13 @@
         <groupId>io.micrometer</groupId>
         <artifactId>micrometer-bom</artifactId>
         <version>${micrometer.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.eclipse.jetty</groupId>
+        <artifactId>jetty-bom</artifactId>
+        <version>${jetty.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

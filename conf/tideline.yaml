@@ -107,9 +107,12 @@ reads:
   session_staleness_ms: 10s
 
 http:
-  # Port for metrics (/metrics, listed in docs/metrics.md) and health (/health/live, /health/ready). 0 takes
+  # Port for calls by HTTP (docs/http.md), metrics (/metrics) and health (/health/live, /health/ready). 0 takes
   # a free one.
   port: 7422
+  # Web sites whose pages may call this node, separated by commas, as in "https://chat.example.org,
+  # http://localhost:3000"; "*" for all. Requests from the pages of all others are refused.
+  origins: ""
 
 limits:
   # Largest encoded message, 1KiB to 3MiB. Large messages make large pages, batches and log entries.
@@ -132,6 +135,9 @@ memory:
   # Heap for writes on their way through the log; when full, writes are refused. 0 = automatic: an eighth
   # of -Xmx.
   write_bytes: 0
+  # Heap of the HTTP port: half for connections, half for their calls and tails (docs/http.md#limits). 0 =
+  # automatic: an eighth of -Xmx.
+  http_bytes: 0
   # Search indexes take up to 32 MiB of heap for writes that wait, and a twentieth of -Xmx for buffers (docs/indexes.md).
 
 engine:

@@ -56,6 +56,15 @@ export async function services(address) {
   return answer.listServicesResponse.service.map((service) => service.name);
 }
 
+/** The encoded descriptors of the files that a service is made of. */
+export async function describedFiles(address, name) {
+  const answer = await ask(address, { fileContainingSymbol: name });
+  if (answer.errorResponse) {
+    throw new Error(`reflection does not know ${name}: ${answer.errorResponse.errorMessage}`);
+  }
+  return answer.fileDescriptorResponse.fileDescriptorProto;
+}
+
 /** Gives fields the names that JSON and JavaScript have for them: sequenceId, not sequence_id. */
 function camelCased(message) {
   for (const field of message.field) {
@@ -91,11 +100,7 @@ function withMaps(space) {
 export async function contract(address, names) {
   const files = new Map();
   for (const name of names) {
-    const answer = await ask(address, { fileContainingSymbol: name });
-    if (answer.errorResponse) {
-      throw new Error(`reflection does not know ${name}: ${answer.errorResponse.errorMessage}`);
-    }
-    for (const file of answer.fileDescriptorResponse.fileDescriptorProto) {
+    for (const file of await describedFiles(address, name)) {
       const decoded = descriptor.FileDescriptorProto.decode(file);
       decoded.messageType.forEach(camelCased);
       files.set(decoded.name, decoded);

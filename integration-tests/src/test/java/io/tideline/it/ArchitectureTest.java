@@ -127,6 +127,18 @@ class ArchitectureTest {
   }
 
   @Test
+  void jettyStaysInOnePackage() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage("io.tideline.server.http")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("org.eclipse.jetty..")
+        .because("commands that run no node must not pay for loading it")
+        .check(MAIN);
+  }
+
+  @Test
   void luceneStaysInTheServer() {
     noClasses()
         .that()

@@ -20,14 +20,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The contract through a client that is not ours: a Node.js program that knows of it only what the
- * server's reflection says. Its tests are in {@code src/test/node}.
+ * The contract through clients that are not ours, by gRPC and by HTTP: Node.js programs that know
+ * of it only what the server's reflection says. Their tests are in {@code src/test/node}.
  */
 class NodeJsClientIT {
 
   private static final Path PROGRAM = Path.of("src", "test", "node");
   private static final int VERSION_MIN = 18;
-  private static final int TESTS_MIN = 17;
+  private static final int TESTS_MIN = 23;
 
   private static final Duration VERSION_TOLD_MAX = Duration.ofSeconds(30);
   private static final Duration INSTALL_MAX = Duration.ofMinutes(3);
@@ -39,7 +39,7 @@ class NodeJsClientIT {
   @RegisterExtension final Nodes nodes = new Nodes();
 
   @Test
-  void anotherGrpcClientFindsTheContractKept() throws IOException {
+  void h2OtherClientsOfGrpcAndOfConnectFindTheContractKept() throws IOException {
     requireNodeJs();
     Path program = copy();
     Ran installed =
@@ -47,7 +47,7 @@ class NodeJsClientIT {
             program,
             "npm",
             List.of("npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"),
-            "",
+            Map.of(),
             INSTALL_MAX);
     if (installed.exit() != 0) {
       abort("npm cannot install what package-lock.json names: " + installed.output());
@@ -58,8 +58,13 @@ class NodeJsClientIT {
         run(
             program,
             "contract",
-            List.of("node", "--test", "--test-reporter=tap", "contract.test.mjs"),
-            node.endpoint(),
+            List.of(
+                "node", "--test", "--test-reporter=tap", "contract.test.mjs", "connect.test.mjs"),
+            Map.of(
+                "TIDELINE_ADDRESS",
+                node.endpoint(),
+                "TIDELINE_HTTP_ADDRESS",
+                "127.0.0.1:" + node.httpPort()),
             TESTS_MAX);
 
     String output = tests.output();
@@ -73,7 +78,7 @@ class NodeJsClientIT {
 
   private void requireNodeJs() {
     Ran version =
-        run(nodes.directory(), "version", List.of("node", "--version"), "", VERSION_TOLD_MAX);
+        run(nodes.directory(), "version", List.of("node", "--version"), Map.of(), VERSION_TOLD_MAX);
     Matcher number = VERSION.matcher(version.output());
     if (version.exit() != 0 || !number.find() || Integer.parseInt(number.group(1)) < VERSION_MIN) {
       abort("Node.js " + VERSION_MIN + " or later is needed, and here is: " + version.output());
@@ -95,13 +100,16 @@ class NodeJsClientIT {
   private record Ran(int exit, String output) {}
 
   private Ran run(
-      Path directory, String name, List<String> command, String endpoint, Duration most) {
+      Path directory,
+      String name,
+      List<String> command,
+      Map<String, String> environment,
+      Duration most) {
     Path output = nodes.directory().resolve(name + ".out").toAbsolutePath();
     List<String> there =
         List.of("sh", "-c", "cd \"$0\" && exec \"$@\"", directory.toAbsolutePath().toString());
     List<String> all = Stream.concat(there.stream(), command.stream()).toList();
-    try (ChildProcess process =
-        ChildProcess.start(name, all, Map.of("TIDELINE_ADDRESS", endpoint), output)) {
+    try (ChildProcess process = ChildProcess.start(name, all, environment, output)) {
       return new Ran(process.awaitExit(most), process.output());
     }
   }

@@ -46,6 +46,11 @@ class GuidesIT {
   }
 
   @Test
+  void httpWithCurl() throws IOException {
+    follow("../http.md", page -> page);
+  }
+
+  @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs 127.0.0.2 and more")
   void threeMachinesAndTheirSecondDay() throws IOException {
     try (Reader reader = new Reader(nodes.directory())) {

@@ -49,6 +49,8 @@ public enum ConfigKey {
   READS_SESSION_STALENESS("reads.session_staleness_ms", ConfigType.MILLIS, 10_000, 0, 3_600_000),
 
   HTTP_PORT("http.port", ConfigType.NUMBER, 7422, 0, 65_535),
+  HTTP_ORIGINS(
+      "http.origins", "", "|\\*|" + ConfigKey.ORIGIN + "(\\s*,\\s*" + ConfigKey.ORIGIN + ")*"),
 
   MESSAGE_BYTES_MAX("limits.message_bytes_max", ConfigType.BYTES, 1 << 20, 1 << 10, 3 << 20),
 
@@ -58,6 +60,7 @@ public enum ConfigKey {
   NETWORK_BYTES("memory.network_bytes", ConfigType.AUTO_BYTES, 0, 16L << 20, 1L << 40),
   CALL_BYTES("memory.call_bytes", ConfigType.AUTO_BYTES, 0, 8L << 20, 1L << 40),
   WRITE_BYTES("memory.write_bytes", ConfigType.AUTO_BYTES, 0, 8L << 20, 1L << 40),
+  HTTP_BYTES("memory.http_bytes", ConfigType.AUTO_BYTES, 0, 8L << 20, 1L << 40),
 
   ENGINE_MEMTABLE_BYTES("engine.memtable_bytes", ConfigType.AUTO_BYTES, 0, 64L << 10, 1L << 30),
   ENGINE_BLOCK_BYTES("engine.block_bytes", ConfigType.BYTES, 16 << 10, 1 << 10, 1 << 20),
@@ -88,6 +91,10 @@ public enum ConfigKey {
   DROP_GRACE("store.drop_grace_ms", ConfigType.MILLIS, 3L * 86_400_000, 0, 365L * 86_400_000);
 
   private static final String ADDRESS = "(?:\\[[0-9A-Fa-f:.%]+\\]|[0-9A-Za-z._-]+):[0-9]{1,5}";
+
+  /** As browsers name a site: no path, not even a slash. */
+  private static final String ORIGIN =
+      "[a-z][a-z0-9+.-]*://(?:\\[[0-9a-f:]+\\]|[0-9a-z._-]+)(?::[0-9]{1,5})?";
 
   private final String key;
   private final ConfigType type;

@@ -13,6 +13,8 @@ import io.tideline.server.metrics.NodeMetrics;
  * @param networkBytes off-heap, Netty's buffers
  * @param callBytes heap, requests and replies of calls in flight
  * @param writeBytes heap, writes between admission and answer
+ * @param httpBytes heap, connections of the HTTP port and what their calls hold beside {@code
+ *     callBytes}
  */
 public record MemoryPlan(
     long heapLimitBytes,
@@ -21,7 +23,8 @@ public record MemoryPlan(
     long blockCacheBytes,
     long networkBytes,
     long callBytes,
-    long writeBytes) {
+    long writeBytes,
+    long httpBytes) {
 
   /**
    * Off-heap memory unless configured: as much as the heap, but at most a quarter of the machine,
@@ -34,7 +37,8 @@ public record MemoryPlan(
 
   /**
    * Share of the heap for calls, and the same for writes. A request lives about three times (bytes,
-   * message, command), so calls and writes together stay within three quarters.
+   * message, command), so calls and writes together stay within three quarters. The HTTP port has
+   * as much, and counts its copies itself.
    */
   private static final int HEAP_SHARE = 8;
 
@@ -72,7 +76,8 @@ public record MemoryPlan(
             or(config, ConfigKey.BLOCK_CACHE_BYTES, offHeap / 4),
             or(config, ConfigKey.NETWORK_BYTES, offHeap / 4),
             or(config, ConfigKey.CALL_BYTES, heapLimitBytes / HEAP_SHARE),
-            or(config, ConfigKey.WRITE_BYTES, heapLimitBytes / HEAP_SHARE));
+            or(config, ConfigKey.WRITE_BYTES, heapLimitBytes / HEAP_SHARE),
+            or(config, ConfigKey.HTTP_BYTES, heapLimitBytes / HEAP_SHARE));
     plan.refuseIfImpossible(machineBytes);
     return plan;
   }
@@ -101,6 +106,14 @@ public record MemoryPlan(
               + mebibytes(heapLimitBytes)
               + "; raise -Xmx or lower them");
     }
+    if (httpBytes > heapLimitBytes / 2) {
+      throw new ConfigException(
+          "memory.http_bytes is "
+              + mebibytes(httpBytes)
+              + ", more than half of the heap limit of "
+              + mebibytes(heapLimitBytes)
+              + "; raise -Xmx or lower it");
+    }
     if (memtableBytes > memtablePoolBytes / 2) {
       throw new ConfigException(
           "engine.memtable_bytes is "
@@ -127,6 +140,8 @@ public record MemoryPlan(
         + mebibytes(callBytes)
         + ", writes in flight "
         + mebibytes(writeBytes)
+        + ", HTTP "
+        + mebibytes(httpBytes)
         + "), off-heap up to "
         + mebibytes(offHeapBytes())
         + " (memtables "

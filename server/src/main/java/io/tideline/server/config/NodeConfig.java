@@ -239,6 +239,12 @@ public final class NodeConfig {
     return text.isEmpty() ? List.of() : List.of(text.split("\\s*,\\s*"));
   }
 
+  /** Web sites whose pages may call the HTTP port; "*" for all; mostly none. */
+  public List<String> httpOrigins() {
+    String text = text(ConfigKey.HTTP_ORIGINS);
+    return text.isEmpty() ? List.of() : List.of(text.split("\\s*,\\s*"));
+  }
+
   /** Where the others of the cluster that it joins reach this node. */
   private ClusterMember joining() throws ConfigException {
     String host = advertisedAddress();

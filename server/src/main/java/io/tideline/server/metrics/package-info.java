@@ -1,10 +1,9 @@
 /**
- * Prometheus metrics and health of a node over HTTP.
+ * Prometheus metrics of a node.
  *
  * <p>This package reads the counters of engines and replicas, and counts calls. Other classes
  * register their own numbers in a method {@code bindTo}. It does not depend on gRPC. Start reading
- * at {@link io.tideline.server.metrics.NodeMetrics} and {@link
- * io.tideline.server.metrics.HttpEndpoint}.
+ * at {@link io.tideline.server.metrics.NodeMetrics}.
  */
 @NullMarked
 package io.tideline.server.metrics;

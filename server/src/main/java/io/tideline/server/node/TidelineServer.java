@@ -1,6 +1,7 @@
 package io.tideline.server.node;
 
 import io.grpc.Server;
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.netty.NettyServerBuilder;
@@ -23,9 +24,10 @@ import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.DataDisk;
 import io.tideline.server.config.MemoryPlan;
 import io.tideline.server.config.NodeConfig;
+import io.tideline.server.config.SecurityMode;
 import io.tideline.server.host.HostSettings;
 import io.tideline.server.host.ReplicaHost;
-import io.tideline.server.metrics.HttpEndpoint;
+import io.tideline.server.http.HttpPort;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.partition.PartitionFailure;
@@ -207,7 +209,7 @@ public final class TidelineServer implements AutoCloseable {
     NodeMetrics metrics = opened("metrics", new NodeMetrics());
     tls.ifPresent(it -> it.bindTo(metrics));
     metrics.tellVersion(Machine.version());
-    HttpEndpoint http = openHttp(metrics);
+    HttpPort http = openHttp(tls, memory, metrics);
     InetSocketAddress grpcAddress = bindAddress(ConfigKey.GRPC_PORT);
     if (grpcAddress.getPort() != 0) {
       Ports.requireFree(grpcAddress, ConfigKey.GRPC_PORT);
@@ -241,7 +243,7 @@ public final class TidelineServer implements AutoCloseable {
     HealthStatusManager health = new HealthStatusManager();
     InboundBudget inbound = new InboundBudget(memory.networkBytes());
     // Before the host serves: other members may need its snapshots to make a majority with it.
-    Server grpc = openGrpc(grpcAddress, host, door, runner, inbound, health, metrics);
+    Server grpc = openGrpc(grpcAddress, http, host, door, runner, inbound, health, metrics);
     host.serve();
     host.catalog()
         .standsAt(
@@ -279,10 +281,18 @@ public final class TidelineServer implements AutoCloseable {
     }
   }
 
-  private HttpEndpoint openHttp(NodeMetrics metrics) throws StartException {
+  private HttpPort openHttp(Optional<NodeTls> tls, MemoryPlan memory, NodeMetrics metrics)
+      throws ConfigException, StartException {
     InetSocketAddress address = bindAddress(ConfigKey.HTTP_PORT);
+    HttpPort.Settings settings =
+        new HttpPort.Settings(
+            address,
+            tls.map(NodeTls::serverContext).orElse(null),
+            config.securityMode() != SecurityMode.ENFORCE,
+            config.httpOrigins(),
+            memory.httpBytes());
     try {
-      return opened("HTTP port", HttpEndpoint.start(address, metrics::scrape, () -> serving));
+      return opened("HTTP port", HttpPort.open(settings, metrics, () -> serving));
     } catch (IOException e) {
       throw Ports.inUse(address, ConfigKey.HTTP_PORT, e);
     }
@@ -466,9 +476,11 @@ public final class TidelineServer implements AutoCloseable {
     }
   }
 
+  /** Opens the gRPC port, and has the HTTP port take calls of the same services. */
   @SuppressWarnings("deprecation") // RCVBUF_ALLOCATOR: Netty 4.2 has no other way to set it yet.
   private Server openGrpc(
       InetSocketAddress address,
+      HttpPort http,
       ReplicaHost host,
       Doorkeeper door,
       CallRunner runner,
@@ -492,8 +504,6 @@ public final class TidelineServer implements AutoCloseable {
             .permitKeepAliveTime(
                 config.number(ConfigKey.GRPC_KEEPALIVE_PERMITTED), TimeUnit.MILLISECONDS)
             .permitKeepAliveWithoutCalls(true)
-            .intercept(new AccessGuard(door, runner))
-            .intercept(new ClusterGuard(host.catalog().members()))
             .addService(ServerInterceptors.intercept(health.getHealthService(), new InboundGuard()))
             .addService(ServerInterceptors.intercept(host.peerService(), new InboundGuard()))
             .addService(ServerInterceptors.intercept(host.snapshotService(), new InboundGuard()))
@@ -506,6 +516,10 @@ public final class TidelineServer implements AutoCloseable {
     } else {
       tls.ifPresent(it -> builder.sslContext(GrpcTls.server(it)));
     }
+    // Before every call on either port; the last is asked first.
+    List<ServerInterceptor> guards =
+        List.of(new AccessGuard(door, runner), new ClusterGuard(host.catalog().members()));
+    guards.forEach(builder::intercept);
     CallThreads.use(builder, threads);
     ScheduledThreadPoolExecutor heartbeats =
         new ScheduledThreadPoolExecutor(
@@ -542,11 +556,12 @@ public final class TidelineServer implements AutoCloseable {
       Throwable cause = e.getCause() == null ? e : e.getCause();
       throw Ports.inUse(address, ConfigKey.GRPC_PORT, cause);
     }
+    http.serve(services.definitions(), guards, inbound);
     opened(
         "gRPC port",
         () -> {
           try {
-            stopGrpc(server, runner, services, health, threads);
+            stopGrpc(server, http, runner, services, health, threads);
           } finally {
             heartbeats.shutdownNow();
           }
@@ -632,6 +647,7 @@ public final class TidelineServer implements AutoCloseable {
 
   private void stopGrpc(
       Server server,
+      HttpPort http,
       CallRunner runner,
       GrpcServices services,
       HealthStatusManager health,
@@ -643,6 +659,7 @@ public final class TidelineServer implements AutoCloseable {
     runner.stopAccepting();
     services.endStreams();
     server.shutdown();
+    http.stopCalls(graceMillis);
     if (!server.awaitTermination(graceMillis, TimeUnit.MILLISECONDS)) {
       log.warn("calls still in flight after {} ms are cut off", graceMillis);
       server.shutdownNow();

@@ -22,6 +22,10 @@
   <logger name="org.apache.lucene.internal.vectorization" level="ERROR"/>
   <logger name="io.netty" level="WARN"/>
   <logger name="io.grpc" level="WARN"/>
+  <logger name="org.eclipse.jetty" level="WARN"/>
+  <!-- These warn of each bad Host header: any stranger could fill the log. -->
+  <logger name="org.eclipse.jetty.http.HttpParser" level="ERROR"/>
+  <logger name="org.eclipse.jetty.util.HostPort" level="ERROR"/>
   <root level="INFO">
     <appender-ref ref="console"/>
   </root>

@@ -15,7 +15,8 @@ final class MemoryPlanTest {
     assertThat(plan)
         .isEqualTo(
             new MemoryPlan(
-                512 * MIB, 256 * MIB, 64 * MIB, 128 * MIB, 128 * MIB, 64 * MIB, 64 * MIB));
+                512 * MIB, 256 * MIB, 64 * MIB, 128 * MIB, 128 * MIB, 64 * MIB, 64 * MIB,
+                64 * MIB));
     assertThat(plan.offHeapBytes()).isEqualTo(512 * MIB);
     assertThat(plan.describe()).contains("heap up to 512 MiB", "off-heap up to 512 MiB");
   }
@@ -46,6 +47,9 @@ final class MemoryPlanTest {
     NodeConfig calls = NodeConfig.defaults().with("memory.call_bytes=300MiB");
     assertThatThrownBy(() -> MemoryPlan.of(calls, 512 * MIB, 8192 * MIB))
         .hasMessageContaining("memory.call_bytes");
+    NodeConfig http = NodeConfig.defaults().with("memory.http_bytes=300MiB");
+    assertThatThrownBy(() -> MemoryPlan.of(http, 512 * MIB, 8192 * MIB))
+        .hasMessageContaining("memory.http_bytes");
     NodeConfig memtable = NodeConfig.defaults().with("engine.memtable_bytes=200MiB");
     assertThatThrownBy(() -> MemoryPlan.of(memtable, 512 * MIB, 8192 * MIB))
         .hasMessageContaining("engine.memtable_bytes");

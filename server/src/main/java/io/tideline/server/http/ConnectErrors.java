@@ -1,0 +1,103 @@
+package io.tideline.server.http;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.google.protobuf.Any;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.protobuf.StatusProto;
+import io.tideline.proto.v1.ErrorDetail;
+import java.io.IOException;
+import java.util.Base64;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import org.eclipse.jetty.http.HttpFields;
+
+/** A gRPC status as the Connect protocol tells it (connectrpc.com/docs/protocol#error-codes). */
+final class ConnectErrors {
+
+  static final String CONTENT_TYPE = "application/json";
+
+  private static final long MILLIS_PER_SECOND = 1_000;
+
+  private ConnectErrors() {}
+
+  /** Makes the error the whole response. */
+  static void respond(Exchange exchange, Status status, Metadata trailers) throws IOException {
+    HttpFields.Mutable headers = exchange.respond(httpStatus(status.getCode()), CONTENT_TYPE);
+    Headers.tell(trailers, Headers.TRAILER_PREFIX, headers::add);
+    addHints(status, trailers, headers);
+    Json.write(json(status, trailers), exchange.out());
+    exchange.finish();
+  }
+
+  /** What HTTP has headers of its own for. */
+  static void addHints(Status status, Metadata trailers, HttpFields.Mutable headers) {
+    if (status.getCode() == Status.Code.UNAUTHENTICATED) {
+      headers.put("WWW-Authenticate", "Bearer");
+    }
+    long millis = detail(status, trailers).map(ErrorDetail::getRetryAfterMs).orElse(0L);
+    if (millis > 0) {
+      headers.put("Retry-After", Math.ceilDiv(millis, MILLIS_PER_SECOND));
+    }
+  }
+
+  static Json.Value json(Status status, Metadata trailers) {
+    Optional<ErrorDetail> detail = detail(status, trailers);
+    return json -> {
+      json.writeStartObject();
+      json.writeStringField("code", name(status.getCode()));
+      json.writeStringField("message", Objects.requireNonNullElse(status.getDescription(), ""));
+      if (detail.isPresent()) {
+        json.writeArrayFieldStart("details");
+        write(detail.get().toByteArray(), json);
+        json.writeEndArray();
+      }
+      json.writeEndObject();
+    };
+  }
+
+  private static void write(byte[] detail, JsonGenerator json) throws IOException {
+    json.writeStartObject();
+    json.writeStringField("type", ErrorDetail.getDescriptor().getFullName());
+    json.writeStringField("value", Base64.getEncoder().withoutPadding().encodeToString(detail));
+    json.writeFieldName("debug");
+    JsonReply.of(ErrorDetail.getDescriptor(), detail).writeTo(json);
+    json.writeEndObject();
+  }
+
+  private static Optional<ErrorDetail> detail(Status status, Metadata trailers) {
+    for (Any any : StatusProto.fromStatusAndTrailers(status, trailers).getDetailsList()) {
+      if (any.is(ErrorDetail.class)) {
+        try {
+          return Optional.of(any.unpack(ErrorDetail.class));
+        } catch (InvalidProtocolBufferException e) {
+          throw new IllegalStateException("an error of this node cannot be read", e);
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static String name(Status.Code code) {
+    return code == Status.Code.CANCELLED ? "canceled" : code.name().toLowerCase(Locale.ROOT);
+  }
+
+  static int httpStatus(Status.Code code) {
+    return switch (code) {
+      case OK -> 200;
+      case INVALID_ARGUMENT, FAILED_PRECONDITION, OUT_OF_RANGE -> 400;
+      case UNAUTHENTICATED -> 401;
+      case PERMISSION_DENIED -> 403;
+      case NOT_FOUND -> 404;
+      case ALREADY_EXISTS, ABORTED -> 409;
+      case RESOURCE_EXHAUSTED -> 429;
+      case CANCELLED -> 499;
+      case UNKNOWN, INTERNAL, DATA_LOSS -> 500;
+      case UNIMPLEMENTED -> 501;
+      case UNAVAILABLE -> 503;
+      case DEADLINE_EXCEEDED -> 504;
+    };
+  }
+}

@@ -1,0 +1,83 @@
+package io.tideline.server.http;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.tideline.proto.v1.TailRequest;
+import io.tideline.proto.v1.TailResponse;
+import java.io.IOException;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A tail as server-sent events (html.spec.whatwg.org/#server-sent-events). The data of an event is
+ * a {@code TailResponse} in JSON; its id tells where the reader stands once he has it.
+ */
+final class EventDialect implements Dialect {
+
+  static final String CONTENT_TYPE = "text/event-stream";
+
+  /** The request becomes objects here. Room for {@link TailPositions#TIMELINES_MAX} long names. */
+  private static final int REQUEST_BYTES_MAX = 64 << 10;
+
+  /** Heap of those objects for each byte, at worst: an empty message of 2 bytes takes 64. */
+  private static final int OBJECTS_FACTOR = 32;
+
+  private final Exchange exchange;
+  private @Nullable TailPositions positions;
+  private boolean begun;
+
+  EventDialect(Exchange exchange) {
+    this.exchange = exchange;
+  }
+
+  @Override
+  public byte[] request(HttpMemory.Share memory) throws IOException {
+    byte[] body = exchange.body(REQUEST_BYTES_MAX, memory);
+    byte[] wire = Codec.JSON.toWire(TailRequest.getDescriptor(), body, memory);
+    long objects = (long) OBJECTS_FACTOR * wire.length;
+    memory.reserve(objects);
+    TailRequest request =
+        TailPositions.resumed(TailRequest.parseFrom(wire), exchange.header(TailPositions.HEADER));
+    TailPositions kept = new TailPositions(request);
+    positions = kept;
+    byte[] resumed = request.toByteArray();
+    memory.reserve(resumed.length + kept.heapBytes());
+    memory.release(wire.length + objects);
+    return resumed;
+  }
+
+  @Override
+  public void begin(Metadata headers) throws IOException {
+    begun = true;
+    StreamDialect.open(exchange, CONTENT_TYPE, headers);
+  }
+
+  @Override
+  public void reply(byte[] wire) throws IOException {
+    TailPositions reader = Objects.requireNonNull(positions, "a reply before the request");
+    String id = reader.pass(wire) ? "id: " + reader.id() + "\n" : "";
+    event(id, JsonReply.of(TailResponse.getDescriptor(), wire));
+    exchange.flush();
+  }
+
+  @Override
+  public void end(Status status, Metadata trailers) throws IOException {
+    if (!begun) {
+      ConnectErrors.respond(exchange, status, trailers);
+      return;
+    }
+    if (!status.isOk()) {
+      event("event: error\n", ConnectErrors.json(status, trailers));
+    }
+    exchange.finish();
+  }
+
+  /** The id comes last: a reader that heeds it before the event is whole still misses nothing. */
+  private void event(String lastLine, Json.Value data) throws IOException {
+    exchange.out().write("data: ".getBytes(US_ASCII));
+    Json.write(data, exchange.out());
+    exchange.out().write(("\n" + lastLine + "\n").getBytes(US_ASCII));
+  }
+}

@@ -1,0 +1,224 @@
+package io.tideline.server.http;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INTERNAL;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MALFORMED_REQUEST;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_IMPLEMENTED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PERMISSION_DENIED;
+
+import io.tideline.server.service.ErrorMapper;
+import io.tideline.server.service.Failure;
+import io.tideline.server.service.FailureException;
+import io.tideline.server.service.Limits;
+import io.tideline.server.service.Texts;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.server.handler.ErrorHandler;
+import org.eclipse.jetty.util.Callback;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides what a request is for, and refuses those that are for nothing. Every refusal is an error
+ * of the Connect protocol with an {@code ErrorDetail}.
+ *
+ * <p>Threading: Jetty's few threads. Only scrapes wait on them.
+ */
+final class FrontDoor extends Handler.Abstract {
+
+  /** Most starts take less; the next call may go to another node anyway. */
+  private static final long START_RETRY_MILLIS = 1_000;
+
+  /**
+   * Short answers that wait for callers who take nothing, as HTTP/2 lets them: some KiB each. All
+   * others leave at once.
+   */
+  private static final int UNTAKEN_MAX = 256;
+
+  private final Semaphore untaken = new Semaphore(UNTAKEN_MAX);
+  private final Origins origins;
+  private final Supplier<@Nullable Api> served;
+  private final Supplier<String> metrics;
+  private final BooleanSupplier ready;
+
+  /**
+   * @param served null while the node opens its data, which tell who may call
+   */
+  FrontDoor(
+      Origins origins,
+      Supplier<@Nullable Api> served,
+      Supplier<String> metrics,
+      BooleanSupplier ready) {
+    this.origins = origins;
+    this.served = served;
+    this.metrics = metrics;
+    this.ready = ready;
+  }
+
+  @Override
+  public boolean handle(Request request, Response response, Callback done) throws IOException {
+    try {
+      if (!isPreflight(request, response)) {
+        route(request, response, done);
+      } else {
+        response.setStatus(HttpStatus.NO_CONTENT_204);
+        done.succeeded();
+      }
+    } catch (FailureException refused) {
+      Failure why = refused.failure();
+      refuse(ConnectErrors.httpStatus(ErrorMapper.code(why.reason())), why, response, done);
+    }
+    return true;
+  }
+
+  /** Refuses the pages of other sites, and sets the headers for those that may call. */
+  private boolean isPreflight(Request request, Response response) {
+    String origin = request.getHeaders().get("Origin");
+    if (origin == null) {
+      return false;
+    }
+    if (!origins.allows(origin)) {
+      throw Failure.of(
+              ERROR_REASON_PERMISSION_DENIED,
+              "pages of " + shown(origin) + " may not call this node; add it to http.origins")
+          .withField("Origin")
+          .withValue(origin)
+          .toException();
+    }
+    Origins.show(origin, response.getHeaders());
+    boolean isPreflight = request.getMethod().equals("OPTIONS");
+    if (isPreflight) {
+      Origins.answerPreflight(response.getHeaders());
+    }
+    return isPreflight;
+  }
+
+  private void route(Request request, Response response, Callback done) throws IOException {
+    String path = String.valueOf(request.getHttpURI().getPath());
+    boolean isPage = List.of("/health/live", "/health/ready", "/metrics").contains(path);
+    if (!isPage) {
+      call(path, request, response, done);
+    } else if (!List.of("GET", "HEAD").contains(request.getMethod())) {
+      refuseMethod("GET, HEAD", request, response, done);
+    } else if (path.equals("/metrics")) {
+      api().scrape(new Exchange(request, response), metrics, done);
+    } else if (path.equals("/health/live")) {
+      say(HttpStatus.OK_200, "live\n", response, done);
+    } else if (ready.getAsBoolean()) {
+      say(HttpStatus.OK_200, "ready\n", response, done);
+    } else {
+      say(HttpStatus.SERVICE_UNAVAILABLE_503, "not ready\n", response, done);
+    }
+  }
+
+  private void call(String path, Request request, Response response, Callback done)
+      throws IOException {
+    Api api = api();
+    Api.Method method = api.find(path);
+    if (method == null) {
+      Failure unknown =
+          Failure.of(
+                  ERROR_REASON_NOT_IMPLEMENTED,
+                  "there is no "
+                      + shown(path)
+                      + "; POST to /tideline.v1.SERVICE/METHOD, for example"
+                      + " /tideline.v1.StoreService/ListStores, or GET /metrics, /health/live or"
+                      + " /health/ready")
+              .withValue(path);
+      refuse(HttpStatus.NOT_FOUND_404, unknown, response, done);
+      return;
+    }
+    if (!request.getMethod().equals("POST")) {
+      refuseMethod("POST", request, response, done);
+      return;
+    }
+    Exchange exchange = new Exchange(request, response);
+    Dialect dialect = Api.dialect(method, exchange);
+    if (dialect == null) {
+      refuse(
+          HttpStatus.UNSUPPORTED_MEDIA_TYPE_415, Api.wrongType(method, exchange), response, done);
+    } else {
+      api.call(method, exchange, dialect, done);
+    }
+  }
+
+  private Api api() {
+    Api api = served.get();
+    if (api == null) {
+      throw Failure.of(
+              ERROR_REASON_PARTITION_UNAVAILABLE,
+              "the node is starting and opens its data; retry on another node, or soon")
+          .withRetryAfterMillis(START_RETRY_MILLIS)
+          .toException();
+    }
+    return api;
+  }
+
+  /** Answers what Jetty itself refuses: requests that are not HTTP, headers that are too large. */
+  boolean handleError(Request request, Response response, Callback done) throws IOException {
+    int status = response.getStatus();
+    boolean isOurs = status == HttpStatus.INTERNAL_SERVER_ERROR_500;
+    Failure why =
+        isOurs
+            ? Failure.of(ERROR_REASON_INTERNAL, "the request has failed; see the node's log")
+            : Failure.of(
+                ERROR_REASON_MALFORMED_REQUEST,
+                "the request is not HTTP/1.1 or HTTP/2 with at most "
+                    + HttpPort.HEADER_BYTES_MAX
+                    + " bytes of headers: "
+                    + shown(String.valueOf(request.getAttribute(ErrorHandler.ERROR_MESSAGE))));
+    refuse(status, why, response, done);
+    return true;
+  }
+
+  private void refuseMethod(String allowed, Request request, Response response, Callback done)
+      throws IOException {
+    response.getHeaders().put("Allow", allowed);
+    Failure why =
+        Failure.of(
+                ERROR_REASON_MALFORMED_REQUEST,
+                shown(request.getMethod()) + " is not answered here; use " + allowed)
+            .withValue(request.getMethod())
+            .withLimit(allowed);
+    refuse(HttpStatus.METHOD_NOT_ALLOWED_405, why, response, done);
+  }
+
+  private void refuse(int status, Failure why, Response response, Callback done)
+      throws IOException {
+    HttpCall.End end = HttpCall.End.of(why);
+    ByteArrayOutputStream body = new ByteArrayOutputStream();
+    Json.write(ConnectErrors.json(end.status(), end.trailers()), body);
+    response.setStatus(status);
+    response.getHeaders().put("Content-Type", ConnectErrors.CONTENT_TYPE);
+    ConnectErrors.addHints(end.status(), end.trailers(), response.getHeaders());
+    write(body.toByteArray(), response, done);
+  }
+
+  private void say(int status, String text, Response response, Callback done) {
+    response.setStatus(status);
+    response.getHeaders().put("Content-Type", "text/plain; charset=utf-8");
+    write(text.getBytes(StandardCharsets.UTF_8), response, done);
+  }
+
+  /** Does not wait for the caller. While too many others take nothing, he gets the status alone. */
+  private void write(byte[] body, Response response, Callback done) {
+    if (untaken.tryAcquire()) {
+      response.write(true, ByteBuffer.wrap(body), Callback.from(untaken::release, done));
+    } else {
+      done.succeeded();
+    }
+  }
+
+  private static String shown(String text) {
+    return Texts.shorten(text, Limits.ERROR_VALUE_CHARS_MAX);
+  }
+}

@@ -1,0 +1,113 @@
+package io.tideline.server.http;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MALFORMED_REQUEST;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_IMPLEMENTED;
+
+import io.grpc.Deadline;
+import io.grpc.Metadata;
+import io.tideline.server.cluster.PeerCalls;
+import io.tideline.server.service.Failure;
+import io.tideline.server.service.FailureException;
+import io.tideline.server.service.Limits;
+import io.tideline.server.service.Texts;
+import java.util.Base64;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Between the headers of HTTP and the metadata of gRPC. */
+final class Headers {
+
+  /** Before the names of a unary reply's trailers, which are sent as headers. */
+  static final String TRAILER_PREFIX = "trailer-";
+
+  private static final String TIMEOUT = "Connect-Timeout-Ms";
+  private static final Pattern TIMEOUT_FORM = Pattern.compile("[0-9]{1,10}");
+  private static final String VERSION = "Connect-Protocol-Version";
+
+  /** All that a call is told. What nodes say to each other cannot be said by HTTP. */
+  private static final List<Metadata.Key<String>> PASSED_ON =
+      List.of(
+          Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), PeerCalls.CLUSTER_ID);
+
+  private Headers() {}
+
+  static Metadata metadata(Exchange exchange) {
+    Metadata metadata = new Metadata();
+    for (Metadata.Key<String> key : PASSED_ON) {
+      String value = exchange.header(key.name());
+      if (value != null) {
+        metadata.put(key, value);
+      }
+    }
+    return metadata;
+  }
+
+  /** Tells each name and value, those of bytes in base64; nothing of gRPC's own. */
+  static void tell(Metadata metadata, String prefix, BiConsumer<String, String> to) {
+    for (String name : metadata.keys()) {
+      if (name.startsWith("grpc-")) {
+        continue;
+      }
+      if (name.endsWith(Metadata.BINARY_HEADER_SUFFIX)) {
+        byte[] value = metadata.get(Metadata.Key.of(name, Metadata.BINARY_BYTE_MARSHALLER));
+        to.accept(
+            prefix + name,
+            Base64.getEncoder().withoutPadding().encodeToString(Objects.requireNonNull(value)));
+      } else {
+        String value = metadata.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER));
+        to.accept(prefix + name, Objects.requireNonNull(value));
+      }
+    }
+  }
+
+  /**
+   * Null if the caller has set none.
+   *
+   * @throws FailureException if the header cannot be read
+   */
+  static @Nullable Deadline deadline(Exchange exchange) {
+    String millis = exchange.header(TIMEOUT);
+    if (millis == null) {
+      return null;
+    }
+    if (!TIMEOUT_FORM.matcher(millis).matches()) {
+      throw wrong(TIMEOUT, millis, "milliseconds, at most 10 digits");
+    }
+    return Deadline.after(Long.parseLong(millis), TimeUnit.MILLISECONDS);
+  }
+
+  /** Refuses another version of the protocol, and compression. */
+  static void requireUnderstood(Exchange exchange) {
+    String version = exchange.header(VERSION);
+    if (version != null && !version.equals("1")) {
+      throw wrong(VERSION, version, "1");
+    }
+    for (String name : List.of("Content-Encoding", "Connect-Content-Encoding")) {
+      String encoding = exchange.header(name);
+      if (encoding != null && !encoding.equalsIgnoreCase("identity")) {
+        throw Failure.of(
+                ERROR_REASON_NOT_IMPLEMENTED,
+                "the HTTP port takes no compressed requests; send it without " + name)
+            .withField(name)
+            .withValue(encoding)
+            .withLimit("identity")
+            .toException();
+      }
+    }
+  }
+
+  static FailureException wrong(String name, String value, String form) {
+    String shown = Texts.shorten(value, Limits.ERROR_VALUE_CHARS_MAX);
+    return Failure.of(
+            ERROR_REASON_MALFORMED_REQUEST,
+            "the header " + name + " is \"" + shown + "\", but must be " + form)
+        .withField(name)
+        .withValue(shown)
+        .withLimit(form)
+        .toException();
+  }
+}

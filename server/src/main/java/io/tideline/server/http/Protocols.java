@@ -1,0 +1,67 @@
+package io.tideline.server.http;
+
+import javax.net.ssl.SSLContext;
+import org.eclipse.jetty.alpn.server.ALPNServerConnectionFactory;
+import org.eclipse.jetty.http2.server.AbstractHTTP2ServerConnectionFactory;
+import org.eclipse.jetty.http2.server.HTTP2CServerConnectionFactory;
+import org.eclipse.jetty.http2.server.HTTP2ServerConnectionFactory;
+import org.eclipse.jetty.server.ConnectionFactory;
+import org.eclipse.jetty.server.DetectorConnectionFactory;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.SslConnectionFactory;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+
+/** HTTP/1.1 and HTTP/2, in plain text or in TLS, with what a connection may hold. */
+final class Protocols {
+
+  /** Calls at once on a connection of HTTP/2: a proxy in front has many, a browser few. */
+  private static final int STREAMS_MAX = 128;
+
+  /** What a connection of HTTP/2 may send before it is read: the protocol's own default. */
+  private static final int WINDOW_BYTES = 65_535;
+
+  /** Read at once. In HTTP/1.1 a tail keeps the buffer in which its request has come. */
+  private static final int READ_BYTES = 4 << 10;
+
+  private Protocols() {}
+
+  /** The first is what a connection begins with. */
+  static ConnectionFactory[] of(HttpPort.Settings settings) {
+    SSLContext tls = settings.tls();
+    HttpConfiguration http = new HttpConfiguration();
+    http.setSendServerVersion(false);
+    http.setRequestHeaderSize(HttpPort.HEADER_BYTES_MAX);
+    http.setInputBufferSize(READ_BYTES);
+    // A cache of headers would be most of a connection's memory.
+    http.setHeaderCacheSize(0);
+    // Direct buffers are Netty's: it counts on having all that the JVM allows.
+    http.setUseInputDirectByteBuffers(false);
+    http.setUseOutputDirectByteBuffers(false);
+    HttpConnectionFactory first = new FewHeaders(http);
+    if (tls == null) {
+      return new ConnectionFactory[] {first, bounded(new HTTP2CServerConnectionFactory(http))};
+    }
+    ALPNServerConnectionFactory choice = new ALPNServerConnectionFactory("h2", "http/1.1");
+    choice.setDefaultProtocol(first.getProtocol());
+    SslContextFactory.Server material = new SslContextFactory.Server();
+    material.setSslContext(tls);
+    material.setWantClientAuth(true);
+    SslConnectionFactory secure = new SslConnectionFactory(material, choice.getProtocol());
+    // It would refuse requests by their Host header; whether a name fits is for clients to check.
+    secure.setEnsureSecureRequestCustomizer(false);
+    ConnectionFactory second = bounded(new HTTP2ServerConnectionFactory(http));
+    // What is not TLS goes on to the next in the list.
+    return settings.takesPlainText()
+        ? new ConnectionFactory[] {new DetectorConnectionFactory(secure), first, choice, second}
+        : new ConnectionFactory[] {secure, choice, second, first};
+  }
+
+  private static ConnectionFactory bounded(AbstractHTTP2ServerConnectionFactory second) {
+    second.setMaxConcurrentStreams(STREAMS_MAX);
+    second.setInitialSessionRecvWindow(WINDOW_BYTES);
+    second.setInitialStreamRecvWindow(WINDOW_BYTES);
+    second.setConnectProtocolEnabled(false);
+    return second;
+  }
+}

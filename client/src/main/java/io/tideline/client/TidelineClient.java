@@ -572,6 +572,16 @@ public final class TidelineClient implements AutoCloseable {
   }
 
   /**
+   * Lists the heads of all timelines that have ever had an entry, by identifier, in order. Lazy:
+   * pages are fetched as the iteration goes on, each within the client's deadline, and {@code
+   * next()} and {@code hasNext()} throw {@link TidelineException}. Each {@code iterator()} begins a
+   * listing of its own.
+   */
+  public Iterable<TimelineHead> timelines(TimelineListSpec spec) {
+    return () -> new PageIterator<>(new TimelinePages(core.caller(), settings, spec));
+  }
+
+  /**
    * New entries of many timelines, each after its own position, freshest first within one budget.
    *
    * @return one result per position, in the order of the positions

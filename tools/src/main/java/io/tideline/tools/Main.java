@@ -22,6 +22,7 @@ import io.tideline.tools.data.FanOutCommand;
 import io.tideline.tools.data.HeadsCommand;
 import io.tideline.tools.data.IndexCommands;
 import io.tideline.tools.data.LatestCommand;
+import io.tideline.tools.data.ListTimelinesCommand;
 import io.tideline.tools.data.MetaCommands;
 import io.tideline.tools.data.ScanCommand;
 import io.tideline.tools.data.SearchCommand;
@@ -206,6 +207,7 @@ public final class Main implements Runnable {
         new ScanCommand(context),
         new LatestCommand(context),
         new HeadsCommand(context),
+        new ListTimelinesCommand(context),
         new SyncCommand(context),
         new TailCommand(context),
         new WriteCommands.Trim(context),

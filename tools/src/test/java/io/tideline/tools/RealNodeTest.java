@@ -119,6 +119,10 @@ class RealNodeTest {
         .contains("\"status\":\"trimmed\"", "\"first_retained_sequence_id\":3");
     assertThat(run(ExitCode.OK, "timeline", "heads", "threads", "7,a\\,b", "-o", "json"))
         .contains("\"last_sequence_id\":3", "\"trimmed_through_sequence_id\":2");
+    assertThat(run(ExitCode.OK, "timeline", "list", "threads", "--prefix", "7", "-o", "json"))
+        .contains("\"timeline\":\"7,a\\\\,b\"", "\"last_sequence_id\":3");
+    assertThat(run(ExitCode.OK, "timeline", "list", "threads", "--prefix", "8", "-o", "json"))
+        .doesNotContain("last_sequence_id");
 
     run(ExitCode.OK, "meta", "put", "threads", "7,a\\,b", "--field", "name=x");
     assertThat(run(ExitCode.OK, "meta", "list", "threads", "--prefix", "7", "-o", "json"))

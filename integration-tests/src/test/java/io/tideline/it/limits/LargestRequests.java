@@ -30,6 +30,7 @@ import io.tideline.proto.v1.LatestRequest;
 import io.tideline.proto.v1.ListCursorsRequest;
 import io.tideline.proto.v1.ListMetaRequest;
 import io.tideline.proto.v1.ListPartitionsRequest;
+import io.tideline.proto.v1.ListTimelinesRequest;
 import io.tideline.proto.v1.PutMetaRequest;
 import io.tideline.proto.v1.PutRequest;
 import io.tideline.proto.v1.RecallRequest;
@@ -252,6 +253,9 @@ final class LargestRequests {
             entry(
                 "MetaService/ListMeta",
                 ListMetaRequest.newBuilder().setStore(DENSE).setLimit(1_000).build()),
+            entry(
+                "TimelineService/ListTimelines",
+                ListTimelinesRequest.newBuilder().setStore(DENSE).setLimit(1_000).build()),
             entry("CursorService/CommitCursors", cursors(longNames)),
             entry(
                 "CursorService/GetCursors",

@@ -197,6 +197,7 @@ public final class GrpcServices {
     FanOutWrites fanOuts = new FanOutWrites(stores, validator, clock);
     TimelineReads reads = new TimelineReads(stores, forwarding, validator);
     ManyTimelineReads many = new ManyTimelineReads(stores, forwarding, validator);
+    TimelineListing listing = new TimelineListing(stores, forwarding, validator);
     return new ServiceTable(TimelineServiceGrpc.getServiceDescriptor(), runner, true)
         .on(TimelineServiceGrpc.getAppendMethod(), writes::append)
         .on(TimelineServiceGrpc.getBatchAppendMethod(), batches::append)
@@ -211,6 +212,7 @@ public final class GrpcServices {
         .on(TimelineServiceGrpc.getScanMethod(), reads::scan)
         .on(TimelineServiceGrpc.getLatestMethod(), many::latest)
         .on(TimelineServiceGrpc.getHeadsMethod(), many::heads)
+        .on(TimelineServiceGrpc.getListTimelinesMethod(), listing::list)
         .on(TimelineServiceGrpc.getSyncMethod(), sync::sync)
         .onStream(TimelineServiceGrpc.getTailMethod(), tails::open)
         .build();

@@ -13,6 +13,7 @@ import io.tideline.proto.v1.FanOutRequest;
 import io.tideline.proto.v1.GetRequest;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.LatestRequest;
+import io.tideline.proto.v1.ListTimelinesRequest;
 import io.tideline.proto.v1.PutRequest;
 import io.tideline.proto.v1.ReadConsistency;
 import io.tideline.proto.v1.ReadOptions;
@@ -191,6 +192,18 @@ final class TimelineValidator {
 
   void validate(HeadsRequest request) {
     validateTimelineCount(FieldPath.of("timelines"), request.getTimelinesCount());
+    validateRead(FieldPath.of("read"), request.getRead());
+  }
+
+  void validate(ListTimelinesRequest request) {
+    if (request.hasLimit()) {
+      Check.range(
+          FieldPath.of("limit"),
+          request.getLimit(),
+          1,
+          Limits.PAGE_ENTRIES_MAX,
+          "leave it unset for " + Limits.PAGE_ENTRIES_DEFAULT);
+    }
     validateRead(FieldPath.of("read"), request.getRead());
   }
 

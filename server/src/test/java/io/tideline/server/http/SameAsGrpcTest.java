@@ -51,6 +51,7 @@ final class SameAsGrpcTest {
       Scan {$S,$T,"limit":1,"projection":{"fieldNames":["text"]}}
       Latest {$S,"timelines":[$I]}
       Heads {$S,"timelines":[$I]}
+      ListTimelines {$S}
       Sync {$S,"positions":[{$T,"afterSequenceId":1}]}
       Tail {$S,"positions":[{$T}]}
       PutMeta {$S,$T,"fields":$M}

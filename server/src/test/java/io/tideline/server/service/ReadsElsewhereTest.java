@@ -36,6 +36,7 @@ import io.tideline.proto.v1.LatestResult;
 import io.tideline.proto.v1.ListCursorsRequest;
 import io.tideline.proto.v1.ListMetaRequest;
 import io.tideline.proto.v1.ListMetaResponse;
+import io.tideline.proto.v1.ListTimelinesRequest;
 import io.tideline.proto.v1.PutMetaRequest;
 import io.tideline.proto.v1.ReadConsistency;
 import io.tideline.proto.v1.ReadOptions;
@@ -274,6 +275,20 @@ class ReadsElsewhereTest {
       }
       assertThat(next.values()).containsOnly(ENTRIES + 1L);
       assertThat(losses).containsExactlyInAnyOrderElementsOf(trimmed);
+    }
+  }
+
+  @Test
+  void timelinesAreListedInOrderPageByPageOnEveryNode() {
+    for (TestNode node : cluster.nodes()) {
+      for (int limit : new int[] {1, 4, 100}) {
+        ListTimelinesRequest.Builder request =
+            ListTimelinesRequest.newBuilder().setStore("spread").setLimit(limit);
+        assertThat(ListTimelinesTest.all(node, request))
+            .containsSubsequence(TIMELINES)
+            .isSorted()
+            .doesNotHaveDuplicates();
+      }
     }
   }
 

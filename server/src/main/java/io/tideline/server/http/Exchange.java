@@ -216,8 +216,8 @@ final class Exchange {
   private void send(boolean last) throws IOException {
     try {
       Content.Sink.write(response, last, ByteBuffer.wrap(unsent, 0, unsentSize));
-    } catch (RuntimeException e) {
-      // Jetty tells so of some streams that their caller has ended.
+    } catch (IOException | RuntimeException e) {
+      // Jetty throws what has ended the stream, of whatever type, and the same object each time.
       throw new IOException("the caller has gone", e);
     }
     unsentSize = 0;

@@ -28,8 +28,6 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.eclipse.jetty.io.EofException;
-import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -157,14 +155,13 @@ final class Api {
   /**
    * Serves a call on a thread of its own.
    *
-   * @param done told when the response has ended
    * @throws FailureException if the call is not begun
    */
-  void call(Method method, Exchange exchange, Dialect dialect, Callback done) {
+  void call(Method method, Exchange exchange, Dialect dialect) {
     HttpMemory.Share share = memory.new Share();
     share.reserve(CALL_BYTES + exchange.headerBytes());
     try {
-      threads.execute(() -> serve(method.definition(), exchange, dialect, share, done));
+      threads.execute(() -> serve(method.definition(), exchange, dialect, share));
     } catch (RejectedExecutionException e) {
       share.close();
       throw Failure.of(
@@ -175,7 +172,7 @@ final class Api {
   }
 
   /** As {@link #call} for the metrics, on this thread. */
-  void scrape(Exchange exchange, Supplier<String> page, Callback done) {
+  void scrape(Exchange exchange, Supplier<String> page) {
     if (!scrapes.tryAcquire()) {
       throw Failure.of(
               ERROR_REASON_IN_FLIGHT_BYTES,
@@ -185,7 +182,7 @@ final class Api {
           .toException();
     }
     try {
-      serve(scrape, exchange, new MetricsDialect(exchange, page), memory.new Share(), done);
+      serve(scrape, exchange, new MetricsDialect(exchange, page), memory.new Share());
     } finally {
       scrapes.release();
     }
@@ -195,20 +192,19 @@ final class Api {
       ServerMethodDefinition<?, ?> method,
       Exchange exchange,
       Dialect dialect,
-      HttpMemory.Share share,
-      Callback done) {
+      HttpMemory.Share share) {
     try (share) {
       new CallLoop<>(method, exchange, dialect, share).run(surroundings);
     } catch (IOException | InterruptedException e) {
-      // The caller has gone, or the node stops. Of this type Jetty logs nothing.
-      done.failed(new EofException(e));
+      // The caller has gone, or the node stops.
+      exchange.failed(e);
       return;
     } catch (RuntimeException | Error e) {
       log.error("a call of {} by HTTP failed", method.getMethodDescriptor().getFullMethodName(), e);
-      done.failed(new EofException(e));
+      exchange.failed(e);
       return;
     }
-    done.succeeded();
+    exchange.succeeded();
   }
 
   /** Takes no more calls, and waits for those in flight; then cuts them off. */

@@ -21,8 +21,10 @@ import org.eclipse.jetty.http.HttpField;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.EofException;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,13 +51,15 @@ final class Exchange {
 
   private final Request request;
   private final Response response;
+  private final Callback done;
 
   /** What is written but not sent; dropped at each flush, for most tails are idle. */
   private byte[] unsent = NOTHING;
 
   private int unsentSize;
 
-  Exchange(Request request, Response response) {
+  Exchange(Request request, Response response, Callback done) {
+    this.done = done;
     this.request = request;
     this.response = response;
   }
@@ -185,18 +189,18 @@ final class Exchange {
 
       @Override
       public void write(byte[] bytes, int offset, int length) throws IOException {
-        for (int done = 0; done < length; ) {
+        for (int written = 0; written < length; ) {
           if (unsentSize == WRITE_BYTES_MAX) {
             send(false);
           }
-          int count = Math.min(length - done, WRITE_BYTES_MAX - unsentSize);
+          int count = Math.min(length - written, WRITE_BYTES_MAX - unsentSize);
           if (unsentSize + count > unsent.length) {
             int room = Math.clamp(2L * (unsentSize + count), FIRST_BYTES, WRITE_BYTES_MAX);
             unsent = Arrays.copyOf(unsent, room);
           }
-          System.arraycopy(bytes, offset + done, unsent, unsentSize, count);
+          System.arraycopy(bytes, offset + written, unsent, unsentSize, count);
           unsentSize += count;
-          done += count;
+          written += count;
         }
       }
     };
@@ -211,6 +215,16 @@ final class Exchange {
   /** Ends the response. */
   void finish() throws IOException {
     send(true);
+  }
+
+  /** Hands the exchange back to Jetty, after {@link #finish}. */
+  void succeeded() {
+    done.succeeded();
+  }
+
+  /** Hands it back without a whole response: the caller's stream is cut, and nothing is logged. */
+  void failed(Throwable why) {
+    done.failed(new EofException(why));
   }
 
   private void send(boolean last) throws IOException {

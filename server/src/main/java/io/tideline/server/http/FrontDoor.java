@@ -110,7 +110,7 @@ final class FrontDoor extends Handler.Abstract {
     } else if (!List.of("GET", "HEAD").contains(request.getMethod())) {
       refuseMethod("GET, HEAD", request, response, done);
     } else if (path.equals("/metrics")) {
-      api().scrape(new Exchange(request, response), metrics, done);
+      api().scrape(new Exchange(request, response, done), metrics);
     } else if (path.equals("/health/live")) {
       say(HttpStatus.OK_200, "live\n", response, done);
     } else if (ready.getAsBoolean()) {
@@ -141,13 +141,13 @@ final class FrontDoor extends Handler.Abstract {
       refuseMethod("POST", request, response, done);
       return;
     }
-    Exchange exchange = new Exchange(request, response);
+    Exchange exchange = new Exchange(request, response, done);
     Dialect dialect = Api.dialect(method, exchange);
     if (dialect == null) {
       refuse(
           HttpStatus.UNSUPPORTED_MEDIA_TYPE_415, Api.wrongType(method, exchange), response, done);
     } else {
-      api.call(method, exchange, dialect, done);
+      api.call(method, exchange, dialect);
     }
   }
 

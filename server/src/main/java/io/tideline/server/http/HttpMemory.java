@@ -12,7 +12,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * for gRPC.
  *
  * <p>Who comes while there is room gets what he needs, so that the largest request is served alone
- * instead of never. The last quarter is kept for what is small.
+ * instead of never. The last quarter is kept for what is small, and half of that for calls that
+ * have begun: else a crowd would fill the memory with beginnings, and all of it would be refused.
  *
  * <p>Threading: safe for many threads.
  */
@@ -55,13 +56,20 @@ final class HttpMemory {
       if (closed) {
         return;
       }
-      boolean small = heldBytes + bytes <= SMALL_BYTES_MAX;
       long others = usedBytes.getAndAdd(bytes) - heldBytes;
-      if (others >= (small ? limitBytes : limitBytes - limitBytes / SMALL_SHARE)) {
+      if (others >= othersMax(bytes)) {
         usedBytes.addAndGet(-bytes);
         throw full(others).toException();
       }
       heldBytes += bytes;
+    }
+
+    private long othersMax(long bytes) {
+      long kept = limitBytes / SMALL_SHARE;
+      if (heldBytes + bytes > SMALL_BYTES_MAX) {
+        return limitBytes - kept;
+      }
+      return heldBytes == 0 ? limitBytes - kept / 2 : limitBytes;
     }
 
     synchronized void release(long bytes) {

@@ -8,19 +8,22 @@ import io.tideline.server.metrics.NodeMetrics;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.ServerSocketChannel;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLContext;
-import org.eclipse.jetty.io.ArrayByteBufferPool;
-import org.eclipse.jetty.server.NetworkConnectionLimit;
-import org.eclipse.jetty.server.Server;
-import org.eclipse.jetty.server.ServerConnector;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
-import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * The node's HTTP port, on Jetty.
+ * The node's HTTP port.
+ *
+ * <p>The socket listens from the start, but Jetty starts with the first connection, which waits for
+ * it. That would be a quarter of a node's start, and nodes of tests and laptops often get none.
  *
  * <p>Lifetime: {@link #open} answers for health, and refuses all else; {@link #serve} adds calls
  * and metrics; {@link #stopCalls} ends calls, before what they use is closed; {@link #close} ends
@@ -32,6 +35,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: safe for many threads.
  */
 public final class HttpPort implements AutoCloseable {
+
+  private static final Logger log = LoggerFactory.getLogger(HttpPort.class);
 
   /**
    * A caller who neither sends nor takes anything for so long is let go of, as on a tail of gRPC.
@@ -48,10 +53,7 @@ public final class HttpPort implements AutoCloseable {
   private static final long TLS_CONNECTION_BYTES = 48 << 10;
 
   /** Free buffers that Jetty keeps for the next read or write: some dozens are in use at once. */
-  private static final long POOL_BYTES = 1 << 20;
-
-  /** A record of TLS fits; larger buffers are not kept. */
-  private static final int POOLED_BUFFER_BYTES_MAX = 32 << 10;
+  static final long POOL_BYTES = 1 << 20;
 
   /** Connections that the system keeps waiting: those of devices that come back at once. */
   private static final int BACKLOG = 1_024;
@@ -71,39 +73,24 @@ public final class HttpPort implements AutoCloseable {
       List<String> origins,
       long memoryBytes) {}
 
-  private final Server jetty;
-  private final ServerConnector connector;
-  private final NetworkConnectionLimit connections;
+  private final ServerSocketChannel listening;
+
+  /** Tells of the first connection; closed then, or with the port. */
+  private final Selector doorbell;
+
+  private final int connectionsMax;
   private final HttpMemory memory;
   private volatile @Nullable Api api;
 
-  private HttpPort(Settings settings, NodeMetrics metrics, BooleanSupplier ready) {
-    int processors = Runtime.getRuntime().availableProcessors();
-    int selectors = Math.ceilDiv(processors, 4);
-    // Beside those, one accepts connections; the others read headers and shake hands.
-    QueuedThreadPool threads =
-        new QueuedThreadPool(selectors + Api.SCRAPES_MAX + 2 * processors + 2, 1);
-    threads.setName("http");
-    threads.setDaemon(true);
-    threads.setReservedThreads(0);
-    jetty =
-        new Server(
-            threads,
-            new ScheduledExecutorScheduler("http-timer", true),
-            new ArrayByteBufferPool(0, -1, POOLED_BUFFER_BYTES_MAX, -1, POOL_BYTES, POOL_BYTES));
-    connector = new ServerConnector(jetty, 1, selectors, Protocols.of(settings));
-    connector.setHost(settings.address().getAddress().getHostAddress());
-    connector.setPort(settings.address().getPort());
-    connector.setAcceptQueueSize(BACKLOG);
-    connector.setIdleTimeout(IDLE_MILLIS);
-    connections = new NetworkConnectionLimit(connectionsMax(settings), connector);
-    memory = new HttpMemory(settings.memoryBytes() / 2);
-    jetty.addConnector(connector);
-    jetty.addBean(connections);
-    FrontDoor door =
-        new FrontDoor(new Origins(settings.origins()), () -> api, metrics::scrape, ready);
-    jetty.setHandler(door);
-    jetty.setErrorHandler(door::handleError);
+  /** Null until the first connection. Written under the lock of this. */
+  private volatile @Nullable JettyServer jetty;
+
+  private HttpPort(Settings settings, ServerSocketChannel listening) throws IOException {
+    this.listening = listening;
+    this.doorbell = Selector.open();
+    this.connectionsMax = connectionsMax(settings);
+    this.memory = new HttpMemory(settings.memoryBytes() / 2);
+    listening.configureBlocking(false).register(doorbell, SelectionKey.OP_ACCEPT);
   }
 
   /** As many as fit, but half of the files that the process may open stay for tables and gRPC. */
@@ -126,29 +113,54 @@ public final class HttpPort implements AutoCloseable {
    */
   public static HttpPort open(Settings settings, NodeMetrics metrics, BooleanSupplier ready)
       throws IOException {
-    HttpPort port = new HttpPort(settings, metrics, ready);
-    port.connector.open();
+    ServerSocketChannel listening = ServerSocketChannel.open();
+    HttpPort port;
     try {
-      port.jetty.start();
-    } catch (Exception e) {
-      port.connector.close();
-      throw new IllegalStateException("the HTTP server does not start", e);
+      listening.setOption(StandardSocketOptions.SO_REUSEADDR, true);
+      listening.bind(settings.address(), BACKLOG);
+      port = new HttpPort(settings, listening);
+    } catch (IOException e) {
+      listening.close();
+      throw e;
     }
     port.bindTo(metrics);
+    Thread.ofPlatform()
+        .daemon()
+        .name("http-start")
+        .start(() -> port.startWhenCalled(settings, metrics, ready));
     return port;
   }
 
+  private void startWhenCalled(Settings settings, NodeMetrics metrics, BooleanSupplier ready) {
+    try {
+      doorbell.select();
+      synchronized (this) {
+        if (listening.isOpen()) {
+          doorbell.close();
+          listening.configureBlocking(true);
+          JettyServer server =
+              new JettyServer(settings, connectionsMax, () -> api, metrics::scrape, ready);
+          jetty = server;
+          server.start(listening);
+        }
+      }
+    } catch (Exception e) {
+      // Else the port was closed before anybody called.
+      if (listening.isOpen()) {
+        log.error("the HTTP port does not answer; restart the node", e);
+      }
+    }
+  }
+
+  private int connectionCount() {
+    JettyServer server = jetty;
+    return server == null ? 0 : server.connectionCount();
+  }
+
   private void bindTo(NodeMetrics metrics) {
+    metrics.gauge("tideline.http.connections", "Open connections", "", this::connectionCount);
     metrics.gauge(
-        "tideline.http.connections",
-        "Open connections",
-        "",
-        connections::getNetworkConnectionCount);
-    metrics.gauge(
-        "tideline.http.connections.limit",
-        "No more are accepted",
-        "",
-        connections::getMaxNetworkConnectionCount);
+        "tideline.http.connections.limit", "No more are accepted", "", () -> connectionsMax);
     metrics.gauge(
         "tideline.http.calls", "Heap of calls and tails by HTTP", "bytes", memory::usedBytes);
     metrics.gauge("tideline.http.calls.limit", "Byte limit", "bytes", memory::limitBytes);
@@ -156,7 +168,7 @@ public final class HttpPort implements AutoCloseable {
 
   /** The port chosen, if 0 was asked for. */
   public int port() {
-    return connector.getLocalPort();
+    return listening.socket().getLocalPort();
   }
 
   /**
@@ -180,11 +192,16 @@ public final class HttpPort implements AutoCloseable {
   }
 
   @Override
-  public void close() {
-    try {
-      jetty.stop();
+  public synchronized void close() throws IOException {
+    JettyServer server = jetty;
+    // The socket is given up only when no selector has it any more.
+    try (doorbell;
+        listening) {
+      if (server != null) {
+        server.stop();
+      }
     } catch (Exception e) {
-      throw new IllegalStateException("the HTTP server does not stop", e);
+      throw new IOException("the HTTP port does not close", e);
     }
   }
 }

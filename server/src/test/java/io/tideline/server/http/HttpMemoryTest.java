@@ -13,6 +13,7 @@ import java.io.InputStreamReader;
 import java.lang.management.ManagementFactory;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,17 +110,17 @@ final class HttpMemoryTest {
   @Test
   void h4TailsBeyondTheLimitAreRefusedByNameAndMetricsStillAnswer() throws Exception {
     start("8MiB");
-    openTails(600);
-    long limit = Caller.metric(node, CALLS_LIMIT);
-    await().until(() -> Caller.metric(node, CALLS) > limit - 100_000);
     await()
+        .atMost(Caller.PATIENCE)
+        .pollInterval(Duration.ofMillis(20))
         .untilAsserted(
             () -> {
-              openTails(2);
+              openTails(20);
               assertThat(http.send(http.json("ListStores", "{}")).body())
                   .contains("memory.http_bytes");
             });
-    assertThat(Caller.metric(node, TAILS)).isBetween(200L, 599L);
+    await().until(() -> Caller.metric(node, TAILS) > 200);
+    assertThat(Caller.metric(node, CALLS)).isLessThan(Caller.metric(node, CALLS_LIMIT) + 100_000);
     assertThat(http.send(http.to("/health/ready")).statusCode()).isEqualTo(200);
   }
 

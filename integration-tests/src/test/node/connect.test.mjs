@@ -13,6 +13,14 @@ const baseUrl = `http://${process.env.TIDELINE_HTTP_ADDRESS || '127.0.0.1:7422'}
 
 let registry;
 
+/** Generated code has the names for JSON; Java's reflection leaves out those that follow from the rule. */
+function withJsonNames(message) {
+  for (const field of message.field) {
+    field.jsonName ||= field.name.replace(/_([a-z0-9])/g, (_, letter) => letter.toUpperCase());
+  }
+  message.nestedType.forEach(withJsonNames);
+}
+
 before(async () => {
   const described = ['StoreService', 'TimelineService'].map((name) => describedFiles(address, `tideline.v1.${name}`));
   const files = new Map((await Promise.all(described))
@@ -22,6 +30,7 @@ before(async () => {
   const inOrder = new Set();
   const add = (file) => {
     file.dependency.forEach((name) => add(files.get(name)));
+    file.messageType.forEach(withJsonNames);
     inOrder.add(file);
   };
   files.forEach(add);

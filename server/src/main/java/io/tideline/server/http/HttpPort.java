@@ -46,10 +46,13 @@ public final class HttpPort implements AutoCloseable {
   /** Room for a token, the id of an event and what browsers add. */
   static final int HEADER_BYTES_MAX = 8 << 10;
 
-  /** Heap of a connection, with a request whose headers are arriving. */
-  static final long CONNECTION_BYTES = 16 << 10;
+  /**
+   * Heap of a connection, in HTTP/1.1. Measured: 18 KiB under a tail, 19 with all the headers it
+   * may have.
+   */
+  static final long CONNECTION_BYTES = 24 << 10;
 
-  /** The same with TLS: keys, and a record in either direction. */
+  /** The same with TLS: keys take 10 KiB, and a record may wait. */
   private static final long TLS_CONNECTION_BYTES = 48 << 10;
 
   /** Free buffers that Jetty keeps for the next read or write: some dozens are in use at once. */

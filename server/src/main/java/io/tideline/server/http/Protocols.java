@@ -21,9 +21,6 @@ final class Protocols {
   /** What a connection of HTTP/2 may send before it is read: the protocol's own default. */
   private static final int WINDOW_BYTES = 65_535;
 
-  /** Read at once. In HTTP/1.1 a tail keeps the buffer in which its request has come. */
-  private static final int READ_BYTES = 4 << 10;
-
   private Protocols() {}
 
   /** The first is what a connection begins with. */
@@ -32,7 +29,6 @@ final class Protocols {
     HttpConfiguration http = new HttpConfiguration();
     http.setSendServerVersion(false);
     http.setRequestHeaderSize(HttpPort.HEADER_BYTES_MAX);
-    http.setInputBufferSize(READ_BYTES);
     // A cache of headers would be most of a connection's memory.
     http.setHeaderCacheSize(0);
     // Direct buffers are Netty's: it counts on having all that the JVM allows.

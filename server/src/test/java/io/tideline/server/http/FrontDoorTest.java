@@ -95,6 +95,16 @@ final class FrontDoorTest {
   }
 
   @Test
+  void manySmallHeadersAreRefusedBeforeTheyEnd() throws Exception {
+    try (Socket socket = http.connect()) {
+      socket.getOutputStream().write(bytes(Caller.head("ListStores") + "a:\r\n".repeat(100)));
+      assertThat(new String(socket.getInputStream().readAllBytes(), ISO_8859_1))
+          .startsWith("HTTP/1.1 431")
+          .contains("more than 64 headers");
+    }
+  }
+
+  @Test
   void deadlineAndClusterOfACallCount() throws Exception {
     assertThat(http.refused(504, http.json("ListStores", "{}", "Connect-Timeout-Ms", "0")).reason())
         .isEqualTo("DEADLINE_EXCEEDED");

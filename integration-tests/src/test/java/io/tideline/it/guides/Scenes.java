@@ -11,12 +11,15 @@ import io.tideline.client.TimelineKey;
 import io.tideline.it.harness.ChildProcess;
 import io.tideline.it.harness.Cli;
 import io.tideline.server.FreePorts;
+import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.TestCluster;
+import io.tideline.server.node.TestNode;
 import io.tideline.tools.cli.ExitCode;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -65,6 +68,7 @@ final class Scenes {
       case "docs/replication.md" ->
           terminal.parseOnly("tideline server", "it needs a node that has lost its log");
       case "docs/search.md" -> chat("conversations");
+      case "docs/security.md" -> security();
       case "docs/storage-types.md" ->
           terminal.startNodes(1, "node.disks=hdd=" + Files.createDirectory(terminal.file("hdd")));
       default -> {}
@@ -204,14 +208,40 @@ final class Scenes {
         });
   }
 
+  /** The node has the certificate that the page has made and renewed. */
+  private void security() {
+    certificatesAreInTheirFolder();
+    terminal.instead(
+        "tideline login",
+        command -> {
+          NodeConfig config =
+              TestNode.config(terminal.file("data"))
+                  .with("node.id=n1", "tls.directory=" + terminal.file("certs/nodes/n1"));
+          TestNode node = terminal.closedAtEnd(TestNode.start(config, InstantSource.system()));
+          terminal.use(node.server().info().address().grpcAddress());
+          List<String> words = new ArrayList<>(command.words());
+          words.replaceAll(word -> word.equals("10.0.0.1") ? word + ":7420" : word);
+          assertThat(terminal.run(new Command(words, ""))).contains("as admin");
+        });
+  }
+
+  private void certificatesAreInTheirFolder() {
+    terminal.instead(
+        "tideline certs",
+        command -> terminal.run(command.with("--dir", terminal.file("certs").toString())));
+  }
+
   private void nodes() throws Exception {
-    terminal.startNodes(3);
+    terminal.startClosedNodes(3);
+    certificatesAreInTheirFolder();
     terminal.instead(
         "tideline server",
         command -> {
           // Not every system has more than one address of loopback.
           List<String> words = new ArrayList<>(terminal.here(command).words());
           words.replaceAll(word -> word.replace("127.0.0.4", "127.0.0.1"));
+          String folder = terminal.file("certs/nodes/n4").toString();
+          words.replaceAll(word -> word.replace("/etc/tideline/tls", folder));
           ChildProcess node = serve(new Command(words, ""));
           Path ready = terminal.file("/var/lib/tideline/tideline.ready");
           await().atMost(Terminal.PATIENCE).until(() -> Files.exists(ready) || !node.isAlive());

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.TidelineClient;
 import io.tideline.server.node.TestCluster;
+import io.tideline.server.tls.TestCertificates;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,7 +39,8 @@ final class Terminal implements AutoCloseable {
       Pattern.compile("tideline (top|cluster (status|health)|(partition|operator) list).*");
 
   private static final Pattern FILE =
-      Pattern.compile(".*\\.jsonl?(\\.gz)?|.*tideline-data|/var/lib/tideline|\\.\\./older/.*");
+      Pattern.compile(
+          ".*\\.jsonl?(\\.gz)?|.*tideline-data|certs/.*|/var/lib/tideline|\\.\\./older/.*");
 
   private final Path directory;
   private final Map<String, Step> before = new LinkedHashMap<>();
@@ -55,6 +57,7 @@ final class Terminal implements AutoCloseable {
 
   Terminal(Path directory) {
     this.directory = directory;
+    environment.put("XDG_CONFIG_HOME", directory.resolve("config").toString());
   }
 
   /** Makes what the page presumes, before each try of a command that begins so. */
@@ -205,10 +208,22 @@ final class Terminal implements AutoCloseable {
 
   /** Commands go to these nodes from now on. */
   TestCluster startNodes(int count, String... settings) throws Exception {
-    TestCluster nodes =
-        closedAtEnd(
-            TestCluster.start(
-                Files.createTempDirectory(directory, "nodes"), count, null, settings));
+    return use(
+        TestCluster.start(Files.createTempDirectory(directory, "nodes"), count, null, settings),
+        count);
+  }
+
+  /** The same with TLS; the folder {@code certs} has their certificates. */
+  void startClosedNodes(int count) throws Exception {
+    TestCertificates certificates = new TestCertificates(file("certs"));
+    use(
+        TestCluster.startSecure(Files.createTempDirectory(directory, "nodes"), count, certificates),
+        count);
+    given("login " + String.join(",", endpoints) + " --certs certs/accounts/admin");
+  }
+
+  private TestCluster use(TestCluster nodes, int count) {
+    closedAtEnd(nodes);
     endpoints.clear();
     for (int i = 0; i < count; i++) {
       endpoints.add(nodes.grpcAddress(i));

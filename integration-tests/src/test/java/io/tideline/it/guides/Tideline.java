@@ -7,11 +7,13 @@ import io.tideline.lab.LabMain;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.tools.Main;
 import io.tideline.tools.cli.ToolContext;
+import io.tideline.tools.data.ConnectionOptions;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.Writer;
+import java.lang.reflect.Field;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -70,11 +72,18 @@ final class Tideline {
         argument ->
             argument instanceof OptionSpec option
                     && option.longestName().equals("--endpoint")
-                    && option.defaultValue() != null
+                    && hasDefault(option)
                 ? endpoint
                 : null);
     int exitCode = commandLine.execute(command.arguments().toArray(String[]::new));
     return new Printed(exitCode, out.toString(), both.toString());
+  }
+
+  /** That of most commands is not in the option, for it depends on logins. */
+  private static boolean hasDefault(OptionSpec endpoint) {
+    return endpoint.defaultValue() != null
+        || (endpoint.userObject() instanceof Field field
+            && field.getDeclaringClass() == ConnectionOptions.class);
   }
 
   /** Whether {@code tideline} has a command of this name. */

@@ -38,8 +38,8 @@ public final class ConnectionOptions {
 
   private Map<String, String> environment = Map.of();
 
-  /** Null until it is needed. A token's file may be a pipe, which can be read only once. */
-  private @Nullable Login resolved;
+  /** As of the last {@link #connect}: a token's file may be a pipe, which is read only once. */
+  private volatile @Nullable Login resolved;
 
   /** Has it look for a token and for logins there; before the command runs. */
   public void use(Map<String, String> variables) {
@@ -58,7 +58,8 @@ public final class ConnectionOptions {
 
   /** A client; the caller closes it. */
   public TidelineClient connect() {
-    Login login = login();
+    Login login = resolve();
+    resolved = login;
     TidelineClientBuilder client = CredentialFlags.client(login, login.endpoints());
     if (timeout != null) {
       return client.deadline(timeout).build();
@@ -67,11 +68,9 @@ public final class ConnectionOptions {
     return client.build();
   }
 
-  private synchronized Login login() {
-    if (resolved == null) {
-      resolved = resolve();
-    }
-    return resolved;
+  private Login login() {
+    Login known = resolved;
+    return known == null ? resolve() : known;
   }
 
   /** Who gives TLS gives all of his credentials; who gives only a token keeps the login's TLS. */

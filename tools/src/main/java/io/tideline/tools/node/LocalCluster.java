@@ -4,6 +4,7 @@ import io.tideline.client.TidelineClient;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,7 +27,7 @@ public final class LocalCluster implements AutoCloseable {
   /**
    * Where the nodes' processes run.
    *
-   * @param addresses one per node; their listening address
+   * @param addresses one per node; the IP address that it listens on
    * @param prefixes one per node; what its command line begins with, often nothing
    */
   public record Hosts(List<String> addresses, List<List<String>> prefixes) {
@@ -176,8 +177,10 @@ public final class LocalCluster implements AutoCloseable {
       settings.add("cluster.members=" + members(hosts, ports));
     }
     settings.add("network.bind_address=" + hosts.addresses().get(node));
-    // Other addresses than loopback are those of a private network here.
-    settings.add("security.mode=open");
+    if (!InetAddress.ofLiteral(hosts.addresses().get(node)).isLoopbackAddress()) {
+      // Other addresses are those of a private network here.
+      settings.add("security.mode=open");
+    }
     settings.add("grpc.port=" + ports.get(node).grpc());
     settings.add("raft.port=" + ports.get(node).raft());
     settings.add("http.port=" + ports.get(node).http());

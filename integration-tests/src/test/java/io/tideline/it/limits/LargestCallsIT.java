@@ -14,6 +14,7 @@ import io.tideline.it.harness.NodeConfig;
 import io.tideline.it.harness.Nodes;
 import io.tideline.it.harness.Refusal;
 import io.tideline.it.harness.ServerProcess;
+import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.ErrorReason;
@@ -51,6 +52,7 @@ class LargestCallsIT {
           MetaServiceGrpc.getServiceDescriptor(),
           CursorServiceGrpc.getServiceDescriptor(),
           SearchServiceGrpc.getServiceDescriptor(),
+          AccessServiceGrpc.getServiceDescriptor(),
           AdminServiceGrpc.getServiceDescriptor());
 
   private static final boolean FULL = "full".equals(System.getProperty("tideline.scale"));

@@ -2,6 +2,8 @@ package io.tideline.it.limits;
 
 import com.google.protobuf.Message;
 import io.tideline.it.harness.Wire;
+import io.tideline.proto.v1.AccountKind;
+import io.tideline.proto.v1.AlterAccountRequest;
 import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.BatchAppendItem;
@@ -10,12 +12,15 @@ import io.tideline.proto.v1.CommitCursorsRequest;
 import io.tideline.proto.v1.Comparison;
 import io.tideline.proto.v1.ComparisonOperator;
 import io.tideline.proto.v1.CountUnreadRequest;
+import io.tideline.proto.v1.CreateAccountRequest;
 import io.tideline.proto.v1.CreateStoreRequest;
+import io.tideline.proto.v1.CreateTokenRequest;
 import io.tideline.proto.v1.Cursor;
 import io.tideline.proto.v1.DeleteMetaRequest;
 import io.tideline.proto.v1.DeleteRequest;
 import io.tideline.proto.v1.DeleteTimelineRequest;
 import io.tideline.proto.v1.DescribeStoreRequest;
+import io.tideline.proto.v1.DropAccountRequest;
 import io.tideline.proto.v1.DropStoreRequest;
 import io.tideline.proto.v1.FanOutRequest;
 import io.tideline.proto.v1.Filter;
@@ -23,6 +28,7 @@ import io.tideline.proto.v1.FilterList;
 import io.tideline.proto.v1.GetCursorsRequest;
 import io.tideline.proto.v1.GetMetaRequest;
 import io.tideline.proto.v1.GetRequest;
+import io.tideline.proto.v1.Grant;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.InitialPartitions;
@@ -34,6 +40,8 @@ import io.tideline.proto.v1.ListTimelinesRequest;
 import io.tideline.proto.v1.PutMetaRequest;
 import io.tideline.proto.v1.PutRequest;
 import io.tideline.proto.v1.RecallRequest;
+import io.tideline.proto.v1.RevokeTokenRequest;
+import io.tideline.proto.v1.Right;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
@@ -64,6 +72,8 @@ final class LargestRequests {
   private static final int TIMELINES = 1_000;
   private static final int CONDITIONS = 1_024;
   private static final int MEBIBYTE = 1 << 20;
+  private static final int GRANTS = 32;
+  private static final String ACCOUNT = "a".repeat(64);
 
   /** Of 4,096 encoded bytes, with a number in them. */
   private static final String LONG_NAME = "n".repeat(4_000);
@@ -282,6 +292,37 @@ final class LargestRequests {
             entry("SearchService/SearchMeta", LargestSearches.meta()),
             entry("SearchService/Aggregate", LargestSearches.aggregate()),
             entry("SearchService/DescribeIndexes", LargestSearches.describe()),
+            smallest("AccessService/DescribeCaller"),
+            entry(
+                "AccessService/CreateAccount",
+                CreateAccountRequest.newBuilder()
+                    .setName(ACCOUNT)
+                    .setKind(AccountKind.ACCOUNT_KIND_SERVICE)
+                    .addAllGrants(grants())
+                    .build()),
+            smallest("AccessService/ListAccounts"),
+            entry(
+                "AccessService/AlterAccount",
+                AlterAccountRequest.newBuilder()
+                    .setName(ACCOUNT)
+                    .addAllRevoke(grants())
+                    .addAllGrant(grants())
+                    .build()),
+            entry(
+                "AccessService/DropAccount",
+                DropAccountRequest.newBuilder().setName(ACCOUNT).build()),
+            // Of no account: a sixth token would be refused as if the node had no room.
+            entry(
+                "AccessService/CreateToken",
+                CreateTokenRequest.newBuilder()
+                    .setAccount("none")
+                    .setNote("n".repeat(100))
+                    .build()),
+            entry(
+                "AccessService/RevokeToken",
+                RevokeTokenRequest.newBuilder().setTokenId("0".repeat(12)).build()),
+            smallest("AccessService/CheckAccess"),
+            smallest("AccessService/EnforceAccess"),
             smallest("AdminService/GetNodeStatus"),
             smallest("AdminService/ListNodes"),
             entry(
@@ -310,6 +351,20 @@ final class LargestRequests {
   /** Without content. */
   private static Map.Entry<String, Message> smallest(String method) {
     return entry(method, com.google.protobuf.Empty.getDefaultInstance());
+  }
+
+  private static List<Grant> grants() {
+    List<Grant> grants = new ArrayList<>();
+    for (int i = 0; i < GRANTS; i++) {
+      grants.add(
+          Grant.newBuilder()
+              .setStores("s".repeat(60) + i)
+              .addAllRights(
+                  List.of(
+                      Right.RIGHT_READ, Right.RIGHT_APPEND, Right.RIGHT_EDIT, Right.RIGHT_MANAGE))
+              .build());
+    }
+    return grants;
   }
 
   /** Of a store that exists: what costs is to read it. */

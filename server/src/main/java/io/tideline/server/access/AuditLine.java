@@ -14,6 +14,7 @@ import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -35,8 +36,17 @@ final class AuditLine {
   /** As many as a read may name. Searches and fan-outs may name more, which are counted. */
   private static final int TIMELINES_MAX = 1_000;
 
-  /** Of a field of an identifier: enough to know it, and all of a line stays below 4 MiB. */
+  /** Of a field of an identifier: enough to know it. */
   private static final int FIELD_CHARS_MAX = 128;
+
+  /** Of all timelines as they are written: room for a thousand with two long fields in ASCII. */
+  private static final int TIMELINES_CHARS_MAX = 256 << 10;
+
+  /** The time, the names of the fields, and what is added while the call runs. */
+  private static final int OTHER_CHARS_MAX = 1 << 10;
+
+  /** The longest that JSON makes of a character. */
+  private static final int ESCAPE_CHARS = 6;
 
   /** Room for all grants of an account. */
   private static final int REQUEST_CHARS_MAX = 16 << 10;
@@ -48,6 +58,7 @@ final class AuditLine {
   private final Map<String, String> fields = new LinkedHashMap<>();
   private final Set<String> stores = new LinkedHashSet<>();
   private final List<List<String>> timelines = new ArrayList<>();
+  private int timelinesChars;
   private long moreTimelines;
   private long count;
 
@@ -99,12 +110,35 @@ final class AuditLine {
   }
 
   private void add(List<IdentifierValue> identifier) {
-    if (timelines.size() < TIMELINES_MAX) {
-      timelines.add(
-          identifier.stream().limit(IdentifierCodec.FIELDS_MAX).map(AuditLine::text).toList());
-    } else {
-      moreTimelines++;
+    if (moreTimelines == 0 && timelines.size() < TIMELINES_MAX) {
+      List<String> timeline =
+          identifier.stream().limit(IdentifierCodec.FIELDS_MAX).map(AuditLine::text).toList();
+      int chars = writtenChars(timeline);
+      if (timelinesChars + chars <= TIMELINES_CHARS_MAX) {
+        timelines.add(timeline);
+        timelinesChars += chars;
+        return;
+      }
     }
+    moreTimelines++;
+  }
+
+  /** How long it will be at most, when its call has ended. */
+  synchronized int charsMax() {
+    return OTHER_CHARS_MAX + writtenChars(fields.values()) + writtenChars(stores) + timelinesChars;
+  }
+
+  /** At most, as an array of JSON and a comma. */
+  private static int writtenChars(Collection<String> texts) {
+    int chars = "[],".length();
+    for (String text : texts) {
+      chars += "'',".length();
+      for (int i = 0; i < text.length(); i++) {
+        char c = text.charAt(i);
+        chars += c >= ' ' && c <= '~' && c != '"' && c != '\\' ? 1 : ESCAPE_CHARS;
+      }
+    }
+    return chars;
   }
 
   private static String text(IdentifierValue value) {

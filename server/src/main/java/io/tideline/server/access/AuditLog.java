@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,9 @@ import org.slf4j.LoggerFactory;
  * <p>While they cannot be written, people get no content: there would be no trace of it. Changes of
  * the cluster go on, for they may be what frees the disk.
  *
+ * <p>A call takes the room for its line before it does anything, or is refused. So no call that was
+ * served lacks its line.
+ *
  * <p>Threading: safe for many threads; only {@link #close} blocks.
  */
 public final class AuditLog implements AutoCloseable {
@@ -33,8 +37,11 @@ public final class AuditLog implements AutoCloseable {
 
   private static final long SYNC_MILLIS = 1_000;
 
-  /** Lines of a second: some 20,000 usual ones. Those of calls under way get as much again. */
-  static final long WAITING_CHARS_MAX = 4 << 20;
+  /** Lines of a second: some 20,000 usual ones, and as much for calls under way. */
+  static final long CONTENT_CHARS_MAX = 8 << 20;
+
+  /** Of each other kind: thousands of usual lines, for as long as the disk is full. */
+  static final long OTHER_CHARS_MAX = 2 << 20;
 
   /** Refusals of one kind get a line at once, and one with their count after so long. */
   private static final long COUNT_MILLIS = 60_000;
@@ -47,6 +54,26 @@ public final class AuditLog implements AutoCloseable {
   /** Refusals that are counted together. */
   record Refusal(Offences.Kind kind, String method, ErrorReason reason) {}
 
+  /** Where lines wait. Who fills one keeps nobody with another right from his work. */
+  enum Room {
+    CONTENT(CONTENT_CHARS_MAX),
+    MANAGE(OTHER_CHARS_MAX),
+    OPERATE(OTHER_CHARS_MAX),
+    SECURE(OTHER_CHARS_MAX),
+    REFUSALS(OTHER_CHARS_MAX);
+
+    private final long charsMax;
+
+    Room(long charsMax) {
+      this.charsMax = charsMax;
+    }
+  }
+
+  /** The line of a call under way, and the room that is kept for it. */
+  record Begun(AuditLine line, Room room, long chars) {}
+
+  private record Waiting(String json, Room room) {}
+
   private final AuditFiles files;
   private final InstantSource clock;
   private final ScheduledExecutorService writer =
@@ -54,8 +81,8 @@ public final class AuditLog implements AutoCloseable {
           Thread.ofPlatform().daemon().name("audit").factory());
 
   // Guarded by this.
-  private final List<String> waiting = new ArrayList<>();
-  private long waitingChars;
+  private final List<Waiting> waiting = new ArrayList<>();
+  private final Map<Room, Long> usedChars = new EnumMap<>(Room.class);
   private long lostLines;
 
   /** How many of each kind have no line yet. Guarded by this. */
@@ -83,32 +110,59 @@ public final class AuditLog implements AutoCloseable {
     return log;
   }
 
-  /** Refuses a call that must not be served without a line. */
-  synchronized void requireWorking() {
-    boolean isFailing = failure != null;
-    if (isFailing || waitingChars >= WAITING_CHARS_MAX) {
-      throw new AccessRefusal(
-          ERROR_REASON_IN_FLIGHT_BYTES,
-          "this node's audit log "
-              + (isFailing ? "cannot be written" : "is behind")
-              + ", and calls of people need a line in it; nothing was done. Retry later, or on"
-              + " another node",
-          "",
-          "audit log",
-          SYNC_MILLIS);
+  /** Keeps room for a call's line until {@link #write} or {@link #forget}, or refuses the call. */
+  Begun begin(AuditLine line, Room room) {
+    Begun begun = new Begun(line, room, line.charsMax());
+    synchronized (this) {
+      boolean isFailing = failure != null;
+      if (isFull(room) || (isFailing && room == Room.CONTENT)) {
+        throw new AccessRefusal(
+            ERROR_REASON_IN_FLIGHT_BYTES,
+            "this node's audit log "
+                + (isFailing ? "cannot be written" : "is behind")
+                + ", and the call needs a line in it; nothing was done. Retry later, or on another"
+                + " node",
+            "",
+            "audit log",
+            SYNC_MILLIS);
+      }
+      use(room, begun.chars());
+    }
+    return begun;
+  }
+
+  void write(Begun begun) {
+    String json = begun.line().toJson(clock.instant());
+    synchronized (this) {
+      forget(begun);
+      add(json, begun.room());
     }
   }
 
-  void write(AuditLine line) {
-    String json = line.toJson(clock.instant());
-    synchronized (this) {
-      if (waitingChars >= 2 * WAITING_CHARS_MAX) {
-        lostLines++;
-        return;
-      }
-      waiting.add(json);
-      waitingChars += json.length();
+  /** The call gets no line of its own. */
+  synchronized void forget(Begun begun) {
+    use(begun.room(), -begun.chars());
+  }
+
+  private void writeRefusal(AuditLine line) {
+    if (isFull(Room.REFUSALS)) {
+      lostLines++;
+    } else {
+      add(line.toJson(clock.instant()), Room.REFUSALS);
     }
+  }
+
+  private void add(String json, Room room) {
+    waiting.add(new Waiting(json, room));
+    use(room, json.length());
+  }
+
+  private boolean isFull(Room room) {
+    return usedChars.getOrDefault(room, 0L) >= room.charsMax;
+  }
+
+  private void use(Room room, long chars) {
+    usedChars.merge(room, chars, Long::sum);
   }
 
   synchronized void refused(Refusal refusal) {
@@ -117,7 +171,7 @@ public final class AuditLog implements AutoCloseable {
             ? refusal
             : new Refusal(Offences.Kind.OTHERS, "", refusal.reason());
     if (refusals.putIfAbsent(counted, 0L) == null) {
-      write(line(counted, 1));
+      writeRefusal(line(counted, 1));
     } else {
       refusals.merge(counted, 1L, Long::sum);
     }
@@ -142,7 +196,7 @@ public final class AuditLog implements AutoCloseable {
       refusals.forEach(
           (refusal, count) -> {
             if (count > 0) {
-              write(line(refusal, count));
+              writeRefusal(line(refusal, count));
             }
           });
       refusals.clear();
@@ -156,7 +210,7 @@ public final class AuditLog implements AutoCloseable {
 
   /** On the writer's thread. */
   void sync() {
-    List<String> lines;
+    List<Waiting> lines;
     synchronized (this) {
       lines = List.copyOf(waiting);
     }
@@ -164,7 +218,7 @@ public final class AuditLog implements AutoCloseable {
       if (lines.isEmpty()) {
         files.createDirectory();
       } else {
-        files.append(lines, clock.instant());
+        files.append(lines.stream().map(Waiting::json).toList(), clock.instant());
       }
     } catch (IOException | RuntimeException e) {
       if (failure == null) {
@@ -176,7 +230,7 @@ public final class AuditLog implements AutoCloseable {
     failure = null;
     synchronized (this) {
       waiting.subList(0, lines.size()).clear();
-      waitingChars -= lines.stream().mapToLong(String::length).sum();
+      lines.forEach(line -> use(line.room(), -line.json().length()));
     }
   }
 

@@ -8,6 +8,8 @@ import io.tideline.proto.v1.Account;
 import io.tideline.proto.v1.AccountKind;
 import io.tideline.proto.v1.Grant;
 import io.tideline.proto.v1.Need;
+import io.tideline.server.access.AuditLog.Begun;
+import io.tideline.server.access.AuditLog.Room;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.List;
@@ -23,8 +25,8 @@ final class CheckedPermit implements Permit {
   private final Caller caller;
   private final @Nullable SocketAddress from;
 
-  /** Null unless the call is audited and not answered yet. */
-  private volatile @Nullable AuditLine line;
+  /** Null unless the call is audited and not answered yet. Taken by {@link #takeLine}. */
+  private volatile @Nullable Begun audited;
 
   /** The last that was let pass, so that a call counts once however often it is checked. */
   private volatile Offences.@Nullable Kind passed;
@@ -96,7 +98,10 @@ final class CheckedPermit implements Permit {
         new Offences.Kind(caller.name(), address(), refusal.limit(), refusal.store());
     if (!isLetPass) {
       // Refusals are counted, not written one by one.
-      line = null;
+      Begun begun = takeLine();
+      if (begun != null) {
+        door.audit().forget(begun);
+      }
       door.refused(kind, rule, refusal);
       throw refusal;
     }
@@ -140,19 +145,29 @@ final class CheckedPermit implements Permit {
     // All of it again: a caller may begin a call, and send its request after he has lost a right.
     require(standing, rule.need(), store);
     switch (rule.need()) {
-      case NEED_MANAGE, NEED_OPERATE, NEED_SECURE -> {
-        if (!(caller instanceof Caller.Node)) {
-          line = newLine(store).withRequest(request);
-        }
-      }
+      case NEED_MANAGE -> auditChange(request, store, Room.MANAGE);
+      case NEED_OPERATE -> auditChange(request, store, Room.OPERATE);
+      case NEED_SECURE -> auditChange(request, store, Room.SECURE);
       case NEED_READ, NEED_APPEND, NEED_EDIT -> {
         if (standing.account().getKind() == AccountKind.ACCOUNT_KIND_PERSON) {
-          door.audit().requireWorking();
-          line = newLine(store).withTimelinesOf(request);
+          audited = door.audit().begin(newLine(store).withTimelinesOf(request), Room.CONTENT);
         }
       }
       case NEED_MONITOR, NEED_ANY_RIGHT, NEED_IDENTITY, NEED_UNSPECIFIED, UNRECOGNIZED -> {}
     }
+  }
+
+  private void auditChange(Message request, String store, Room room) {
+    if (!(caller instanceof Caller.Node)) {
+      audited = door.audit().begin(newLine(store).withRequest(request), room);
+    }
+  }
+
+  /** Once, so that its room is given back once. */
+  private synchronized @Nullable Begun takeLine() {
+    Begun begun = audited;
+    audited = null;
+    return begun;
   }
 
   private AuditLine newLine(String store) {
@@ -170,9 +185,9 @@ final class CheckedPermit implements Permit {
   public void requireStore(String store) {
     if (rule.isAboutAStore()) {
       require(door.standingOf(caller), rule.need(), store);
-      AuditLine begun = line;
+      Begun begun = audited;
       if (begun != null) {
-        begun.addStore(shorten(store));
+        begun.line().addStore(shorten(store));
       }
     }
   }
@@ -184,19 +199,19 @@ final class CheckedPermit implements Permit {
 
   @Override
   public void note(String name, String value) {
-    AuditLine begun = line;
+    Begun begun = audited;
     if (begun != null) {
-      begun.put(name, value);
+      begun.line().put(name, value);
     }
   }
 
   @Override
   public void answered(String code, long replyBytes) {
     sent(replyBytes);
-    AuditLine begun = line;
+    Begun begun = takeLine();
     if (begun != null) {
-      line = null;
-      door.audit().write(begun.put("result", code));
+      begun.line().put("result", code);
+      door.audit().write(begun);
     }
   }
 

@@ -164,7 +164,7 @@ public final class Doorkeeper {
         "tideline.rate.limited", "Calls refused by a limit of their account", usage::refusals);
     metrics.counter(
         "tideline.audit.lost",
-        "Lines that the audit log had no room for",
+        "Lines of refusals that the audit log had no room for",
         () -> audit == null ? 0 : audit.lostLines());
   }
 

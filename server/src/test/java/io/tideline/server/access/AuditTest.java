@@ -21,8 +21,14 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.grpc.Channel;
 import io.tideline.proto.v1.AccountKind;
+import io.tideline.proto.v1.HeadsRequest;
+import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.RevokeTokenRequest;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.TimelineId;
+import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.server.access.AuditLog.Begun;
+import io.tideline.server.access.AuditLog.Room;
 import io.tideline.server.node.TestNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -32,7 +38,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -115,34 +123,76 @@ final class AuditTest {
   }
 
   @Test
+  void namesThatGrowWhenTheyAreEscapedPushNoLineOut() throws Exception {
+    IdentifierValue field = IdentifierValue.newBuilder().setStringValue("\1".repeat(120)).build();
+    TimelineId timeline =
+        TimelineId.newBuilder().addAllFields(Collections.nCopies(4, field)).build();
+    HeadsRequest heads =
+        HeadsRequest.newBuilder()
+            .setStore("im")
+            .addAllTimelines(Collections.nCopies(1_000, timeline))
+            .build();
+    Path data = directory.resolve("data");
+    try (Callers callers = new Callers(directory);
+        TestNode node = callers.start(data, InstantSource.system())) {
+      String token = account(node, "ana", AccountKind.ACCOUNT_KIND_PERSON, on("im", RIGHT_READ));
+      var ana = TimelineServiceGrpc.newFutureStub(callers.bearer(node, token));
+      for (Future<?> call : Stream.generate(() -> ana.heads(heads)).limit(6).toList()) {
+        assertThatThrownBy(call::get).hasMessageContaining("NOT_FOUND");
+      }
+      node.createStore("after", SequenceMode.SEQUENCE_MODE_DENSE);
+    }
+
+    List<String> lines = lines(data.resolve(AuditLog.DIRECTORY));
+    assertThat(lines.stream().map(String::length)).allMatch(chars -> chars < 260 << 10);
+    assertThat(lines.stream().filter(line -> line.contains("more_timelines")).count()).isEqualTo(6);
+    assertThat(lines.getLast()).contains("CreateStore");
+  }
+
+  @Test
   void whileItCannotBeWrittenPeopleAreRefusedAndNoLineIsLost() throws IOException {
     Path folder = Files.createFile(directory.resolve("audit"));
     try (AuditLog log = new AuditLog(new AuditFiles(folder, Duration.ZERO), NOON)) {
-      log.write(new AuditLine("ana", "", "A/B"));
+      log.write(begin(log, Room.CONTENT));
       log.sync();
-      assertThatThrownBy(log::requireWorking).hasMessageContaining("cannot be written");
+      assertThatThrownBy(() -> begin(log, Room.CONTENT)).hasMessageContaining("cannot be written");
+      log.forget(begin(log, Room.MANAGE));
       assertThat(log.problem()).isPresent();
 
       Files.delete(folder);
       log.sync();
 
-      log.requireWorking();
+      log.forget(begin(log, Room.CONTENT));
       assertThat(lines(folder)).singleElement().asString().contains("\"caller\":\"ana\"");
     }
   }
 
   @Test
-  void whatWaitsIsBounded() {
+  void callsUnderWayKeepRoomForTheirLinesAndLeaveOtherRightsTheirs() throws IOException {
     try (AuditLog log = new AuditLog(new AuditFiles(directory, Duration.ZERO), NOON)) {
-      String large = "x".repeat((int) AuditLog.WAITING_CHARS_MAX);
-      log.write(new AuditLine("ana", "", large));
-      assertThatThrownBy(log::requireWorking).hasMessageContaining("is behind");
+      Begun early = begin(log, Room.CONTENT);
+      AuditLine large = new AuditLine("ana", "", "x".repeat((int) AuditLog.CONTENT_CHARS_MAX));
+      Begun filling = log.begin(large, Room.CONTENT);
+      assertThatThrownBy(() -> begin(log, Room.CONTENT)).hasMessageContaining("is behind");
+      log.write(filling);
+      log.write(early);
+      assertThatThrownBy(() -> begin(log, Room.CONTENT)).hasMessageContaining("is behind");
 
-      log.write(new AuditLine("ana", "", large));
-      log.write(new AuditLine("ana", "", "A/B"));
+      Begun managing = log.begin(large, Room.MANAGE);
+      assertThatThrownBy(() -> begin(log, Room.MANAGE)).hasMessageContaining("is behind");
+      log.write(begin(log, Room.SECURE));
 
-      assertThat(log.lostLines()).isOne();
+      log.forget(managing);
+      log.write(begin(log, Room.MANAGE));
+      log.sync();
+      log.write(begin(log, Room.CONTENT));
     }
+
+    assertThat(lines(directory).size()).isEqualTo(5);
+  }
+
+  private static Begun begin(AuditLog log, Room room) {
+    return log.begin(new AuditLine("ana", "", "A/B"), room);
   }
 
   @Test

@@ -504,12 +504,10 @@ public final class TidelineServer implements AutoCloseable {
             .permitKeepAliveTime(
                 config.number(ConfigKey.GRPC_KEEPALIVE_PERMITTED), TimeUnit.MILLISECONDS)
             .permitKeepAliveWithoutCalls(true)
-            .addService(ServerInterceptors.intercept(health.getHealthService(), new InboundGuard()))
+            .addService(InboundGuard.aroundStock(health.getHealthService()))
             .addService(ServerInterceptors.intercept(host.peerService(), new InboundGuard()))
             .addService(ServerInterceptors.intercept(host.snapshotService(), new InboundGuard()))
-            .addService(
-                ServerInterceptors.intercept(
-                    ProtoReflectionServiceV1.newInstance(), new InboundGuard()));
+            .addService(InboundGuard.aroundStock(ProtoReflectionServiceV1.newInstance()));
     Optional<NodeTls> tls = host.catalog().members().transport().tls();
     if (door.configuredMode() == AccessMode.ACCESS_MODE_OBSERVE) {
       TlsOrPlainText.use(builder, GrpcTls.server(tls.orElseThrow()));

@@ -15,6 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,8 +33,11 @@ import org.jspecify.annotations.Nullable;
  * clients of gRPC's C core (Python, C++, Ruby) reset it themselves, and would report a reset by the
  * node instead of the refusal.
  *
- * <p>A caller who has sent a request and does not end it would keep its bytes for ever. His stream
- * is reset when another call finds no room.
+ * <p>A caller who sends a part of a request, or does not end it, would keep its bytes for ever. So
+ * each is due at some time, and is given up after it when another call finds no room.
+ *
+ * <p>Requests of gRPC's stock services, health and reflection, have a small room of their own:
+ * strangers can send them.
  *
  * <p>Threading: safe for many threads.
  */
@@ -65,8 +69,22 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
   /** Clients end a request with its last bytes or right behind them; this outlasts their pauses. */
   private static final long END_MILLIS_MAX = 250;
 
-  /** Smaller requests hold less than their stream does; ordinary appends are not kept track of. */
+  /** From a request's first byte to its last: enough for the largest at 35 Mbit/s. */
+  static final long ARRIVAL_MILLIS_MAX = 2_000;
+
+  /** Smaller requests, as ordinary appends are, are not kept track of while there is much room. */
   private static final long TRACKED_BYTES_MIN = 1 << 10;
+
+  /** That is while less than this share of it is used. */
+  private static final int UNTRACKED_SHARE = 64;
+
+  /** Share of the limit that the stock services have beside it. */
+  private static final int STOCK_SHARE = 16;
+
+  /** A health check of this size is never refused: it holds far less than its stream does. */
+  private static final long STOCK_FREE_BYTES = 128;
+
+  private final Deadline.Ticker ticker;
 
   private final long limitBytes;
 
@@ -75,6 +93,11 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
 
   private final AtomicLong usedBytes = new AtomicLong();
 
+  private final AtomicLong stockBytes = new AtomicLong();
+
+  /** Calls that have a part of a request, with when the rest is due. */
+  private final Map<Arriving, Deadline> partial = new ConcurrentHashMap<>();
+
   /** Calls that have their request and not its end, with when that is due. */
   private final Map<Arriving, Deadline> unended = new ConcurrentHashMap<>();
 
@@ -82,6 +105,11 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
    * @param networkBytes Netty's memory
    */
   public InboundBudget(long networkBytes) {
+    this(networkBytes, Deadline.getSystemTicker());
+  }
+
+  InboundBudget(long networkBytes, Deadline.Ticker ticker) {
+    this.ticker = ticker;
     long fits = networkBytes / BUFFER_FACTOR;
     // A small node takes more than its share, or the largest request would be refused for ever.
     limitBytes = Math.max(fits / NETWORK_SHARE, Math.min(fits, Limits.REQUEST_BYTES_MAX));
@@ -106,7 +134,8 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
   @Override
   public ServerStreamTracer newServerStreamTracer(String fullMethodName, Metadata headers) {
     String agent = headers.get(USER_AGENT);
-    return new Arriving(agent != null && agent.contains("grpc-c/"));
+    return new Arriving(
+        agent != null && agent.contains("grpc-c/"), fullMethodName.startsWith("grpc."));
   }
 
   /** The request of the call that runs in this context, null outside a server with a budget. */
@@ -116,14 +145,34 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
 
   /** The answer to a request of more than {@link Limits#REQUEST_BYTES_MAX}. */
   public static Failure tooLarge() {
+    return tooLarge(Limits.REQUEST_BYTES_MAX);
+  }
+
+  private static Failure tooLarge(int bytesMax) {
     return Failure.of(
             ERROR_REASON_TOO_LARGE,
             "the request has more than "
-                + Limits.REQUEST_BYTES_MAX
+                + bytesMax
                 + " bytes; nothing was done; send several smaller ones")
         .withField("request")
-        .withValue("more than " + Limits.REQUEST_BYTES_MAX + " bytes")
-        .withLimit(Limits.REQUEST_BYTES_MAX + " bytes");
+        .withValue("more than " + bytesMax + " bytes")
+        .withLimit(bytesMax + " bytes");
+  }
+
+  private Deadline after(long millis) {
+    return Deadline.after(millis, TimeUnit.MILLISECONDS, ticker);
+  }
+
+  /** Refuses requests whose rest is overdue, but no more of them than is needed. */
+  private void makeRoom(Arriving needy, BooleanSupplier lacksRoom) {
+    for (Map.Entry<Arriving, Deadline> call : partial.entrySet()) {
+      if (!call.getKey().equals(needy) && call.getValue().isExpired()) {
+        call.getKey().giveUp();
+        if (!lacksRoom.getAsBoolean()) {
+          return;
+        }
+      }
+    }
   }
 
   private void resetUnended() {
@@ -141,6 +190,10 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     private volatile @Nullable Failure failure;
     private volatile boolean answered;
     private final boolean resetsItself;
+    private final boolean isStock;
+
+    /** Where its bytes are counted. */
+    private final AtomicLong room;
 
     /** That have arrived since the refusal. Confined to Netty's thread. */
     private long lateBytes;
@@ -153,9 +206,12 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     private long readBytes;
     private boolean taken;
     private boolean isUnended;
+    private boolean isPartial;
 
-    Arriving(boolean resetsItself) {
+    Arriving(boolean resetsItself, boolean isStock) {
       this.resetsItself = resetsItself;
+      this.isStock = isStock;
+      this.room = isStock ? stockBytes : usedBytes;
     }
 
     @Override
@@ -192,6 +248,46 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
         reset();
       }
       hold(bytes);
+      awaitsRest();
+    }
+
+    /** On Netty's thread, with the last part of a request, before the call hears of it. */
+    @Override
+    public void inboundMessageRead(int number, long wireBytes, long uncompressedBytes) {
+      arrived();
+    }
+
+    private synchronized void awaitsRest() {
+      if (!isPartial && isTracked()) {
+        isPartial = true;
+        partial.put(this, after(ARRIVAL_MILLIS_MAX));
+      }
+    }
+
+    private synchronized void arrived() {
+      if (isPartial) {
+        isPartial = false;
+        partial.remove(this);
+      }
+    }
+
+    private boolean isTracked() {
+      return !isStock
+          && !taken
+          && (heldBytes >= TRACKED_BYTES_MIN || usedBytes.get() > limitBytes / UNTRACKED_SHARE);
+    }
+
+    /** On any thread. A call that lacks a part of its request has done nothing. */
+    private void giveUp() {
+      synchronized (this) {
+        if (!isPartial) {
+          return;
+        }
+        failure = tooSlow();
+        release();
+      }
+      refusal.run();
+      endRefused();
     }
 
     /** With each part that is read, decompressed if need be; on the call's thread then. */
@@ -214,12 +310,15 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     }
 
     private void hold(long bytes) {
+      if (!isStock && usedBytes.get() + bytes > limitBytes && lacksRoom(bytes)) {
+        makeRoom(this, () -> lacksRoom(bytes));
+      }
       synchronized (this) {
         if (taken) {
           return;
         }
         heldBytes += bytes;
-        Failure why = excess(usedBytes.addAndGet(bytes));
+        Failure why = excess(room.addAndGet(bytes));
         if (why == null) {
           return;
         }
@@ -235,9 +334,10 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
 
     /** A request has been read; until {@link #ended} the call waits for its caller. */
     synchronized void awaitsEnd() {
-      if (heldBytes >= TRACKED_BYTES_MIN) {
+      if (isTracked()) {
         isUnended = true;
-        unended.putIfAbsent(this, Deadline.after(END_MILLIS_MAX, TimeUnit.MILLISECONDS));
+        unended.putIfAbsent(
+            this, after(heldBytes >= TRACKED_BYTES_MIN ? END_MILLIS_MAX : ARRIVAL_MILLIS_MAX));
       }
     }
 
@@ -251,11 +351,23 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
 
     /** Why the request cannot be held; null if it can. */
     private @Nullable Failure excess(long used) {
-      if (heldBytes > Limits.REQUEST_BYTES_MAX) {
-        return tooLarge();
+      int bytesMax = isStock ? Limits.STOCK_REQUEST_BYTES_MAX : Limits.REQUEST_BYTES_MAX;
+      if (heldBytes > bytesMax) {
+        return tooLarge(bytesMax);
       }
-      boolean fits = used <= limitBytes + (CallMemory.isSmall(heldBytes) ? reserve : 0);
-      return fits ? null : full();
+      if (isStock) {
+        long limit = limitBytes / STOCK_SHARE;
+        return used <= limit || heldBytes <= STOCK_FREE_BYTES ? null : full(limit);
+      }
+      return used <= limitFor(heldBytes) ? null : full(limitBytes);
+    }
+
+    private synchronized boolean lacksRoom(long bytes) {
+      return !taken && usedBytes.get() + bytes > limitFor(heldBytes + bytes);
+    }
+
+    private long limitFor(long requestBytes) {
+      return limitBytes + (CallMemory.isSmall(requestBytes) ? reserve : 0);
     }
 
     /**
@@ -280,29 +392,41 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
       return why;
     }
 
-    private Failure full() {
+    private Failure tooSlow() {
+      return Failure.of(
+              ERROR_REASON_IN_FLIGHT_BYTES,
+              "the request has not arrived within "
+                  + ARRIVAL_MILLIS_MAX
+                  + " ms, and other calls need its memory; nothing was done; retry later, or with"
+                  + " smaller requests")
+          .withLimit(ARRIVAL_MILLIS_MAX + " ms")
+          .withRetryAfterMillis(RETRY_AFTER_MILLIS);
+    }
+
+    private Failure full(long limit) {
       return Failure.of(
               ERROR_REASON_IN_FLIGHT_BYTES,
               "requests arriving on this node fill the "
-                  + limitBytes
+                  + limit
                   + " bytes it has for them; nothing was done; retry later, with fewer or smaller"
                   + " calls at once")
-          .withLimit(limitBytes + " bytes")
+          .withLimit(limit + " bytes")
           .withRetryAfterMillis(RETRY_AFTER_MILLIS);
     }
 
     /** The whole request is in the call's own memory now, or is not wanted. */
     synchronized void release() {
+      arrived();
       ended();
       taken = true;
-      usedBytes.addAndGet(-heldBytes);
+      room.addAndGet(-heldBytes);
       heldBytes = 0;
     }
 
     /** One of a stream of requests has been taken; the next is counted from nothing. */
     synchronized void releaseOne() {
       ended();
-      usedBytes.addAndGet(-heldBytes);
+      room.addAndGet(-heldBytes);
       heldBytes = 0;
       readBytes = 0;
     }

@@ -1,12 +1,20 @@
 package io.tideline.server.service;
 
+import io.grpc.BindableService;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.StatusRuntimeException;
+import io.tideline.server.cluster.PeerCalls;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 
 /**
  * Refuses what {@link InboundBudget} does not let in, for the services that are not run by {@link
@@ -14,6 +22,32 @@ import io.grpc.StatusRuntimeException;
  * SnapshotService}).
  */
 public final class InboundGuard implements ServerInterceptor {
+
+  /** Reads one byte more than is allowed at most; the budget sees that, and refuses the call. */
+  private static final Marshaller<byte[]> STOCK_REQUEST =
+      new Marshaller<>() {
+        @Override
+        public InputStream stream(byte[] request) {
+          return new ByteArrayInputStream(request);
+        }
+
+        @Override
+        public byte[] parse(InputStream request) {
+          try {
+            return request.readNBytes(Limits.STOCK_REQUEST_BYTES_MAX + 1);
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        }
+      };
+
+  /** Health or reflection behind a guard, whose parser sees no request that was refused. */
+  public static ServerServiceDefinition aroundStock(BindableService service) {
+    return ServerInterceptors.intercept(
+        ServerInterceptors.useMarshalledMessages(
+            service.bindService(), STOCK_REQUEST, PeerCalls.BYTES),
+        new InboundGuard());
+  }
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
@@ -28,7 +62,11 @@ public final class InboundGuard implements ServerInterceptor {
       @Override
       public void onMessage(Q message) {
         if (!arriving.isRefused()) {
-          arriving.awaitsEnd();
+          if (call.getMethodDescriptor().getType().clientSendsOneMessage()) {
+            arriving.awaitsEnd();
+          } else {
+            arriving.releaseOne();
+          }
           super.onMessage(message);
         }
       }
@@ -36,10 +74,7 @@ public final class InboundGuard implements ServerInterceptor {
       @Override
       public void onHalfClose() {
         if (!arriving.isRefused()) {
-          // A stream of answers may last for ever, and its request counts as long.
-          if (call.getMethodDescriptor().getType() == MethodType.UNARY) {
-            arriving.ended();
-          }
+          arriving.ended();
           super.onHalfClose();
         }
       }

@@ -154,6 +154,12 @@ public final class Limits {
   public static final int REQUEST_BYTES_MAX = 8 << 20;
 
   /**
+   * Largest request of health and reflection, compressed or not. It has a name or two, and their
+   * parsers keep fields that they do not know, at sixty times their size.
+   */
+  public static final int STOCK_REQUEST_BYTES_MAX = 1 << 10;
+
+  /**
    * What gRPC itself refuses, with an error that is not of the contract: nothing. A larger request
    * than {@link #REQUEST_BYTES_MAX} is refused by {@link InboundBudget} while it arrives, and by
    * {@link CallRunner} if it is one only once it is decompressed.

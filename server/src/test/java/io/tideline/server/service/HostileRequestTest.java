@@ -16,8 +16,11 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
+import io.grpc.reflection.v1.ServerReflectionGrpc;
+import io.grpc.reflection.v1.ServerReflectionRequest;
 import io.grpc.stub.ClientCalls;
 import io.tideline.proto.internal.v1.NewsServiceGrpc;
+import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.BatchAppendItem;
@@ -226,6 +229,44 @@ final class HostileRequestTest {
         () -> HealthGrpc.newBlockingStub(node.channel()).withCompression("gzip").check(bomb));
   }
 
+  /** Their parsers keep unknown fields, at sixty times their size, and strangers reach health. */
+  @ParameterizedTest
+  @ValueSource(strings = {"identity", "gzip"})
+  void healthAndReflectionTakeAKibibyte(String compression) {
+    UnknownFieldSet.Builder unknown = UnknownFieldSet.newBuilder();
+    for (int number = 100; number < 500; number++) {
+      unknown.addField(number, UnknownFieldSet.Field.newBuilder().addVarint(1).build());
+    }
+    byte[] bomb =
+        HealthCheckRequest.newBuilder().setService("x".repeat(100_000)).build().toByteArray();
+    CallOptions options = CallOptions.DEFAULT.withCompression(compression);
+    for (MethodDescriptor<?, ?> method :
+        List.of(
+            HealthGrpc.getCheckMethod(),
+            HealthGrpc.getWatchMethod(),
+            ServerReflectionGrpc.getServerReflectionInfoMethod())) {
+      for (byte[] request : List.of(unknown.build().toByteArray(), bomb)) {
+        ErrorDetail detail =
+            Refusals.assertRefused(
+                ErrorReason.ERROR_REASON_TOO_LARGE, () -> call(method, request, options));
+        assertThat(detail.getLimit()).isEqualTo("1024 bytes");
+      }
+    }
+  }
+
+  @Test
+  void requestsOfReflectionDoNotAddUp() throws Exception {
+    var stream = ServerReflectionGrpc.newBlockingV2Stub(node.channel()).serverReflectionInfo();
+    for (int i = 0; i < 100; i++) {
+      stream.write(
+          ServerReflectionRequest.newBuilder()
+              .setFileContainingSymbol(HealthGrpc.SERVICE_NAME)
+              .build());
+      assertThat(stream.read(20, TimeUnit.SECONDS).hasFileDescriptorResponse()).isTrue();
+    }
+    stream.cancel("the test is over", null);
+  }
+
   @Test
   void aStreamOfRequestsEndsAtOneThatIsTooLarge() {
     assertThatThrownBy(() -> call(NewsServiceGrpc.getFollowMethod(), new byte[9 << 20]))
@@ -258,6 +299,7 @@ final class HostileRequestTest {
             TimelineServiceGrpc.getServiceDescriptor(),
             MetaServiceGrpc.getServiceDescriptor(),
             CursorServiceGrpc.getServiceDescriptor(),
+            AccessServiceGrpc.getServiceDescriptor(),
             AdminServiceGrpc.getServiceDescriptor())) {
       for (MethodDescriptor<?, ?> method : service.getMethods()) {
         try {
@@ -268,6 +310,8 @@ final class HostileRequestTest {
               .isIn(
                   ErrorReason.ERROR_REASON_REQUIRED,
                   ErrorReason.ERROR_REASON_NOT_IMPLEMENTED,
+                  // EnforceAccess of an open node.
+                  ErrorReason.ERROR_REASON_FEATURE_NOT_ACTIVE,
                   // Cursors of a reader without a name.
                   ErrorReason.ERROR_REASON_INVALID_NAME,
                   // A transfer of the catalog's leader, which a node on its own keeps.

@@ -4,16 +4,29 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.tideline.proto.v1.ErrorReason;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class InboundBudgetTest {
 
-  private final InboundBudget budget = new InboundBudget(2_000_000);
+  private long nanos;
+  private final InboundBudget budget =
+      new InboundBudget(
+          2_000_000,
+          new Deadline.Ticker() {
+            @Override
+            public long nanoTime() {
+              return nanos;
+            }
+          });
   private final AtomicInteger refusals = new AtomicInteger();
 
   private InboundBudget.Arriving arriving() {
@@ -21,8 +34,12 @@ final class InboundBudgetTest {
   }
 
   private static InboundBudget.Arriving arriving(InboundBudget of) {
+    return arriving(of, "any");
+  }
+
+  private static InboundBudget.Arriving arriving(InboundBudget of, String method) {
     InboundBudget.Arriving call =
-        (InboundBudget.Arriving) of.newServerStreamTracer("any", new Metadata());
+        (InboundBudget.Arriving) of.newServerStreamTracer(method, new Metadata());
     var _ = call.filterContext(Context.ROOT);
     return call;
   }
@@ -69,6 +86,58 @@ final class InboundBudgetTest {
     assertThat(call.isCancelled()).isFalse();
     python.inboundWireSize(2 << 20);
     assertThat(call.isCancelled()).isTrue();
+  }
+
+  @Test
+  void aSlowRequestIsGivenUpOnlyWhenItIsOverdueAndItsRoomIsNeeded() {
+    InboundBudget.Arriving whole = sending(100_000);
+    whole.inboundMessageRead(0, 100_000, -1);
+    InboundBudget.Arriving slow = sending(300_000);
+    slow.onRefused(refusals::incrementAndGet);
+    assertThat(sending(200_000).isRefused()).isTrue();
+
+    nanos += TimeUnit.MILLISECONDS.toNanos(InboundBudget.ARRIVAL_MILLIS_MAX);
+    slow.inboundWireSize(1);
+    sending(50_000).release();
+    assertThat(slow.isRefused()).isFalse();
+
+    assertThat(sending(200_000).isRefused()).isFalse();
+    assertThat(refusals).hasValue(1);
+    assertThat(slow.failure().reason()).isEqualTo(ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES);
+    assertThat(sending(250_000).isRefused()).isTrue();
+    assertThat(whole.isRefused()).as("its call may be running").isFalse();
+  }
+
+  @Test
+  void manySmallPartsAreGivenUpToo() {
+    List<InboundBudget.Arriving> small = Stream.generate(() -> sending(1_000)).limit(625).toList();
+    assertThat(sending(1_000).isRefused()).isTrue();
+
+    nanos += TimeUnit.MILLISECONDS.toNanos(InboundBudget.ARRIVAL_MILLIS_MAX);
+
+    assertThat(sending(400_000).isRefused()).isFalse();
+    assertThat(small).filteredOn(call -> !call.isRefused()).hasSize(100);
+  }
+
+  @Test
+  void healthChecksThatAreWithheldTakeNoRoomFromOtherCallsOrUsualChecks() {
+    String health = "grpc.health.v1.Health/Check";
+    for (int i = 0; i < 1_000; i++) {
+      arriving(budget, health).inboundWireSize(i < 500 ? 1_000 : 128);
+    }
+
+    assertThat(sending(500_000).isRefused()).isFalse();
+    InboundBudget.Arriving check = arriving(budget, health);
+    check.inboundWireSize(30);
+    assertThat(check.isRefused()).isFalse();
+    check.inboundWireSize(900);
+    assertThat(check.isRefused()).isTrue();
+  }
+
+  private InboundBudget.Arriving sending(long bytes) {
+    InboundBudget.Arriving call = arriving();
+    call.inboundWireSize(bytes);
+    return call;
   }
 
   @Test

@@ -8,8 +8,6 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.health.v1.HealthCheckRequest;
-import io.grpc.health.v1.HealthGrpc;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TailRequest;
@@ -26,7 +24,7 @@ final class UnendedRequestsTest {
   private static final int CALLS = 8;
 
   @ParameterizedTest
-  @ValueSource(strings = {"append", "tail", "health"})
+  @ValueSource(strings = {"append", "tail"})
   void theyMakeRoomForOthers(String method, @TempDir Path directory) throws Exception {
     try (TestNode node = TestNode.start(directory)) {
       node.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE);
@@ -45,11 +43,7 @@ final class UnendedRequestsTest {
                   node,
                   TimelineServiceGrpc.getTailMethod(),
                   TailRequest.newBuilder().setStore(large).build());
-          default ->
-              begin(
-                  node,
-                  HealthGrpc.getCheckMethod(),
-                  HealthCheckRequest.newBuilder().setService(large).build());
+          default -> throw new IllegalArgumentException(method);
         }
       }
       await().until(() -> metric(node, "tideline_calls_arriving_bytes") > CALLS * bytes);

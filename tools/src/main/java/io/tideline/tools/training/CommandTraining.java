@@ -4,14 +4,15 @@ import io.tideline.tools.Main;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.node.JavaLaunch;
-import io.tideline.tools.node.LocalCluster;
 import io.tideline.tools.node.NodePorts;
+import io.tideline.tools.node.NodeProcess;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /** The everyday commands, beside a node in another process: its classes stay out of the cache. */
@@ -21,17 +22,22 @@ final class CommandTraining {
 
   private CommandTraining() {}
 
-  static void run(Path directory) throws IOException {
-    try (LocalCluster node =
-        new LocalCluster(
-            JavaLaunch.likeThisProcess(Main.class.getName(), NODE_HEAP),
-            directory,
-            LocalCluster.Hosts.loopback(1),
-            NodePorts.free(1),
-            List.of(),
-            System::nanoTime)) {
-      var _ = node.startAll();
-      useEveryDay(node.endpoint(0));
+  static void run(Path directory) throws IOException, InterruptedException {
+    int port = NodePorts.free(1).getFirst().grpc();
+    String endpoint = "localhost:" + port;
+    NodeProcess node =
+        NodeProcess.start(
+            JavaLaunch.likeThisProcess(TrainingNode.class.getName(), NODE_HEAP),
+            List.of(directory.resolve("data").toString(), Integer.toString(port)),
+            directory.resolve("node.log"));
+    try {
+      long end = System.nanoTime() + NodeTraining.START_MAX.toNanos();
+      if (!node.awaitAnswer(endpoint, () -> System.nanoTime() - end > 0)) {
+        throw new IOException("the node of the training does not serve" + node.endOfLog());
+      }
+      useEveryDay(endpoint);
+    } finally {
+      node.kill();
     }
   }
 
@@ -66,7 +72,7 @@ final class CommandTraining {
             writer,
             false,
             real.columns(),
-            real.environment(),
+            Map.of(),
             real.wallClock(),
             real.nanoClock());
     int exitCode = Main.execute(context, all);

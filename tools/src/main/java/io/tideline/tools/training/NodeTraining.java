@@ -16,6 +16,7 @@ import io.tideline.tools.node.NodePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
@@ -35,7 +36,7 @@ final class NodeTraining {
   private static final int NODES = 3;
 
   /** Ten times what a slow machine needs. */
-  private static final long START_SECONDS_MAX = 60;
+  static final Duration START_MAX = Duration.ofMinutes(1);
 
   private static final String STORE = "replicated";
 
@@ -48,13 +49,7 @@ final class NodeTraining {
 
   private static void alone(Path directory) throws Exception {
     try (TidelineServer server =
-        TidelineServer.start(
-            NodeConfig.defaults()
-                .with(
-                    "node.data_directory=" + directory.resolve("data"),
-                    "grpc.port=0",
-                    "raft.port=0",
-                    "http.port=0"))) {
+        TidelineServer.start(TrainingNode.config(directory.resolve("data"), 0))) {
       String endpoint = server.info().address().grpcAddress();
       command(endpoint, "import", chat(directory).toString(), "--inbox", "inbox");
       CommandTraining.useEveryDay(endpoint);
@@ -86,7 +81,7 @@ final class NodeTraining {
       List<TidelineServer> servers = new ArrayList<>();
       try {
         for (Future<TidelineServer> start : starts) {
-          servers.add(start.get(START_SECONDS_MAX, TimeUnit.SECONDS));
+          servers.add(start.get(START_MAX.toSeconds(), TimeUnit.SECONDS));
         }
         reshape(servers.getFirst().info().address().grpcAddress(), threads);
       } finally {

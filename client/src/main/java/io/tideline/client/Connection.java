@@ -73,6 +73,9 @@ final class Connection implements Caller.Channels, AutoCloseable {
    */
   private final Map<ServerAddress, Node> direct = new ConcurrentHashMap<>();
 
+  /** Those that are not needed any more, but may have calls on their way. Guarded by this. */
+  private final List<ManagedChannel> retired = new ArrayList<>();
+
   /** Shares out the calls while some node is avoided. */
   private final AtomicInteger turn = new AtomicInteger();
 
@@ -223,13 +226,14 @@ final class Connection implements Caller.Channels, AutoCloseable {
 
   @Override
   public synchronized void keepOnly(Set<ServerAddress> nodes) {
+    retired.removeIf(ManagedChannel::isTerminated);
     direct
         .entrySet()
         .removeIf(
             kept -> {
               boolean gone = !nodes.contains(kept.getKey()) && !addresses.contains(kept.getKey());
               if (gone) {
-                kept.getValue().channel().shutdown();
+                retired.add(kept.getValue().channel().shutdown());
               }
               return gone;
             });
@@ -286,6 +290,7 @@ final class Connection implements Caller.Channels, AutoCloseable {
     synchronized (this) {
       closed = true;
       direct.values().forEach(node -> all.add(node.channel()));
+      all.addAll(retired);
     }
     all.addAll(tails.all());
     all.add(channel);

@@ -815,6 +815,9 @@
     <!-- Signs what is deployed, with the default key of gpg. -->
     <profile>
       <id>sign</id>
+      <properties>
+        <tideline.addresses>${project.url} ${project.scm.url} ${project.scm.connection}</tideline.addresses>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -829,7 +832,7 @@
                 <configuration>
                   <rules>
                     <requireProperty>
-                      <property>project.url</property>
+                      <property>tideline.addresses</property>
                       <regex>(?!.*example\.org).*</regex>
                       <regexMessage>Write the project's addresses into url and scm of pom.xml and client/bom/pom.xml first.</regexMessage>
                     </requireProperty>

@@ -53,8 +53,33 @@
     <!-- As in the POM at the top. -->
     <profile>
       <id>sign</id>
+      <properties>
+        <tideline.addresses>${project.url} ${project.scm.url} ${project.scm.connection}</tideline.addresses>
+      </properties>
       <build>
         <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <version>3.7.0</version>
+            <executions>
+              <execution>
+                <id>has-a-home</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <requireProperty>
+                      <property>tideline.addresses</property>
+                      <regex>(?!.*example\.org).*</regex>
+                      <regexMessage>Write the project's addresses into url and scm of pom.xml and client/bom/pom.xml first.</regexMessage>
+                    </requireProperty>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-gpg-plugin</artifactId>

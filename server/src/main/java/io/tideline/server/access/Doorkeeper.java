@@ -173,7 +173,7 @@ public final class Doorkeeper {
   }
 
   Standing standingOf(Caller caller) {
-    return Standing.of(caller, accounts(), clock.millis());
+    return Standing.of(caller, accounts(), clock);
   }
 
   /** Whose limits a call counts against: an empty account for those who have none. */

@@ -21,6 +21,7 @@ import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.Right;
 import io.tideline.proto.v1.TokenInfo;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -56,18 +57,21 @@ record Standing(Account account, @Nullable TokenInfo token, @Nullable AccessRefu
         null);
   }
 
-  static Standing of(Caller caller, AccessImage accounts, long nowMillis) {
+  /**
+   * @param clock is read only for credentials that end: it has a lock
+   */
+  static Standing of(Caller caller, AccessImage accounts, InstantSource clock) {
     return switch (caller) {
       case Caller.Node _ -> NODE;
-      case Caller.Certified certified -> of(certified, accounts, nowMillis);
-      case Caller.Bearer bearer -> of(bearer, accounts, nowMillis);
+      case Caller.Certified certified -> of(certified, accounts, clock);
+      case Caller.Bearer bearer -> of(bearer, accounts, clock);
       case Caller.Stranger(String lacks, String problem) ->
           none(ERROR_REASON_UNAUTHENTICATED, problem, lacks);
     };
   }
 
-  private static Standing of(Caller.Certified caller, AccessImage accounts, long nowMillis) {
-    if (nowMillis > caller.endMillis()) {
+  private static Standing of(Caller.Certified caller, AccessImage accounts, InstantSource clock) {
+    if (clock.millis() > caller.endMillis()) {
       return ended("the certificate of " + caller.name(), caller.endMillis());
     }
     if (caller.name().equals(Caller.ADMIN)) {
@@ -85,7 +89,7 @@ record Standing(Account account, @Nullable TokenInfo token, @Nullable AccessRefu
                         + ", but there is no such account; `tideline account create` makes one"));
   }
 
-  private static Standing of(Caller.Bearer caller, AccessImage accounts, long nowMillis) {
+  private static Standing of(Caller.Bearer caller, AccessImage accounts, InstantSource clock) {
     AccountRecord owner = accounts.find(caller.name()).orElse(null);
     int index = owner == null ? -1 : AccessImage.indexOfToken(owner, caller.tokenId());
     if (owner == null || index < 0) {
@@ -94,7 +98,7 @@ record Standing(Account account, @Nullable TokenInfo token, @Nullable AccessRefu
           "token " + caller.tokenId() + " was revoked; ask for a new one");
     }
     TokenInfo token = owner.getAccount().getTokens(index);
-    return token.getEndTimeMs() != 0 && nowMillis >= token.getEndTimeMs()
+    return token.getEndTimeMs() != 0 && clock.millis() >= token.getEndTimeMs()
         ? ended("token " + caller.tokenId(), token.getEndTimeMs())
         : new Standing(owner.getAccount(), token, null);
   }

@@ -25,14 +25,23 @@ import static io.tideline.server.access.Callers.timelines;
 import static io.tideline.server.access.Callers.token;
 import static io.tideline.server.access.Callers.with;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
+import io.tideline.proto.v1.AccessMode;
+import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.Account;
 import io.tideline.proto.v1.AccountKind;
 import io.tideline.proto.v1.AccountLimits;
+import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.AlterAccountRequest;
+import io.tideline.proto.v1.AppendRequest;
+import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.CreateAccountRequest;
 import io.tideline.proto.v1.DescribeCallerRequest;
 import io.tideline.proto.v1.DropAccountRequest;
@@ -47,6 +56,7 @@ import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexFieldType;
 import io.tideline.proto.v1.IndexSchema;
 import io.tideline.proto.v1.ListAccountsRequest;
+import io.tideline.proto.v1.ListHotTimelinesRequest;
 import io.tideline.proto.v1.ListStoresRequest;
 import io.tideline.proto.v1.MetaScope;
 import io.tideline.proto.v1.RevokeTokenRequest;
@@ -59,8 +69,10 @@ import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TailResponse;
 import io.tideline.server.node.TestNode;
+import io.tideline.server.tls.CertificateFolder;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Iterator;
 import java.util.List;
@@ -122,6 +134,85 @@ final class AccountsTest {
     assertRefused(
         ERROR_REASON_UNAUTHENTICATED,
         () -> scan(with(callers.stranger(node), "authorization", token), "im"));
+  }
+
+  /** So many refusals also show that they do not end the connection. */
+  @Test
+  void tokenWithAnyCharacterChangedIsRefused() {
+    String token = service(node, "fuzzed", on("im", RIGHT_READ));
+
+    for (int i = 0; i < token.length(); i++) {
+      for (char other : new char[] {token.charAt(i) == '0' ? '1' : '0', 'G', '%'}) {
+        String wrong = token.substring(0, i) + other + token.substring(i + 1);
+        assertRefused(ERROR_REASON_UNAUTHENTICATED, () -> scan(callers.bearer(node, wrong), "im"));
+      }
+    }
+  }
+
+  @Test
+  void strangerHearsWhyAlsoWhileHisLargeRequestIsOnItsWay() {
+    AppendRequest large = TestNode.appending("im", "c", "x".repeat(3 << 20));
+
+    assertRefused(
+        ERROR_REASON_UNAUTHENTICATED, () -> timelines(callers.stranger(node)).append(large));
+  }
+
+  @Test
+  void callThatWasBegunBeforeARevocationIsRefusedWhenItsRequestComes() throws Exception {
+    String token = service(node, "patient", on("", RIGHT_SECURE));
+    var call =
+        ClientCalls.blockingBidiStreamingCall(
+            callers.bearer(node, token),
+            AccessServiceGrpc.getListAccountsMethod().toBuilder()
+                .setType(MethodType.BIDI_STREAMING)
+                .build(),
+            CallOptions.DEFAULT);
+    await().until(() -> listed("patient").getTokens(0).getLastUseTimeMs() > 0);
+    var _ =
+        access(node.channel())
+            .revokeToken(RevokeTokenRequest.newBuilder().setTokenId(Tokens.id(token)).build());
+
+    call.write(ListAccountsRequest.getDefaultInstance());
+    call.halfClose();
+
+    assertThatThrownBy(call::read).hasMessageContaining("was revoked");
+  }
+
+  @Test
+  void certificateEndsAlsoOnAConnectionThatIsOpen() throws Exception {
+    service(node, "guest", on("im", RIGHT_READ));
+    CertificateFolder folder = callers.certificates().folder();
+    Duration life = Duration.ofMillis(AHEAD_MILLIS.get()).plusMinutes(10);
+    Channel guest =
+        callers.certified(
+            node, folder.issue(folder.account("guest"), List.of(), Instant.now(), life).folder());
+    scan(guest, "im");
+
+    AHEAD_MILLIS.addAndGet(Duration.ofMinutes(11).toMillis());
+
+    assertRefused(ERROR_REASON_CREDENTIAL_EXPIRED, () -> scan(guest, "im"));
+  }
+
+  @Test
+  void hotTimelinesAreNamedToThoseWhoMayReadThem() {
+    Channel viewer = callers.bearer(node, service(node, "viewer", on("", RIGHT_MONITOR)));
+    ListHotTimelinesRequest all = ListHotTimelinesRequest.getDefaultInstance();
+    BatchAppendRequest.Builder batch = BatchAppendRequest.newBuilder().setStore("im");
+    for (int i = 0; i < 100; i++) {
+      batch
+          .addItemsBuilder()
+          .setTimeline(TestNode.timeline("hot"))
+          .setMessage(TestNode.message("m"));
+    }
+    await()
+        .until(
+            () -> {
+              var _ = node.timelines().batchAppend(batch.build());
+              return node.admin().listHotTimelines(all).getTimelinesCount() > 0;
+            });
+
+    assertThat(AdminServiceGrpc.newBlockingStub(viewer).listHotTimelines(all).getTimelinesList())
+        .isEmpty();
   }
 
   @Test
@@ -254,11 +345,16 @@ final class AccountsTest {
       var _ =
           access(first.channel())
               .dropAccount(DropAccountRequest.newBuilder().setName("gone").build());
+      var _ =
+          access(first.channel())
+              .enforceAccess(EnforceAccessRequest.newBuilder().setEnforce(true).build());
       var _ = first.admin().flushPartitions(FlushPartitionsRequest.getDefaultInstance());
       late = token(first, "kept", 0);
     }
-    try (TestNode second = others.start(data, CLOCK)) {
+    try (TestNode second = others.start(data, CLOCK, "security.mode=observe")) {
       DescribeCallerRequest who = DescribeCallerRequest.getDefaultInstance();
+      assertThat(access(second.channel()).describeCaller(who).getMode())
+          .isEqualTo(AccessMode.ACCESS_MODE_ENFORCE);
       for (String token : List.of(kept, late)) {
         assertThat(access(others.bearer(second, token)).describeCaller(who).getGrantsList())
             .containsExactly(on("", RIGHT_MONITOR));

@@ -53,10 +53,11 @@ final class Callers implements AutoCloseable {
     return certificates;
   }
 
-  /** A node on its own that enforces rights. */
-  TestNode start(Path data, InstantSource clock) throws Exception {
+  /** A node on its own that enforces rights, unless the settings say otherwise. */
+  TestNode start(Path data, InstantSource clock, String... settings) throws Exception {
     return TestNode.start(
-        TestNode.config(data).with("tls.directory=" + certificates.node("node-1")), clock);
+        TestNode.config(data).with("tls.directory=" + certificates.node("node-1")).with(settings),
+        clock);
   }
 
   /** With TLS and nothing else. */

@@ -116,7 +116,7 @@ final class Api {
 
   /** Null if the method cannot be called with the request's type of content. */
   static @Nullable Dialect dialect(Method method, Exchange exchange) {
-    String type = lowerCase(exchange.header("Content-Type")).replaceFirst("\\s*;.*", "");
+    String type = lowerCase(exchange.header("Content-Type")).split(";", 2)[0].strip();
     boolean isStream = method.schema().isServerStreaming();
     for (Codec codec : Codec.values()) {
       if (!isStream && type.equals(codec.unaryType())) {

@@ -68,7 +68,8 @@ final class NodeTraining {
   private static void together(Path directory) throws Exception {
     LocalCluster.Hosts hosts = LocalCluster.Hosts.loopback(NODES);
     List<NodePorts> ports = NodePorts.free(NODES);
-    try (ExecutorService threads = Executors.newCachedThreadPool()) {
+    try (ExecutorService threads =
+        Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("training-", 0).factory())) {
       // Each start waits for a majority.
       List<Future<TidelineServer>> starts = new ArrayList<>();
       for (int i = 0; i < NODES; i++) {

@@ -16,9 +16,11 @@ import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.node.LocalCluster;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -64,6 +66,12 @@ public final class CreateBenchCommand extends LabCommand {
       description = "Stores to create (default: ${DEFAULT-VALUE}).")
   private int stores;
 
+  @Option(
+      names = "--directory",
+      paramLabel = "DIR",
+      description = "Where the nodes keep data and logs (default: a temporary one, removed).")
+  private @Nullable Path directory;
+
   @Mixin private JitOption jit;
 
   public CreateBenchCommand(ToolContext context) {
@@ -74,7 +82,7 @@ public final class CreateBenchCommand extends LabCommand {
   public Integer call() throws IOException {
     require(nodes == 1 || nodes == 3 || nodes == 5, "--nodes " + nodes + " is neither 1, 3 nor 5");
     requireInRange("--stores", stores, 1, STORES_MAX);
-    try (WorkDirectory where = new WorkDirectory(context, null);
+    try (WorkDirectory where = new WorkDirectory(context, directory);
         LocalCluster cluster = where.cluster(nodes, List.of(), jit)) {
       tell("starting " + nodes + " nodes with --jit " + jit.name(nodes));
       var _ = cluster.startAll();

@@ -55,6 +55,25 @@ public record JavaLaunch(Path java, List<String> jvmOptions, String classPath, S
         || option.equals("-ea");
   }
 
+  /** The same without the optimising compiler, which keeps a processor busy for minutes. */
+  public JavaLaunch withQuickCompiler() {
+    return with("-XX:TieredStopAtLevel=1");
+  }
+
+  /** The same with the collector that has no threads, unless the environment may choose one. */
+  JavaLaunch withSerialCollector() {
+    boolean isChosen =
+        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+            .anyMatch(option -> option.startsWith("-XX:+Use") && option.endsWith("GC"));
+    return isChosen ? this : with("-XX:+UseSerialGC");
+  }
+
+  private JavaLaunch with(String option) {
+    List<String> options = new ArrayList<>(jvmOptions);
+    options.add(option);
+    return new JavaLaunch(java, options, classPath, mainClass);
+  }
+
   /** The whole command line. */
   public List<String> command(List<String> arguments) {
     List<String> command = new ArrayList<>();

@@ -2,7 +2,6 @@ package io.tideline.lab.bench;
 
 import io.tideline.tools.node.JavaLaunch;
 import java.util.Locale;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -41,13 +40,6 @@ public final class JitOption {
   }
 
   JavaLaunch applyTo(JavaLaunch launch, int nodes) {
-    return chosen(nodes) == Jit.FULL
-        ? launch
-        : new JavaLaunch(
-            launch.java(),
-            Stream.concat(launch.jvmOptions().stream(), Stream.of("-XX:TieredStopAtLevel=1"))
-                .toList(),
-            launch.classPath(),
-            launch.mainClass());
+    return chosen(nodes) == Jit.FULL ? launch : launch.withQuickCompiler();
   }
 }

@@ -49,6 +49,17 @@
     </dependencies>
   </dependencyManagement>
 
+  <build>
+    <plugins>
+      <!-- That of the other modules: Maven's default reads the repository's address in another form. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-deploy-plugin</artifactId>
+        <version>3.2.0</version>
+      </plugin>
+    </plugins>
+  </build>
+
   <profiles>
     <!-- As in the POM at the top. -->
     <profile>

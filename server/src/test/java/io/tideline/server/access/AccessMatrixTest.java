@@ -1,5 +1,11 @@
 package io.tideline.server.access;
 
+import static io.grpc.Status.Code.ALREADY_EXISTS;
+import static io.grpc.Status.Code.NOT_FOUND;
+import static io.grpc.Status.Code.OK;
+import static io.grpc.Status.Code.PERMISSION_DENIED;
+import static io.grpc.Status.Code.UNAUTHENTICATED;
+import static io.grpc.Status.Code.UNIMPLEMENTED;
 import static io.tideline.proto.v1.Right.RIGHT_APPEND;
 import static io.tideline.proto.v1.Right.RIGHT_EDIT;
 import static io.tideline.proto.v1.Right.RIGHT_MANAGE;
@@ -11,19 +17,15 @@ import static io.tideline.server.access.Callers.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
-import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ClientCall;
-import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.reflection.v1.ServerReflectionGrpc;
-import io.grpc.reflection.v1.ServerReflectionRequest;
-import io.grpc.reflection.v1.ServiceResponse;
+import io.tideline.proto.v1.AdminServiceGrpc;
+import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.SequenceMode;
-import io.tideline.server.cluster.PeerCalls;
+import io.tideline.server.access.Visitor.Answer;
+import io.tideline.server.access.Visitor.Way;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,14 +38,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Calls every method that a node serves, as every kind of caller, about his own and another store.
- * What happens must be the table in docs/security.md.
+ * What happens must be the table in docs/security.md, by gRPC and in each dialect of HTTP.
  */
 final class AccessMatrixTest {
   /** There is no such store, so those who may do harm do none. */
@@ -51,6 +51,7 @@ final class AccessMatrixTest {
 
   private static final String OTHER = "other";
   private static final String STRANGER = "nobody";
+  private static final Set<Status.Code> REFUSALS = Set.of(UNAUTHENTICATED, PERMISSION_DENIED);
 
   @TempDir private Path directory;
 
@@ -59,13 +60,13 @@ final class AccessMatrixTest {
     try (Callers callers = new Callers(directory);
         TestNode node = callers.start(directory.resolve("data"), InstantSource.system())) {
       node.createStore(OTHER, SequenceMode.SEQUENCE_MODE_DENSE);
-      Map<String, Channel> all = callers(callers, node);
+      Map<String, Visitor> all = callers(callers, node);
 
       Map<String, Set<String>> methodsByRow = new TreeMap<>();
-      for (MethodDescriptor<?, ?> method : served(node)) {
+      for (MethodDescriptor<?, ?> method : Visitor.served(node)) {
         MethodRule rule = MethodRule.of(method);
         List<String> cells = new ArrayList<>(List.of(needs(rule)));
-        for (Map.Entry<String, Channel> caller : all.entrySet()) {
+        for (Map.Entry<String, Visitor> caller : all.entrySet()) {
           cells.add(cell(method, rule, caller.getKey(), caller.getValue()));
         }
         methodsByRow
@@ -81,7 +82,7 @@ final class AccessMatrixTest {
     }
   }
 
-  private static Map<String, Channel> callers(Callers callers, TestNode node) {
+  private static Map<String, Visitor> callers(Callers callers, TestNode node) throws Exception {
     Map<String, String> tokens = new LinkedHashMap<>();
     tokens.put("no grant", service(node, "none"));
     tokens.put("reader", service(node, "reader", on(OWN, RIGHT_READ)));
@@ -92,27 +93,15 @@ final class AccessMatrixTest {
         service(node, "owner", on(OWN, RIGHT_READ, RIGHT_APPEND, RIGHT_EDIT, RIGHT_MANAGE)));
     tokens.put("viewer", service(node, "viewer", on("", RIGHT_MONITOR)));
     tokens.put("operator", service(node, "operator", on("", RIGHT_MONITOR, RIGHT_OPERATE)));
-    Map<String, Channel> all = new LinkedHashMap<>();
-    all.put(STRANGER, callers.stranger(node));
-    tokens.forEach((role, token) -> all.put(role, callers.bearer(node, token)));
-    all.put("node", callers.certified(node, callers.certificates().node("node-2")));
-    // The last, for it drops the other store.
-    all.put("admin", node.channel());
-    return all;
-  }
-
-  /** As the node itself lists them, so that no new service is overlooked. */
-  private static List<MethodDescriptor<?, ?>> served(TestNode node) throws Exception {
-    var reflection = ServerReflectionGrpc.newBlockingV2Stub(node.channel()).serverReflectionInfo();
-    reflection.write(ServerReflectionRequest.newBuilder().setListServices("*").build());
-    reflection.halfClose();
-    List<MethodDescriptor<?, ?>> methods = new ArrayList<>();
-    for (ServiceResponse service : reflection.read().getListServicesResponse().getServiceList()) {
-      String type = "io." + service.getName().replace("tideline.", "tideline.proto.") + "Grpc";
-      Object descriptor = Class.forName(type).getMethod("getServiceDescriptor").invoke(null);
-      methods.addAll(((ServiceDescriptor) descriptor).getMethods());
+    Map<String, Visitor> all = new LinkedHashMap<>();
+    all.put(STRANGER, callers.visitor(node, null));
+    for (Map.Entry<String, String> role : tokens.entrySet()) {
+      all.put(role.getKey(), callers.visitor(node, role.getValue()));
     }
-    return methods;
+    all.put("node", callers.certifiedVisitor(node, callers.certificates().node("node-2")));
+    // The last, for it drops the other store.
+    all.put("admin", callers.certifiedVisitor(node, callers.certificates().account("admin")));
+    return all;
   }
 
   private static String needs(MethodRule rule) {
@@ -136,56 +125,60 @@ final class AccessMatrixTest {
   }
 
   private static String cell(
-      MethodDescriptor<?, ?> method, MethodRule rule, String caller, Channel channel)
+      MethodDescriptor<?, ?> method, MethodRule rule, String caller, Visitor visitor)
       throws Exception {
-    Status.Code refusal =
-        caller.equals(STRANGER) ? Status.Code.UNAUTHENTICATED : Status.Code.PERMISSION_DENIED;
-    boolean mayOwn = call(method, rule, OWN, channel) != refusal;
-    boolean mayOther =
-        rule.isAboutAStore() ? call(method, rule, OTHER, channel) != refusal : mayOwn;
+    boolean mayOwn = may(method, rule, OWN, caller, visitor);
+    boolean mayOther = rule.isAboutAStore() ? may(method, rule, OTHER, caller, visitor) : mayOwn;
     return mayOther ? (mayOwn ? "yes" : "other") : mayOwn ? "own" : "–";
   }
 
-  /** With a request that has nothing but the store; to nodes' methods with none at all. */
-  private static Status.Code call(
-      MethodDescriptor<?, ?> method, MethodRule rule, String store, Channel channel)
+  /** Asks in every way, and requires that all ways agree. */
+  private static boolean may(
+      MethodDescriptor<?, ?> method, MethodRule rule, String store, String caller, Visitor visitor)
       throws Exception {
-    CompletableFuture<Status.Code> answer = new CompletableFuture<>();
-    ClientCall<byte[], byte[]> call =
-        channel.newCall(
-            method.toBuilder(PeerCalls.BYTES, PeerCalls.BYTES).build(), CallOptions.DEFAULT);
-    call.start(
-        new ClientCall.Listener<>() {
-          @Override
-          public void onMessage(byte[] reply) {
-            answer.complete(Status.Code.OK);
-          }
-
-          @Override
-          public void onClose(Status status, Metadata trailers) {
-            answer.complete(status.getCode());
-          }
-        },
-        new Metadata());
-    call.request(1);
-    if (rule.audience() != MethodRule.Audience.NODES) {
-      call.sendMessage(request(method, rule, store));
+    String what = "%s of %s by %s".formatted(rule.name(), store, caller);
+    Message request = request(method, rule, store);
+    Status.Code byGrpc = visitor.call(Way.GRPC, method, request).code();
+    for (Way way : Way.of(method)) {
+      if (way != Way.GRPC) {
+        Answer byHttp = visitor.call(way, method, request);
+        assertThat(byHttp.code())
+            .as("%s, %s: %s", what, way, byHttp.text())
+            .isIn(dueByHttp(method, rule, byGrpc));
+      }
     }
-    call.halfClose();
-    Status.Code code = answer.get(30, TimeUnit.SECONDS);
-    call.cancel("the answer is known", null);
-    return code;
+    if (method.equals(AdminServiceGrpc.getGetNodeStatusMethod())) {
+      assertThat(visitor.get("/metrics").code()).as("/metrics by %s", caller).isEqualTo(byGrpc);
+    }
+    if (REFUSALS.contains(byGrpc)) {
+      assertThat(byGrpc)
+          .as(what)
+          .isEqualTo(caller.equals(STRANGER) ? UNAUTHENTICATED : PERMISSION_DENIED);
+    }
+    return !REFUSALS.contains(byGrpc);
   }
 
-  private static byte[] request(MethodDescriptor<?, ?> method, MethodRule rule, String store) {
-    var marshaller = (MethodDescriptor.PrototypeMarshaller<?>) method.getRequestMarshaller();
-    Message.Builder request = ((Message) marshaller.getMessagePrototype()).toBuilder();
+  /** What HTTP may answer after gRPC has answered the same request. */
+  private static List<Status.Code> dueByHttp(
+      MethodDescriptor<?, ?> method, MethodRule rule, Status.Code byGrpc) {
+    if (!Visitor.isPublic(method)) {
+      return List.of(UNIMPLEMENTED);
+    }
+    // A store is dropped only once.
+    return rule.need() == Need.NEED_MANAGE && byGrpc == OK
+        ? List.of(OK, NOT_FOUND, ALREADY_EXISTS)
+        : List.of(byGrpc);
+  }
+
+  /** Has nothing but the store. */
+  private static Message request(MethodDescriptor<?, ?> method, MethodRule rule, String store) {
+    Message.Builder request = Visitor.requestOf(method);
     if (rule.isAboutAStore()) {
       request.getDescriptorForType().getFields().stream()
           .filter(field -> field.getName().endsWith("store") || field.getName().equals("name"))
           .forEach(field -> request.setField(field, store));
     }
-    return request.build().toByteArray();
+    return request.build();
   }
 
   private static List<String> documented() throws Exception {

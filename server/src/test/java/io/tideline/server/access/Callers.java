@@ -28,14 +28,19 @@ import io.tideline.proto.v1.TailResponse;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc.TimelineServiceBlockingStub;
 import io.tideline.server.node.TestNode;
+import io.tideline.server.tls.CertifiedKey;
 import io.tideline.server.tls.TestCertificates;
+import java.net.http.HttpClient;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Makes accounts, and channels that call the nodes of one cluster with their credentials. */
 final class Callers implements AutoCloseable {
@@ -44,6 +49,7 @@ final class Callers implements AutoCloseable {
 
   private final TestCertificates certificates;
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
+  private final Map<Optional<Path>, HttpClient> httpClients = new HashMap<>();
 
   Callers(Path directory) throws Exception {
     this.certificates = new TestCertificates(directory.resolve("certs"));
@@ -78,6 +84,27 @@ final class Callers implements AutoCloseable {
   Channel certified(TestNode node, Path folder) {
     return channels.computeIfAbsent(
         folder + address(node), key -> certificates.channel(address(node), folder));
+  }
+
+  /** With TLS, and with a token unless that is null. */
+  Visitor visitor(TestNode node, @Nullable String token) throws Exception {
+    return new Visitor(
+        node, token == null ? stranger(node) : bearer(node, token), http(null), token);
+  }
+
+  /** With the certificate of a folder. */
+  Visitor certifiedVisitor(TestNode node, Path folder) throws Exception {
+    return new Visitor(node, certified(node, folder), http(folder), null);
+  }
+
+  private HttpClient http(@Nullable Path folder) throws Exception {
+    Optional<Path> key = Optional.ofNullable(folder);
+    if (!httpClients.containsKey(key)) {
+      CertifiedKey shown = folder == null ? null : CertifiedKey.read(folder);
+      httpClients.put(
+          key, HttpClient.newBuilder().sslContext(certificates.clientContext(shown)).build());
+    }
+    return httpClients.get(key);
   }
 
   private static String address(TestNode node) {
@@ -172,5 +199,6 @@ final class Callers implements AutoCloseable {
   @Override
   public void close() {
     channels.values().forEach(ManagedChannel::shutdownNow);
+    httpClients.values().forEach(HttpClient::shutdownNow);
   }
 }

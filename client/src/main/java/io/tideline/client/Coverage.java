@@ -11,6 +11,8 @@ package io.tideline.client;
  *     covered, backward the largest
  * @param timelineExists whether the timeline has, or ever had, an entry
  * @param hasMore whether entries beyond {@code nextSequenceId} may exist
+ * @param epoch how often the timeline was deleted. If it is another one than before, forget what
+ *     you have kept of the timeline
  */
 public record Coverage(
     CoverageStatus status,
@@ -18,7 +20,8 @@ public record Coverage(
     long firstRetainedSequenceId,
     long nextSequenceId,
     boolean timelineExists,
-    boolean hasMore) {
+    boolean hasMore,
+    long epoch) {
 
   /** True if the read began below what is retained: some of what was asked for is gone for good. */
   public boolean isTrimmed() {

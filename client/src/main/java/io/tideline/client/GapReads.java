@@ -135,6 +135,7 @@ final class GapReads {
             all.firstRetainedSequenceId(),
             next,
             all.timelineExists(),
-            hasMore));
+            hasMore,
+            all.epoch()));
   }
 }

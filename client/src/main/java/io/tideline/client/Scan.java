@@ -81,7 +81,8 @@ public final class Scan implements Iterable<Entry> {
         read.firstRetainedSequenceId(),
         page.isEmpty() ? read.nextSequenceId() : page.element().sequenceId(),
         read.timelineExists(),
-        more);
+        more,
+        read.epoch());
   }
 
   /**

@@ -51,7 +51,8 @@ final class WireEntries {
         coverage.getFirstRetainedSequenceId(),
         coverage.getNextSequenceId(),
         coverage.getTimelineExists(),
-        coverage.getHasMore());
+        coverage.getHasMore(),
+        coverage.getEpoch());
   }
 
   static Page fromWire(ScanResponse response) {

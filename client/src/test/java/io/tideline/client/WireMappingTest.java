@@ -217,6 +217,7 @@ class WireMappingTest {
 
     assertThat(results.get(0).timeline()).isEqualTo(TimelineKey.of("inbox", "ana"));
     assertThat(results.get(0).entries()).extracting(Entry::sequenceId).containsExactly(11L);
+    assertThat(results.get(0).coverage().epoch()).isEqualTo(3);
     assertThat(results.get(1).error()).isNotNull();
     assertThat(spec.advancedBy(results).positions())
         .containsEntry(Identifier.of("ana"), 11L)
@@ -234,6 +235,7 @@ class WireMappingTest {
     return io.tideline.proto.v1.Coverage.newBuilder()
         .setStatus(io.tideline.proto.v1.CoverageStatus.COVERAGE_STATUS_COMPLETE)
         .setNextSequenceId(next)
+        .setEpoch(3)
         .build();
   }
 

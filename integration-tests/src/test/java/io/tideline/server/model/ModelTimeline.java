@@ -214,6 +214,7 @@ final class ModelTimeline {
       assertThat(coverage.getFirstRetainedSequenceId())
           .as("first_retained_sequence_id")
           .isEqualTo(firstRetained());
+      assertThat(coverage.getEpoch()).as("epoch").isEqualTo(epoch);
     }
   }
 

@@ -202,6 +202,7 @@ final class PageReader {
         .setNextSequenceId(next)
         .setTimelineExists(facts.exists())
         .setHasMore(hasMore)
+        .setEpoch(facts.epoch())
         .build();
   }
 

@@ -97,6 +97,7 @@ final class TailStream implements TimelineWatchers.Watcher {
   private final long[] after;
   private final long[] last;
   private final long[] first;
+  private final long[] epochs;
   private final BitSet existing = new BitSet();
 
   /** Places of damaged timelines, which were told of. */
@@ -136,6 +137,7 @@ final class TailStream implements TimelineWatchers.Watcher {
     this.after = after;
     this.last = new long[after.length];
     this.first = new long[after.length];
+    this.epochs = new long[after.length];
     this.laneOf = new Lane[after.length];
     for (Part part : parts) {
       Lane lane = new Lane(part);
@@ -365,6 +367,7 @@ final class TailStream implements TimelineWatchers.Watcher {
     existing.set(place, coverage.getTimelineExists());
     last[place] = coverage.getLastSequenceId();
     first[place] = coverage.getFirstRetainedSequenceId();
+    epochs[place] = coverage.getEpoch();
     unreadable.clear(place);
     if (coverage.getHasMore()) {
       laneOf[place].pending.set(place);
@@ -420,6 +423,7 @@ final class TailStream implements TimelineWatchers.Watcher {
         .setNextSequenceId(after[place] + 1)
         .setTimelineExists(existing.get(place))
         .setHasMore(status == CoverageStatus.COVERAGE_STATUS_MORE)
+        .setEpoch(epochs[place])
         .build();
   }
 

@@ -76,6 +76,11 @@ record TimelineFacts(
     return head != null;
   }
 
+  /** How often the timeline was deleted. */
+  long epoch() {
+    return head == null ? 0 : head.epoch();
+  }
+
   /** Whether anything is readable. */
   boolean isEmpty() {
     return firstRetained > lastSequenceId;

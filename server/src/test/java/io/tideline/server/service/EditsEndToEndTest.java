@@ -1,5 +1,11 @@
 package io.tideline.server.service;
 
+import io.tideline.proto.v1.TailResponse;
+import io.tideline.proto.v1.TailRequest;
+import io.tideline.proto.v1.Coverage;
+import java.util.Iterator;
+import java.time.Duration;
+import static org.awaitility.Awaitility.await;
 import static io.tideline.server.node.TestNode.message;
 import static io.tideline.server.node.TestNode.timeline;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -316,6 +322,40 @@ final class EditsEndToEndTest {
         () ->
             node.timelines()
                 .deleteTimeline(request.toBuilder().setTimeline(timeline("never")).build()));
+  }
+
+  @Test
+  void aReaderWhoHasEverythingLearnsOfADeletionByTheEpoch() {
+    node.append("im", "x2", "kept on a phone");
+    SyncPosition atTheEnd =
+        SyncPosition.newBuilder().setTimeline(timeline("x2")).setAfterSequenceId(1).build();
+    SyncRequest poll = SyncRequest.newBuilder().setStore("im").addPositions(atTheEnd).build();
+    Coverage before = node.timelines().sync(poll).getResults(0).getCoverage();
+    Iterator<TailResponse> tail =
+        node.timelines()
+            .tail(
+                TailRequest.newBuilder()
+                    .setStore("im")
+                    .addPositions(atTheEnd)
+                    .setHeartbeatIntervalMs(1_000)
+                    .build());
+    assertThat(tail.next().getHeartbeat().getCoverages(0).getEpoch()).isZero();
+
+    var _ =
+        node.timelines()
+            .deleteTimeline(
+                DeleteTimelineRequest.newBuilder()
+                    .setStore("im")
+                    .setTimeline(timeline("x2"))
+                    .build());
+
+    assertThat(before.getEpoch()).isZero();
+    assertThat(node.timelines().sync(poll).getResults(0).getCoverage())
+        .isEqualTo(before.toBuilder().setFirstRetainedSequenceId(2).setEpoch(1).build());
+    assertThat(scan("x2").getCoverage().getEpoch()).isEqualTo(head("im", "x2").getEpoch());
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> tail.next().getHeartbeat().getCoverages(0).getEpoch() == 1);
   }
 
   @Test

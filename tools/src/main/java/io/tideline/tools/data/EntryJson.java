@@ -72,7 +72,8 @@ final class EntryJson {
         .put("first_retained_sequence_id", coverage.firstRetainedSequenceId())
         .put("next_sequence_id", coverage.nextSequenceId())
         .put("timeline_exists", coverage.timelineExists())
-        .put("has_more", coverage.hasMore());
+        .put("has_more", coverage.hasMore())
+        .put("epoch", coverage.epoch());
   }
 
   /** What a read covered, for people. */

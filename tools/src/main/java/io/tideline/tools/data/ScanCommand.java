@@ -182,7 +182,8 @@ public final class ScanCommand implements Callable<Integer> {
         last.firstRetainedSequenceId(),
         last.nextSequenceId(),
         last.timelineExists(),
-        last.hasMore());
+        last.hasMore(),
+        last.epoch());
   }
 
   /** Reads times such as {@code 2026-11-22T08:00:00Z}, or milliseconds. */

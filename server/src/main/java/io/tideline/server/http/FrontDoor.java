@@ -66,6 +66,7 @@ final class FrontDoor extends Handler.Abstract {
 
   @Override
   public boolean handle(Request request, Response response, Callback done) throws IOException {
+    EarlyAnswer.keep(request);
     try {
       if (!isPreflight(request, response)) {
         route(request, response, done);

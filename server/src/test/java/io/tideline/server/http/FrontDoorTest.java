@@ -58,6 +58,16 @@ final class FrontDoorTest {
     node.close();
   }
 
+  /** After any other code than NO_ERROR, clients drop the answer that they have got. */
+  @Test
+  void aRefusalBeforeTheBodyDoesNotCancelTheStreamOfHttp2() throws Exception {
+    try (Socket socket = http.connect()) {
+      socket.getOutputStream().write(new Http2Frames().begin("Append", "text/plain").toBytes());
+
+      assertThat(Http2Frames.awaitReset(socket.getInputStream())).isZero();
+    }
+  }
+
   @Test
   void whatNodesCallOfEachOtherIsNotThere() throws Exception {
     for (String path :

@@ -3,6 +3,9 @@ package io.tideline.server.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 
 /** All that a client of HTTP/2 sends on a connection, made by hand (RFC 9113, 7541). */
@@ -10,6 +13,7 @@ final class Http2Frames {
 
   private static final int DATA = 0;
   private static final int HEADERS = 1;
+  private static final int RST_STREAM = 3;
   private static final int SETTINGS = 4;
   private static final int END_STREAM = 1;
   private static final int END_HEADERS = 4;
@@ -31,17 +35,36 @@ final class Http2Frames {
 
   /** Adds a call with JSON. */
   Http2Frames call(String method, String json) {
+    begin(method, "application/json");
+    frame(DATA, END_STREAM, stream, json.getBytes(UTF_8));
+    return this;
+  }
+
+  /** Adds the headers of a call, whose body is yet to come. */
+  Http2Frames begin(String method, String contentType) {
     ByteArrayOutputStream headers = new ByteArrayOutputStream();
     literal(headers, ":method", "POST");
     literal(headers, ":scheme", "http");
     literal(headers, ":authority", "node");
     literal(headers, ":path", Contract.path(Contract.method(method)));
-    literal(headers, "content-type", "application/json");
+    literal(headers, "content-type", contentType);
     literal(headers, "accept", "text/event-stream");
     stream += 2;
     frame(HEADERS, END_HEADERS, stream, headers.toByteArray());
-    frame(DATA, END_STREAM, stream, json.getBytes(UTF_8));
     return this;
+  }
+
+  /** Reads what a server sends until it resets a stream; the code of that. */
+  static int awaitReset(InputStream from) throws IOException {
+    DataInputStream frames = new DataInputStream(from);
+    while (true) {
+      int lengthAndType = frames.readInt();
+      frames.skipNBytes(5);
+      if ((lengthAndType & 0xff) == RST_STREAM) {
+        return frames.readInt();
+      }
+      frames.skipNBytes(lengthAndType >>> 8);
+    }
   }
 
   byte[] toBytes() {

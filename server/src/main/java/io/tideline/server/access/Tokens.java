@@ -61,8 +61,8 @@ public final class Tokens {
   }
 
   /** A text in which somebody may have put a token by mistake, with only the ids of tokens. */
-  static String withoutSecrets(String text) {
-    return WITH_SECRET.matcher(text).replaceAll("$1...");
+  public static String withoutSecrets(String text) {
+    return text.contains(PREFIX) ? WITH_SECRET.matcher(text).replaceAll("$1...") : text;
   }
 
   private static String checksum(String body) {

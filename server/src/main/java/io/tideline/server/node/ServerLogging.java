@@ -1,26 +1,35 @@
 package io.tideline.server.node;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.joran.JoranConfigurator;
 import ch.qos.logback.core.joran.spi.JoranException;
 import java.net.URL;
+import java.util.List;
 import org.slf4j.LoggerFactory;
 
 /**
  * Turns on a node's log, whatever program it runs in: the command line is quiet, a node is not. A
- * file given with {@code -Dlogback.configurationFile} stays in force.
+ * file given with {@code -Dlogback.configurationFile} stays in force, but see {@link
+ * #keepTrafficOut}.
  */
-final class ServerLogging {
+public final class ServerLogging {
 
   private static final String CONFIGURATION = "logback-node.xml";
+
+  /** Below INFO these libraries log the headers and bytes of calls: tokens and content. */
+  private static final List<String> TRAFFIC_LOGGERS =
+      List.of("io.grpc", "io.netty", "org.eclipse.jetty");
 
   private ServerLogging() {}
 
   static void install() {
-    if (System.getProperty("logback.configurationFile") != null) {
+    if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext context)) {
       return;
     }
-    if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext context)) {
+    if (System.getProperty("logback.configurationFile") != null) {
+      keepTrafficOut(context);
       return;
     }
     URL configuration = ServerLogging.class.getResource(CONFIGURATION);
@@ -34,6 +43,19 @@ final class ServerLogging {
       configurator.doConfigure(configuration);
     } catch (JoranException e) {
       throw new IllegalStateException(CONFIGURATION + " in the server's jar is broken", e);
+    }
+  }
+
+  /**
+   * Keeps a root logger at DEBUG or TRACE from writing what callers send. Loggers that were given a
+   * level by their names keep it.
+   */
+  public static void keepTrafficOut(LoggerContext context) {
+    for (String name : TRAFFIC_LOGGERS) {
+      Logger logger = context.getLogger(name);
+      if (logger.getLevel() == null && logger.isDebugEnabled()) {
+        logger.setLevel(Level.INFO);
+      }
     }
   }
 }

@@ -3,6 +3,7 @@ package io.tideline.server.service;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.PartitionDescriptor;
 import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.access.Tokens;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +29,13 @@ public record Failure(
     String limit,
     long retryAfterMillis,
     @Nullable PartitionDescriptor partition) {
+
+  /** Callers log their errors, so a token that was mistaken for a name is not sent back. */
+  public Failure {
+    message = Tokens.withoutSecrets(message);
+    store = Tokens.withoutSecrets(store);
+    value = Tokens.withoutSecrets(value);
+  }
 
   public static Failure of(ErrorReason reason, String message) {
     return new Failure(reason, message, "", null, "", "", "", 0, null);

@@ -186,7 +186,8 @@ public final class AccessClient {
 
   /**
    * Has all nodes whose {@code security.mode} is "observe" enforce rights, or observe again.
-   * Errors: FEATURE_NOT_ACTIVE if the mode of the answering node rules that out.
+   * Errors: FEATURE_NOT_ACTIVE if the mode of the answering node rules that out, or nodes still
+   * talk to each other in plain text.
    *
    * @return the ids of nodes that may not know of it yet
    */

@@ -124,6 +124,11 @@ final class WireAccess {
       }
     }
     offences.sort(Comparator.comparing(Offence::lastTime).reversed());
-    return new AccessReport(modes, offences, reply.getSilentNodeIdsList());
+    List<String> plain =
+        reply.getNodesList().stream()
+            .filter(node -> node.getTakesPlainNodes())
+            .map(node -> node.getNodeId())
+            .toList();
+    return new AccessReport(modes, offences, reply.getSilentNodeIdsList(), plain);
   }
 }

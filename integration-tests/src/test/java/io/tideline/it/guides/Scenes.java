@@ -102,9 +102,42 @@ final class Scenes {
     terminal.instead(
         "tideline timeline scan", scan -> assertThat(terminal.run(scan)).contains("\"sender\""));
     terminal.instead("tideline search", search -> assertThat(terminal.run(search)).contains("«"));
+    closedCluster();
     terminal.parseOnly("tideline dev", NEVER_ENDS);
     terminal.parseOnly("tideline server", NEVER_ENDS);
     terminal.parseOnly("tideline torture", "it takes minutes; TortureIT is a short run");
+  }
+
+  /** Three real processes; the login is the one that they print. */
+  private void closedCluster() {
+    Path home = terminal.file("closed");
+    terminal.instead(
+        "tideline dev --nodes 3 --secure",
+        command -> {
+          List<String> arguments = new ArrayList<>(command.arguments());
+          arguments.replaceAll(word -> word.equals("closed") ? home.toString() : word);
+          ChildProcess dev = terminal.closedAtEnd(cli.start(arguments.toArray(String[]::new)));
+          terminal.closedAtEnd(
+              () -> {
+                dev.terminate();
+                dev.awaitExit(Terminal.PATIENCE);
+              });
+          dev.awaitOutput("Ctrl-C stops", Terminal.PATIENCE);
+          terminal.use(find("tideline login ([^,]+),", dev.output()));
+          assertThat(
+                  terminal
+                      .attempt(Command.of("tideline store list --timeout 1s", "").getFirst())
+                      .exitCode())
+              .as("a stranger's")
+              .isNotZero();
+        });
+    terminal.instead(
+        "tideline login",
+        command -> {
+          List<String> words = new ArrayList<>(command.words());
+          words.replaceAll(word -> word.replace("closed/", home + "/"));
+          assertThat(terminal.run(new Command(words, ""))).contains("as admin");
+        });
   }
 
   private void balancing() {

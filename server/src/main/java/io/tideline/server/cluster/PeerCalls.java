@@ -31,6 +31,10 @@ public final class PeerCalls {
   public static final Metadata.Key<String> FORWARDED_BY =
       Metadata.Key.of("tideline-forwarded-by", Metadata.ASCII_STRING_MARSHALLER);
 
+  /** Header of all calls of a member: its id. It tells an open node from an application. */
+  public static final Metadata.Key<String> SENDER =
+      Metadata.Key.of("tideline-node", Metadata.ASCII_STRING_MARSHALLER);
+
   /** Header that names the cluster a call is meant for, and tells callers which one answers. */
   public static final Metadata.Key<String> CLUSTER_ID =
       Metadata.Key.of("tideline-cluster-id", Metadata.ASCII_STRING_MARSHALLER);

@@ -69,6 +69,7 @@ final class PeerChannels implements AutoCloseable {
     this.members = members;
     Metadata headers = new Metadata();
     headers.put(PeerCalls.CLUSTER_ID, members.clusterId());
+    headers.put(PeerCalls.SENDER, members.self().nodeId());
     this.bound = MetadataUtils.newAttachHeadersInterceptor(headers);
   }
 

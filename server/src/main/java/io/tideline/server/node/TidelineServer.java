@@ -205,7 +205,8 @@ public final class TidelineServer implements AutoCloseable {
     log.info("memory: {}", memory.describe());
 
     Optional<NodeTls> tls = SecuritySetup.open(config, files).map(it -> opened("certificates", it));
-    PeerTransport transport = new PeerTransport(tls);
+    Closing closing = new Closing(config, files);
+    PeerTransport transport = new PeerTransport(tls, closing.plainNodes());
     NodeMetrics metrics = opened("metrics", new NodeMetrics());
     tls.ifPresent(it -> it.bindTo(metrics));
     metrics.tellVersion(Machine.version());
@@ -218,6 +219,7 @@ public final class TidelineServer implements AutoCloseable {
     DataDirectory directory = opened("data directory", openDirectory(transport));
     ReadyFile ready = new ReadyFile(directory.path());
     ready.delete();
+    opened("watch of open members", closing).noteStart();
     EngineResources resources =
         opened(
             "engine resources",
@@ -231,6 +233,7 @@ public final class TidelineServer implements AutoCloseable {
     resources.setBackgroundReadBytesPerSecond(config.number(ConfigKey.ENGINE_SCRUB_RATE));
     ReplicaHost host = openHost(directory, resources, memory, transport);
     opened("flush before the stop", () -> flush(host, directory));
+    tls.ifPresent(it -> closing.watch(host.catalog(), it));
 
     CallMemory callMemory = new CallMemory(memory.callBytes());
     CallRunner runner =
@@ -508,15 +511,18 @@ public final class TidelineServer implements AutoCloseable {
             .addService(ServerInterceptors.intercept(host.peerService(), new InboundGuard()))
             .addService(ServerInterceptors.intercept(host.snapshotService(), new InboundGuard()))
             .addService(InboundGuard.aroundStock(ProtoReflectionServiceV1.newInstance()));
-    Optional<NodeTls> tls = host.catalog().members().transport().tls();
+    PeerTransport transport = host.catalog().members().transport();
+    Optional<NodeTls> tls = transport.tls();
     if (door.configuredMode() == AccessMode.ACCESS_MODE_OBSERVE) {
-      TlsOrPlainText.use(builder, GrpcTls.server(tls.orElseThrow()));
+      TlsOrPlainText.use(builder, GrpcTls.server(tls.orElseThrow()), transport.plainNodes());
     } else {
       tls.ifPresent(it -> builder.sslContext(GrpcTls.server(it)));
     }
     // Before every call on either port; the last is asked first.
     List<ServerInterceptor> guards =
-        List.of(new AccessGuard(door, runner), new ClusterGuard(host.catalog().members()));
+        List.of(
+            new AccessGuard(door, runner, transport.plainNodes()),
+            new ClusterGuard(host.catalog().members()));
     guards.forEach(builder::intercept);
     CallThreads.use(builder, threads);
     ScheduledThreadPoolExecutor heartbeats =

@@ -30,7 +30,9 @@ interface ChannelSecurity {
       };
 
   static ChannelSecurity of(PeerTransport transport) {
-    return transport.tls().isPresent() ? new TlsChannels(transport.tls().get()) : NONE;
+    return transport.tls().isPresent()
+        ? new TlsChannels(transport.tls().get(), transport.plainNodes())
+        : NONE;
   }
 
   /** For the channels this node opens; before the client starts. */

@@ -8,6 +8,7 @@ import com.alipay.remoting.rpc.RpcClient;
 import com.alipay.remoting.rpc.RpcServer;
 import com.alipay.sofa.jraft.rpc.RpcContext;
 import com.alipay.sofa.jraft.rpc.RpcProcessor;
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -18,6 +19,9 @@ import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.concurrent.Future;
 import io.tideline.server.tls.CertificateIdentity;
 import io.tideline.server.tls.NodeTls;
+import io.tideline.server.tls.PlainNodes;
+import io.tideline.server.tls.PortProbe;
+import io.tideline.server.tls.TlsOrPlainText;
 import java.net.InetSocketAddress;
 import java.security.cert.CertificateException;
 import java.util.List;
@@ -35,6 +39,9 @@ import javax.net.ssl.SSLException;
  *
  * <p>Bolt's own options for TLS read a key store for each connection and check no name. So the
  * handlers are put in front of its codec here.
+ *
+ * <p>While {@link PlainNodes} are taken, a connection gets them only when it is known that the
+ * other end has TLS.
  */
 final class TlsChannels implements ChannelSecurity {
 
@@ -44,12 +51,17 @@ final class TlsChannels implements ChannelSecurity {
   /** Attribute of an accepted connection: the {@link CertificateIdentity.Node} at its other end. */
   private static final String CALLER = "tideline.caller";
 
+  /** In its place for a node that is still open, which may go by any name. */
+  private static final Object STILL_OPEN = new Object();
+
   private static final String CLOSED = "it closed the connection: it stops, or runs without TLS";
 
   private final NodeTls tls;
   private final SSLContext context;
+  private final PlainNodes plainNodes;
 
-  TlsChannels(NodeTls tls) {
+  TlsChannels(NodeTls tls, PlainNodes plainNodes) {
+    this.plainNodes = plainNodes;
     this.tls = tls;
     this.context = tls.nodeContext();
   }
@@ -67,9 +79,19 @@ final class TlsChannels implements ChannelSecurity {
   @Override
   public void requireMember(Connection connection, String nodeId)
       throws RemotingException, InterruptedException {
-    SslHandler handler = connection.getChannel().pipeline().get(SslHandler.class);
+    Channel channel = connection.getChannel();
+    SslHandler handler = channel.pipeline().get(SslHandler.class);
     if (handler == null) {
-      throw new RemotingException(CLOSED);
+      if (plainNodes.areTaken()
+          && PortProbe.isPlain(context, channel.remoteAddress())
+          && plainNodes.admit(channel)) {
+        return;
+      }
+      if (!channel.isActive()) {
+        throw new RemotingException(CLOSED);
+      }
+      handler = newHandler(true);
+      channel.pipeline().addFirst(handler);
     }
     Future<Channel> handshake = handler.handshakeFuture();
     if (!handshake.await(HANDSHAKE_MILLIS)) {
@@ -86,6 +108,20 @@ final class TlsChannels implements ChannelSecurity {
     if (!found.nodeId().equals(nodeId)) {
       throw new RemotingException("its address leads to " + found);
     }
+  }
+
+  private SslHandler newHandler(boolean isClient) {
+    SSLEngine engine = context.createSSLEngine();
+    engine.setUseClientMode(isClient);
+    engine.setNeedClientAuth(true);
+    engine.setEnabledProtocols(new String[] {"TLSv1.3"});
+    SslHandler handler = new SslHandler(engine);
+    handler.setHandshakeTimeoutMillis(HANDSHAKE_MILLIS);
+    return handler;
+  }
+
+  private static void noteCaller(Channel channel, Object caller) {
+    channel.attr(Connection.CONNECTION).get().setAttribute(CALLER, caller);
   }
 
   private static Optional<CertificateIdentity.Node> node(SslHandler handler) {
@@ -124,8 +160,10 @@ final class TlsChannels implements ChannelSecurity {
   }
 
   private boolean isFrom(RpcContext call, String sender) {
-    if (!(call.getConnection().getAttribute(CALLER) instanceof CertificateIdentity.Node caller)) {
-      return false; // Bolt forgets the attributes of a connection that was closed.
+    Object known = call.getConnection().getAttribute(CALLER);
+    if (!(known instanceof CertificateIdentity.Node caller)) {
+      // Bolt forgets the attributes of a connection that was closed.
+      return STILL_OPEN.equals(known) && plainNodes.areTaken();
     }
     String nodeId = caller.nodeId();
     if (sender.startsWith(nodeId) && sender.startsWith(":", nodeId.length())) {
@@ -146,18 +184,40 @@ final class TlsChannels implements ChannelSecurity {
 
     @Override
     public List<ChannelHandler> frontChannelHandlers() {
-      SSLEngine engine = context.createSSLEngine();
-      engine.setUseClientMode(isClient);
-      engine.setNeedClientAuth(true);
-      engine.setEnabledProtocols(new String[] {"TLSv1.3"});
-      SslHandler handler = new SslHandler(engine);
-      handler.setHandshakeTimeoutMillis(HANDSHAKE_MILLIS);
+      if (plainNodes.areTaken()) {
+        return isClient ? List.of() : List.of(new FirstByte());
+      }
+      SslHandler handler = newHandler(isClient);
       return isClient ? List.of(handler) : List.of(handler, new Accepted(handler));
     }
 
     @Override
     public List<ChannelHandler> backChannelHandlers() {
       return List.of();
+    }
+  }
+
+  /** Lets plain text pass while that is taken; all else is for TLS, which may refuse it. */
+  private final class FirstByte extends ChannelInboundHandlerAdapter {
+
+    @Override
+    public void channelRead(ChannelHandlerContext pipeline, Object message) {
+      ByteBuf bytes = (ByteBuf) message;
+      if (!bytes.isReadable()) {
+        bytes.release();
+        return;
+      }
+      if (!TlsOrPlainText.isTls(bytes) && plainNodes.admit(pipeline.channel())) {
+        noteCaller(pipeline.channel(), STILL_OPEN);
+      } else {
+        SslHandler handler = newHandler(false);
+        pipeline
+            .pipeline()
+            .addAfter(pipeline.name(), null, new Accepted(handler))
+            .addAfter(pipeline.name(), null, handler);
+      }
+      pipeline.fireChannelRead(bytes);
+      pipeline.pipeline().remove(this);
     }
   }
 
@@ -175,10 +235,7 @@ final class TlsChannels implements ChannelSecurity {
       if (event instanceof SslHandshakeCompletionEvent handshake) {
         Channel channel = pipeline.channel();
         if (handshake.isSuccess()) {
-          channel
-              .attr(Connection.CONNECTION)
-              .get()
-              .setAttribute(CALLER, node(handler).orElseThrow());
+          noteCaller(channel, node(handler).orElseThrow());
         } else if (handshake.cause() instanceof SSLException error
             // A certificate that was refused is told of already.
             && !(error.getCause() instanceof CertificateException)) {

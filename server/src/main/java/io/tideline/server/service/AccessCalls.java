@@ -54,6 +54,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** AccessService, and what nodes ask each other for it. */
 final class AccessCalls {
@@ -192,24 +193,28 @@ final class AccessCalls {
 
   private Reply check(CheckAccessRequest request, CallContext context)
       throws InterruptedException, InvalidProtocolBufferException {
+    return Reply.of(ofAllNodes(), context);
+  }
+
+  private CheckAccessResponse ofAllNodes()
+      throws InterruptedException, InvalidProtocolBufferException {
     Answers answers = askOthers(NodeAccessServiceGrpc.getShowAccessMethod());
     List<NodeAccess> nodes = new ArrayList<>(List.of(own()));
     for (byte[] answer : answers.replies()) {
       nodes.add(NodeAccess.parseFrom(answer));
     }
     nodes.sort(Comparator.comparing(NodeAccess::getNodeId));
-    return Reply.of(
-        CheckAccessResponse.newBuilder()
-            .addAllNodes(nodes)
-            .addAllSilentNodeIds(answers.silentNodeIds())
-            .build(),
-        context);
+    return CheckAccessResponse.newBuilder()
+        .addAllNodes(nodes)
+        .addAllSilentNodeIds(answers.silentNodeIds())
+        .build();
   }
 
   private NodeAccess own() {
     return NodeAccess.newBuilder()
         .setNodeId(catalog.members().self().nodeId())
         .setMode(door.mode())
+        .setTakesPlainNodes(door.isOpen() || catalog.members().transport().plainNodes().areTaken())
         .addAllOffences(door.offences())
         .build();
   }
@@ -230,8 +235,33 @@ final class AccessCalls {
           .withLimit("security.mode: observe")
           .toException();
     }
+    if (request.getEnforce()) {
+      requireTlsBetweenNodes();
+    }
     var _ = change(AccessChange.newBuilder().setEnforce(request.getEnforce()), context);
     return Reply.of(EnforceAccessResponse.newBuilder().addAllSilentNodeIds(spread()).build());
+  }
+
+  /** A silent node need not be asked: this one takes plain text until all have had certificates. */
+  private void requireTlsBetweenNodes()
+      throws InterruptedException, InvalidProtocolBufferException {
+    String plain =
+        ofAllNodes().getNodesList().stream()
+            .filter(NodeAccess::getTakesPlainNodes)
+            .map(NodeAccess::getNodeId)
+            .collect(Collectors.joining(", "));
+    if (!plain.isEmpty()) {
+      throw Failure.of(
+              ERROR_REASON_FEATURE_NOT_ACTIVE,
+              "some nodes still talk to each other in plain text ("
+                  + plain
+                  + "); nothing was done. Restart each open node with certificates and"
+                  + " security.mode: observe; `tideline access check` shows the modes")
+          .withField("enforce")
+          .withValue(plain)
+          .withLimit("TLS between all nodes")
+          .toException();
+    }
   }
 
   private Reply changed(AccessChange.Builder change, CallContext context) throws Exception {

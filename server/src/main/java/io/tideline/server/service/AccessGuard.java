@@ -5,10 +5,13 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.tideline.proto.v1.Need;
 import io.tideline.server.access.AccessRefusal;
 import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.access.MethodRule;
 import io.tideline.server.access.Permit;
+import io.tideline.server.cluster.PeerCalls;
+import io.tideline.server.tls.PlainNodes;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -23,12 +26,14 @@ public final class AccessGuard implements ServerInterceptor {
 
   private final Doorkeeper door;
   private final CallRunner runner;
+  private final PlainNodes plainNodes;
   private final Map<String, MethodRule> rules = new ConcurrentHashMap<>();
 
   /**
    * @param runner knows whether the node serves yet
    */
-  public AccessGuard(Doorkeeper door, CallRunner runner) {
+  public AccessGuard(Doorkeeper door, CallRunner runner, PlainNodes plainNodes) {
+    this.plainNodes = plainNodes;
     this.door = door;
     this.runner = runner;
   }
@@ -53,11 +58,21 @@ public final class AccessGuard implements ServerInterceptor {
   private Permit admit(ServerCall<?, ?> call, Metadata headers) {
     MethodDescriptor<?, ?> method = call.getMethodDescriptor();
     MethodRule rule = rules.computeIfAbsent(method.getFullMethodName(), name -> ruleOf(method));
+    if (plainNodes.areTaken()
+        && isAsOfANode(rule, headers)
+        && plainNodes.admit(call.getAttributes())) {
+      return Permit.OPEN; // As that node gives to all.
+    }
     if (rule.audience() == MethodRule.Audience.ACCOUNTS) {
       // Until then its accounts are those of the last flush: it would refuse a new token for good.
       runner.requireStarted();
     }
     return door.admit(rule, headers, call.getAttributes());
+  }
+
+  private static boolean isAsOfANode(MethodRule rule, Metadata headers) {
+    return rule.audience() == MethodRule.Audience.NODES
+        || (headers.containsKey(PeerCalls.SENDER) && rule.need() != Need.NEED_SECURE);
   }
 
   private static MethodRule ruleOf(MethodDescriptor<?, ?> method) {

@@ -144,6 +144,11 @@ public final class CertificateFolder {
     return root.resolve(NODES).resolve(nodeId);
   }
 
+  /** What the administrator gives as {@code --certs} in such a folder. */
+  public static Path adminFolder(Path root) {
+    return root.resolve(ACCOUNTS).resolve(ADMIN);
+  }
+
   /** Makes a new key and certificate, as {@link CertificateAuthority#issue}, in place of any. */
   public Issued issue(CertificateIdentity holder, List<String> hosts, Instant now, Duration life)
       throws IOException {

@@ -10,10 +10,11 @@ import javax.net.ssl.SSLContext;
  * gRPC channel to another node begins here.
  *
  * @param tls empty for plain text
+ * @param plainNodes whether a node with TLS still talks to those without
  */
-public record PeerTransport(Optional<NodeTls> tls) {
+public record PeerTransport(Optional<NodeTls> tls, PlainNodes plainNodes) {
 
-  public static final PeerTransport PLAIN = new PeerTransport(Optional.empty());
+  public static final PeerTransport PLAIN = new PeerTransport(Optional.empty(), PlainNodes.NEVER);
 
   /**
    * The name that a node asks for. No public certificate has it, so it is shown the other one's
@@ -45,10 +46,14 @@ public record PeerTransport(Optional<NodeTls> tls) {
 
   private NettyChannelBuilder to(String address, Function<NodeTls, SSLContext> context) {
     NettyChannelBuilder builder = NettyChannelBuilder.forTarget("dns:///" + address);
-    return tls.isEmpty()
-        ? builder.usePlaintext()
-        : builder
-            .sslContext(GrpcTls.client(context.apply(tls.get())))
-            .overrideAuthority(SERVER_NAME);
+    if (tls.isEmpty()) {
+      return builder.usePlaintext();
+    }
+    if (plainNodes.areTaken()) {
+      TlsIfItCan.use(builder, context.apply(tls.get()), plainNodes);
+    } else {
+      builder.sslContext(GrpcTls.client(context.apply(tls.get())));
+    }
+    return builder.overrideAuthority(SERVER_NAME);
   }
 }

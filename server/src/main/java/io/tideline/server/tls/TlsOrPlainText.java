@@ -25,17 +25,24 @@ public final class TlsOrPlainText implements InternalProtocolNegotiator.Protocol
   /** The type of TLS's first record. HTTP/2 begins with a letter. */
   private static final byte HANDSHAKE = 22;
 
+  private final PlainNodes plainNodes;
   private final InternalProtocolNegotiator.ProtocolNegotiator tls;
   private final InternalProtocolNegotiator.ProtocolNegotiator plainText =
       InternalProtocolNegotiators.serverPlaintext();
 
-  private TlsOrPlainText(SslContext context) {
+  private TlsOrPlainText(SslContext context, PlainNodes plainNodes) {
+    this.plainNodes = plainNodes;
     this.tls = InternalProtocolNegotiators.serverTls(context);
   }
 
   /** In place of {@link NettyServerBuilder#sslContext}. */
-  public static void use(NettyServerBuilder server, SslContext context) {
-    server.protocolNegotiator(new TlsOrPlainText(context));
+  public static void use(NettyServerBuilder server, SslContext context, PlainNodes plainNodes) {
+    server.protocolNegotiator(new TlsOrPlainText(context, plainNodes));
+  }
+
+  /** Whether the first bytes of a connection, at least one, are those of TLS. */
+  public static boolean isTls(ByteBuf first) {
+    return first.getByte(first.readerIndex()) == HANDSHAKE;
   }
 
   @Override
@@ -80,7 +87,10 @@ public final class TlsOrPlainText implements InternalProtocolNegotiator.Protocol
         bytes.release();
         return;
       }
-      boolean isTls = bytes.getByte(bytes.readerIndex()) == HANDSHAKE;
+      boolean isTls = isTls(bytes);
+      if (!isTls) {
+        plainNodes.accepted(context.channel());
+      }
       context.pipeline().addAfter(context.name(), null, (isTls ? tls : plainText).newHandler(grpc));
       context.fireUserEventTriggered(Objects.requireNonNull(begin));
       context.fireChannelRead(bytes);

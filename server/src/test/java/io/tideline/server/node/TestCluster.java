@@ -170,6 +170,11 @@ public final class TestCluster implements AutoCloseable {
         new RealFileSystem());
   }
 
+  /** Changes what a node is started with from now on. */
+  public void configure(int i, String... settings) throws Exception {
+    configs.set(i, configs.get(i).with(settings));
+  }
+
   /** Stops nodes in order, one after the other. */
   public void stop(int... which) {
     for (int i : which) {

@@ -18,6 +18,7 @@ import com.google.protobuf.Message;
 import io.tideline.proto.v1.ListNodesRequest;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.tls.NodeTls;
+import io.tideline.server.tls.PlainNodes;
 import io.tideline.server.tls.TestCertificates;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,7 +50,7 @@ final class TlsChannelsTest {
                 InstantSource.system());
         NodeTls second = certificates.tls("n2")) {
       String address = node.server().info().address().raftAddress();
-      TlsChannels security = new TlsChannels(second);
+      TlsChannels security = new TlsChannels(second, PlainNodes.NEVER);
       try (PeerLinks links = new PeerLinks(id -> Optional.of(address), security)) {
         SharedClient client = new SharedClient();
         client.use(links);

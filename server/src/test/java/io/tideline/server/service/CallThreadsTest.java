@@ -17,6 +17,7 @@ import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.metrics.RpcMetrics;
 import io.tideline.server.service.Marshallers.Reply;
+import io.tideline.server.tls.PlainNodes;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -103,7 +104,7 @@ final class CallThreadsTest {
             .maxConcurrentCallsPerConnection(CALLS)
             .flowControlWindow(REQUEST_BYTES)
             .addStreamTracerFactory(budget)
-            .intercept(new AccessGuard(Doorkeeper.open(), runner))
+            .intercept(new AccessGuard(Doorkeeper.open(), runner, PlainNodes.NEVER))
             .addService(
                 new ServiceTable(TimelineServiceGrpc.getServiceDescriptor(), runner, true)
                     .on(

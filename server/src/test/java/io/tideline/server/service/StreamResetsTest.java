@@ -19,6 +19,7 @@ import io.tideline.server.metrics.RpcMetrics;
 import io.tideline.server.service.CallRunner.OpenStream;
 import io.tideline.server.service.CallRunner.Outbound;
 import io.tideline.server.service.Marshallers.Reply;
+import io.tideline.server.tls.PlainNodes;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -66,7 +67,7 @@ final class StreamResetsTest {
     Server server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .addStreamTracerFactory(new InboundBudget(64 << 20))
-            .intercept(new AccessGuard(Doorkeeper.open(), runner))
+            .intercept(new AccessGuard(Doorkeeper.open(), runner, PlainNodes.NEVER))
             .addService(
                 new ServiceTable(TimelineServiceGrpc.getServiceDescriptor(), runner, true)
                     .onStream(

@@ -16,6 +16,7 @@ import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.metrics.RpcMetrics;
 import io.tideline.server.service.Marshallers.Reply;
+import io.tideline.server.tls.PlainNodes;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -50,7 +51,7 @@ final class WithheldRequestsTest {
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .addStreamTracerFactory(budget)
-            .intercept(new AccessGuard(Doorkeeper.open(), runner))
+            .intercept(new AccessGuard(Doorkeeper.open(), runner, PlainNodes.NEVER))
             .addService(
                 new ServiceTable(TimelineServiceGrpc.getServiceDescriptor(), runner, true)
                     .on(append, (request, context) -> Reply.of(AppendResponse.getDefaultInstance()))

@@ -101,8 +101,8 @@ public final class AccessCommands {
       description = "List the callers that would be refused if rights were enforced.",
       footer = {
         "",
-        "Each node counts since its start. The exit code is 1 if there are any, or a node does not answer.",
-        "With --output json: an object per line of the table.",
+        "Each node counts since its start. The exit code is 1 if there are any, if a node does not answer,",
+        "or while a node is still open. With --output json: an object per line of the table.",
         "",
         "Examples:",
         "  tideline access check",
@@ -147,7 +147,16 @@ public final class AccessCommands {
             if (!report.silentNodeIds().isEmpty()) {
               output.warn("No answer from " + String.join(", ", report.silentNodeIds()) + ".");
             }
-            return ExitCode.okIf(offences.isEmpty() && report.silentNodeIds().isEmpty());
+            if (!report.plainNodeIds().isEmpty()) {
+              output.warn(
+                  "Plain text between nodes is still taken by "
+                      + String.join(", ", report.plainNodeIds())
+                      + ". Restart each open node with certificates and security.mode: observe.");
+            }
+            return ExitCode.okIf(
+                offences.isEmpty()
+                    && report.silentNodeIds().isEmpty()
+                    && report.plainNodeIds().isEmpty());
           });
     }
   }
@@ -159,6 +168,7 @@ public final class AccessCommands {
       footer = {
         "",
         "Does nothing while 'access check' lists callers, unless --force is given. 'access observe' undoes it.",
+        "Not even --force helps while a node is still open.",
         "",
         "Examples:",
         "  tideline access enforce",

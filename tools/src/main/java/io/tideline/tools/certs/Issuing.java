@@ -97,6 +97,23 @@ public final class Issuing {
         });
   }
 
+  /** For a cluster on this machine: makes its certificates if the folder has none. */
+  public static void forLoopback(List<String> nodeIds, Path directory, ToolContext context) {
+    if (!Files.exists(directory.resolve(CertifiedKey.CA_FILE))) {
+      Map<String, List<String>> nodes = new LinkedHashMap<>();
+      nodeIds.forEach(nodeId -> nodes.put(nodeId, List.of()));
+      var _ =
+          told(
+              () ->
+                  create(
+                      directory,
+                      Optional.empty(),
+                      nodes,
+                      context.wallClock().instant(),
+                      CertificateAuthority.CERTIFICATE_LIFE));
+    }
+  }
+
   /**
    * Makes a CA, and certificates for nodes and, last, the administrator. Nothing is written if a
    * name is wrong.

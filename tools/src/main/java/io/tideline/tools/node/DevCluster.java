@@ -2,6 +2,8 @@ package io.tideline.tools.node;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.server.tls.CertificateFolder;
+import io.tideline.tools.certs.Issuing;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.FileTrees;
 import io.tideline.tools.cli.Json;
@@ -18,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 
 /** {@code tideline dev --nodes 3}: several nodes for development, each a process of its own. */
 final class DevCluster {
@@ -31,6 +34,7 @@ final class DevCluster {
   private final Output output;
   private final Path directory;
   private final boolean ephemeral;
+  private final boolean secure;
   private final LocalCluster cluster;
 
   DevCluster(
@@ -39,6 +43,7 @@ final class DevCluster {
       String mainClass,
       Path directory,
       boolean ephemeral,
+      boolean secure,
       int nodes,
       List<String> settings)
       throws IOException {
@@ -46,6 +51,12 @@ final class DevCluster {
     this.output = output;
     this.directory = directory.toAbsolutePath();
     this.ephemeral = ephemeral;
+    this.secure = secure;
+    Path certificates = DevDirectory.certificates(this.directory);
+    if (secure) {
+      Issuing.forLoopback(
+          IntStream.range(0, nodes).mapToObj(LocalCluster::nodeId).toList(), certificates, context);
+    }
     this.cluster =
         new LocalCluster(
             launch(mainClass, nodes),
@@ -54,6 +65,9 @@ final class DevCluster {
             NodePorts.kept(DevDirectory.portsFile(directory), nodes),
             settings,
             context.nanoClock());
+    if (secure) {
+      cluster.useCertificates(certificates);
+    }
   }
 
   /** Nodes that share processors start a third sooner if their JVMs do little beside them. */
@@ -136,6 +150,12 @@ final class DevCluster {
     String second = " --endpoint " + cluster.endpoint(1);
     text.append("\nIn another terminal:\n");
     PathHint.lines().forEach(line -> text.append(line).append('\n'));
+    if (secure) {
+      Path admin = CertificateFolder.adminFolder(DevDirectory.certificates(directory));
+      json.put("certs", admin.toString());
+      text.append(
+          "  tideline login " + String.join(",", cluster.endpoints()) + " --certs " + admin + "\n");
+    }
     text.append("  tideline store create inbox --id user:string --ttl 14d" + first + "\n")
         .append("  tideline timeline append inbox ana --field text=hello" + first + "\n")
         .append("  tideline timeline scan inbox ana" + second + "\n")

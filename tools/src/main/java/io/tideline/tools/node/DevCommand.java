@@ -5,6 +5,8 @@ import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.StartException;
 import io.tideline.server.node.TidelineServer;
+import io.tideline.server.tls.CertificateFolder;
+import io.tideline.tools.certs.Issuing;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.FileTrees;
 import io.tideline.tools.cli.OutputOptions;
@@ -36,11 +38,13 @@ import picocli.CommandLine.Spec;
       "The same node as 'tideline server', with defaults for a laptop: quiet, on localhost only, data",
       "in ./tideline-data. With --nodes 3 or 5 each node is a process of its own, with 512 MiB of heap,",
       "data in DIR/node-N/data, on ports 7420, 7430, ... or free ones. Ctrl-C stops it.",
+      "With --secure the certificates are in DIR/certs.",
       "",
       "Examples:",
       "  tideline dev",
       "  tideline dev --ephemeral",
       "  tideline dev --nodes 3 --ephemeral",
+      "  tideline dev --nodes 3 --secure",
       "  tideline dev --data /tmp/t1 --set grpc.port=7430 --set raft.port=0 --set http.port=0",
     })
 public final class DevCommand implements Callable<Integer> {
@@ -67,6 +71,11 @@ public final class DevCommand implements Callable<Integer> {
       names = "--ephemeral",
       description = "Use a temporary directory that is removed when the node stops.")
   private boolean ephemeral;
+
+  @Option(
+      names = "--secure",
+      description = "Make certificates, and serve only by TLS and only callers with rights.")
+  private boolean secure;
 
   @Option(
       names = "--set",
@@ -96,20 +105,24 @@ public final class DevCommand implements Callable<Integer> {
             ? Files.createTempDirectory("tideline-dev-")
             : data == null ? DevDirectory.DEFAULT : data;
     DevDirectory.requireFor(nodes, directory);
+    DevDirectory.requireSecure(secure, directory);
     if (nodes != 1) {
-
       new DevCluster(
               context,
               outputOptions.output(context),
               mainClass,
               directory,
               ephemeral,
+              secure,
               nodes,
               settings)
           .run();
       return ExitCode.OK;
     }
     NodeConfig config = ServerCommand.configuration(context, null, directory, settings);
+    if (secure) {
+      config = closed(directory, config.text(ConfigKey.NODE_ID));
+    }
     TidelineServer server = start(config);
     Thread onSignal = new Thread(() -> stop(server, directory), "tideline-dev-stop");
     Runtime.getRuntime().addShutdownHook(onSignal);
@@ -120,6 +133,15 @@ public final class DevCommand implements Callable<Integer> {
         "the node stopped: " + fatal.getMessage(),
         "'tideline doctor --data " + directory + "' looks for causes.",
         fatal);
+  }
+
+  /** A node begins only in an empty directory, so its data is beside the certificates. */
+  private NodeConfig closed(Path directory, String nodeId) {
+    Path certificates = DevDirectory.certificates(directory);
+    Issuing.forLoopback(List.of(nodeId), certificates, context);
+    List<String> all = new ArrayList<>(settings);
+    all.addFirst("tls.directory=" + CertificateFolder.nodeFolder(certificates, nodeId));
+    return ServerCommand.configuration(context, null, DevDirectory.secureData(directory), all);
   }
 
   private static TidelineServer start(NodeConfig config) throws IOException, InterruptedException {
@@ -148,11 +170,15 @@ public final class DevCommand implements Callable<Integer> {
   private void greet(String endpoint, Path directory) {
     PrintWriter out = context.out();
     boolean isDefault = endpoint.endsWith(":7420") && !Logins.of(context.environment()).hasAny();
-    String option = isDefault ? "" : " --endpoint " + endpoint;
+    String option = isDefault || secure ? "" : " --endpoint " + endpoint;
     out.println("Tideline serves on " + endpoint + "; data in " + directory.toAbsolutePath() + ".");
     out.println();
     out.println("In another terminal:");
     PathHint.lines().forEach(out::println);
+    if (secure) {
+      Path admin = CertificateFolder.adminFolder(DevDirectory.certificates(directory));
+      out.println("  tideline login " + endpoint + " --certs " + admin.toAbsolutePath());
+    }
     out.println("  tideline store create inbox --id user:string --ttl 14d" + option);
     out.println("  tideline timeline append inbox ana --field text=hello" + option);
     out.println("  tideline timeline scan inbox ana" + option);

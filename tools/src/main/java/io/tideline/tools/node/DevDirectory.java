@@ -20,12 +20,34 @@ public final class DevDirectory {
     return directory.resolve("ports");
   }
 
+  /** The certificates of nodes that run with {@code --secure}. */
+  static Path certificates(Path directory) {
+    return directory.resolve("certs");
+  }
+
+  /** The data of a single node that runs with {@code --secure}. */
+  static Path secureData(Path directory) {
+    return directory.resolve("data");
+  }
+
+  /** Closed data is not opened by a forgotten option, and open data has another cluster's id. */
+  static void requireSecure(boolean isSecure, Path directory) throws IOException {
+    if (nodesOf(directory) != 0 && Files.exists(certificates(directory)) != isSecure) {
+      String how = isSecure ? "without" : "with";
+      throw new ToolException(
+          ExitCode.CONFIG,
+          "%s has the data of a run %s --secure".formatted(directory, how),
+          "Go on %s it. Or begin empty, with --ephemeral or another --data.".formatted(how));
+    }
+  }
+
   /** How many nodes have run on a directory; 0 if none has. */
   public static int nodesOf(Path directory) throws IOException {
     if (Files.exists(portsFile(directory))) {
       return Files.readAllLines(portsFile(directory)).size();
     }
-    return Files.exists(directory.resolve(ReplicaHost.LOG_DIRECTORY)) ? 1 : 0;
+    Path data = Files.exists(certificates(directory)) ? secureData(directory) : directory;
+    return Files.exists(data.resolve(ReplicaHost.LOG_DIRECTORY)) ? 1 : 0;
   }
 
   /** Other nodes would begin empty beside the data, as if all stores were gone. */

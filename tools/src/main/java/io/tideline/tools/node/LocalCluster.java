@@ -1,6 +1,9 @@
 package io.tideline.tools.node;
 
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineClientBuilder;
+import io.tideline.client.TlsOptions;
+import io.tideline.server.tls.CertificateFolder;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
@@ -63,6 +66,9 @@ public final class LocalCluster implements AutoCloseable {
   /** Whether each node is to join the others if it has no data. */
   private final boolean[] joins;
 
+  /** The folder of {@code tideline certs}; null for open nodes. */
+  private @Nullable Path certificates;
+
   /**
    * @param ports one triple per node; must stay the same over the life of the directory
    * @param settings of every node, each "key=value", beside identity, members and ports
@@ -89,6 +95,22 @@ public final class LocalCluster implements AutoCloseable {
     }
   }
 
+  /**
+   * Has nodes that start from now on use TLS, and clients call as the administrator.
+   *
+   * @param folder of {@code tideline certs}, with those of all nodes
+   */
+  public void useCertificates(Path folder) {
+    certificates = folder;
+  }
+
+  private TidelineClientBuilder client() {
+    TidelineClientBuilder client = TidelineClient.builder();
+    return certificates == null
+        ? client
+        : client.tls(TlsOptions.folder(CertificateFolder.adminFolder(certificates)));
+  }
+
   public int size() {
     return processes.length;
   }
@@ -100,10 +122,7 @@ public final class LocalCluster implements AutoCloseable {
 
   /** A client of all nodes; the caller closes it. */
   public TidelineClient connect(Duration deadline) {
-    return TidelineClient.builder()
-        .addresses(endpoints().toArray(String[]::new))
-        .deadline(deadline)
-        .build();
+    return client().addresses(endpoints().toArray(String[]::new)).deadline(deadline).build();
   }
 
   /** Where a node takes calls. */
@@ -159,6 +178,9 @@ public final class LocalCluster implements AutoCloseable {
               + endpoints().stream()
                   .filter(other -> !other.equals(endpoint(node)))
                   .collect(Collectors.joining(",")));
+    }
+    if (certificates != null) {
+      all.add("tls.directory=" + CertificateFolder.nodeFolder(certificates, nodeId(node)));
     }
     all.addAll(settings);
     for (String setting : all) {
@@ -236,7 +258,8 @@ public final class LocalCluster implements AutoCloseable {
    */
   public Duration awaitServing(int node) throws IOException {
     NodeProcess process = running(node);
-    if (!process.awaitAnswer(endpoint(node), () -> sinceStart(node).compareTo(READY_MAX) > 0)) {
+    if (!process.awaitAnswer(
+        client(), endpoint(node), () -> sinceStart(node).compareTo(READY_MAX) > 0)) {
       throw notReady(node, process);
     }
     return sinceStart(node);

@@ -1,6 +1,7 @@
 package io.tideline.tools.node;
 
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineClientBuilder;
 import io.tideline.client.TidelineException;
 import io.tideline.tools.data.Reachability;
 import java.io.IOException;
@@ -74,6 +75,11 @@ public final class NodeProcess implements AutoCloseable {
    * @param endpoint where it takes calls
    */
   public boolean awaitAnswer(String endpoint, BooleanSupplier isTooLate) {
+    return awaitAnswer(TidelineClient.builder(), endpoint, isTooLate);
+  }
+
+  /** The same, asking with the credentials of a client. */
+  boolean awaitAnswer(TidelineClientBuilder client, String endpoint, BooleanSupplier isTooLate) {
     // A client that was refused comes back only after up to a second.
     while (Reachability.whyAbsent(endpoint).isPresent()) {
       if (!isAlive() || isTooLate.getAsBoolean()) {
@@ -81,8 +87,7 @@ public final class NodeProcess implements AutoCloseable {
       }
       LockSupport.parkNanos(PORT_LOOK.toNanos());
     }
-    try (TidelineClient probe =
-        TidelineClient.builder().addresses(endpoint).deadline(PROBE).build()) {
+    try (TidelineClient probe = client.addresses(endpoint).deadline(PROBE).build()) {
       while (!answers(probe)) {
         if (!isAlive() || isTooLate.getAsBoolean()) {
           return false;

@@ -11,6 +11,8 @@
   </appender>
   <!-- Bolt, the transport of JRaft, warns of every port it opens and closes. -->
   <logger name="com.alipay" level="${tideline.commands.log.level:-ERROR}"/>
+  <!-- Netty warns on a machine without a network card, though it needs none. -->
+  <logger name="io.grpc.netty.shaded.io.netty.util.internal.MacAddressUtil" level="OFF"/>
   <root level="${tideline.commands.log.level:-WARN}">
     <appender-ref ref="stderr"/>
   </root>

@@ -8,13 +8,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.platform.engine.DiscoverySelector;
+import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.launcher.LauncherDiscoveryRequest;
 import org.junit.platform.launcher.TagFilter;
+import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
-import org.junit.platform.launcher.listeners.TestExecutionSummary;
 
 /** Runs test classes in a JVM of their own, with system properties of their own. */
 public final class ChildTests {
@@ -73,21 +74,26 @@ public final class ChildTests {
     }
   }
 
-  /** The child: runs the tests named by the arguments, leaving out the slow ones. */
+  /** The child: runs the tests named by the arguments, but the slow ones, until one fails. */
   public static void main(String[] tests) {
     LauncherDiscoveryRequest request =
         LauncherDiscoveryRequestBuilder.request()
             .selectors(Arrays.stream(tests).map(ChildTests::selector).toList())
             .filters(TagFilter.excludeTags("slow"))
             .build();
-    SummaryGeneratingListener listener = new SummaryGeneratingListener();
+    SummaryGeneratingListener listener =
+        new SummaryGeneratingListener() {
+          @Override
+          public void executionFinished(TestIdentifier test, TestExecutionResult result) {
+            super.executionFinished(test, result);
+            if (getSummary().getTotalFailureCount() > 0) {
+              getSummary().printFailuresTo(new PrintWriter(System.out, true), 20);
+              System.exit(EXIT_FAILED);
+            }
+          }
+        };
     LauncherFactory.create().execute(request, listener);
-    TestExecutionSummary summary = listener.getSummary();
-    summary.printFailuresTo(new PrintWriter(System.out, true), 20);
-    if (summary.getTestsStartedCount() == 0) {
-      System.exit(EXIT_NOTHING_RUN);
-    }
-    System.exit(summary.getTotalFailureCount() == 0 ? EXIT_PASSED : EXIT_FAILED);
+    System.exit(listener.getSummary().getTestsStartedCount() == 0 ? EXIT_NOTHING_RUN : EXIT_PASSED);
   }
 
   private static DiscoverySelector selector(String test) {

@@ -175,7 +175,7 @@ final class Api {
   }
 
   /** As {@link #call} for the metrics, on this thread. */
-  void scrape(Exchange exchange, Supplier<String> page) {
+  void scrape(Exchange exchange, Supplier<String> page, Untaken pages) {
     if (!scrapes.tryAcquire()) {
       throw Failure.of(
               ERROR_REASON_IN_FLIGHT_BYTES,
@@ -185,7 +185,7 @@ final class Api {
           .toException();
     }
     try {
-      serve(scrape, exchange, new MetricsDialect(exchange, page), memory.new Share());
+      serve(scrape, exchange, new MetricsDialect(exchange, page, pages), memory.new Share());
     } finally {
       scrapes.release();
     }

@@ -1,5 +1,6 @@
 package io.tideline.server.http;
 
+import java.io.ByteArrayOutputStream;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.Any;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -28,8 +29,9 @@ final class ConnectErrors {
     HttpFields.Mutable headers = exchange.respond(httpStatus(status.getCode()), CONTENT_TYPE);
     Headers.tell(trailers, Headers.TRAILER_PREFIX, headers::add);
     addHints(status, trailers, headers);
-    Json.write(json(status, trailers), exchange.out());
-    exchange.finish();
+    ByteArrayOutputStream body = new ByteArrayOutputStream();
+    Json.write(json(status, trailers), body);
+    exchange.refuse(body.toByteArray());
   }
 
   /** What HTTP has headers of its own for. */

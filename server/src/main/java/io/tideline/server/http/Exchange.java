@@ -1,5 +1,6 @@
 package io.tideline.server.http;
 
+import java.util.concurrent.ExecutionException;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MALFORMED_REQUEST;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One request and its response, for a thread that may block. A caller who neither sends nor takes
- * anything ends each wait after {@link HttpPort#IDLE_MILLIS}.
+ * anything ends each wait after {@link HttpPort#IDLE_MILLIS}, and has no longer than that for a whole reply or message.
  *
  * <p>Threading: one thread.
  */
@@ -52,13 +53,28 @@ final class Exchange {
   private final Request request;
   private final Response response;
   private final Callback done;
+  private final Untaken refusals;
+  private final Deadline.Ticker ticker;
+
+  /** Hands the exchange back to Jetty. */
+  private Runnable ending;
+
+  /** When the caller must have taken all up to the next flush; null until some of it is sent. */
+  private @Nullable Deadline takenDue;
 
   /** What is written but not sent; dropped at each flush, for most tails are idle. */
   private byte[] unsent = NOTHING;
 
   private int unsentSize;
 
-  Exchange(Request request, Response response, Callback done) {
+  Exchange(Request request, Response response, Callback done, Untaken refusals) {
+    this(request, response, done, refusals, Deadline.getSystemTicker());
+  }
+
+  Exchange(Request request, Response response, Callback done, Untaken refusals, Deadline.Ticker ticker) {
+    this.refusals = refusals;
+    this.ticker = ticker;
+    this.ending = done::succeeded;
     this.done = done;
     this.request = request;
     this.response = response;
@@ -210,6 +226,7 @@ final class Exchange {
   void flush() throws IOException {
     send(false);
     unsent = NOTHING;
+    takenDue = null;
   }
 
   /** Ends the response. */
@@ -217,9 +234,19 @@ final class Exchange {
     send(true);
   }
 
-  /** Hands the exchange back to Jetty, after {@link #finish}. */
+  /** Ends the response with a short body, as {@link #finishLater}: strangers can have these. */
+  void refuse(byte[] body) {
+    finishLater(body, refusals);
+  }
+
+  /** In place of writing and {@link #finish}: the body leaves when the call holds nothing more. */
+  void finishLater(byte[] body, Untaken among) {
+    ending = () -> among.send(body, response, done);
+  }
+
+  /** Hands the exchange back to Jetty, after the response was ended. */
   void succeeded() {
-    done.succeeded();
+    ending.run();
   }
 
   /** Hands it back without a whole response: the caller's stream is cut, and nothing is logged. */
@@ -228,10 +255,19 @@ final class Exchange {
   }
 
   private void send(boolean last) throws IOException {
+    if (takenDue == null) {
+      takenDue = Deadline.after(HttpPort.IDLE_MILLIS, TimeUnit.MILLISECONDS, ticker);
+    }
+    Callback.Completable taken = new Callback.Completable();
     try {
-      Content.Sink.write(response, last, ByteBuffer.wrap(unsent, 0, unsentSize));
-    } catch (IOException | RuntimeException e) {
-      // Jetty throws what has ended the stream, of whatever type, and the same object each time.
+      response.write(last, ByteBuffer.wrap(unsent, 0, unsentSize), taken);
+      taken.get(takenDue.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("the node stops", e);
+    } catch (TimeoutException e) {
+      throw new IOException("the caller takes too little", e);
+    } catch (ExecutionException | RuntimeException e) {
       throw new IOException("the caller has gone", e);
     }
     unsentSize = 0;

@@ -31,20 +31,21 @@ import org.jspecify.annotations.Nullable;
  * Decides what a request is for, and refuses those that are for nothing. Every refusal is an error
  * of the Connect protocol with an {@code ErrorDetail}.
  *
- * <p>Threading: Jetty's few threads. Only scrapes wait on them.
+ * <p>Threading: Jetty's few threads. None waits for a caller.
  */
 final class FrontDoor extends Handler.Abstract {
 
   /** Most starts take less; the next call may go to another node anyway. */
   private static final long START_RETRY_MILLIS = 1_000;
 
-  /**
-   * Short answers that wait for callers who take nothing, as HTTP/2 lets them: some KiB each. All
-   * others leave at once.
-   */
-  private static final int UNTAKEN_MAX = 256;
+  /** Refusals and other short answers that wait for their callers: some KiB each. */
+  static final int UNTAKEN_MAX = 256;
 
-  private final Semaphore untaken = new Semaphore(UNTAKEN_MAX);
+  /** The same for pages of metrics, which may have some hundred KiB. */
+  private static final int UNTAKEN_PAGES_MAX = 2 * Api.SCRAPES_MAX;
+
+  private final Untaken untaken = new Untaken(UNTAKEN_MAX);
+  private final Untaken untakenPages = new Untaken(UNTAKEN_PAGES_MAX);
   private final Origins origins;
   private final Supplier<@Nullable Api> served;
   private final Supplier<String> metrics;
@@ -111,13 +112,30 @@ final class FrontDoor extends Handler.Abstract {
     } else if (!List.of("GET", "HEAD").contains(request.getMethod())) {
       refuseMethod("GET, HEAD", request, response, done);
     } else if (path.equals("/metrics")) {
-      api().scrape(new Exchange(request, response, done), metrics);
+      requireOwnHost(request);
+      api().scrape(new Exchange(request, response, done, untaken), metrics, untakenPages);
     } else if (path.equals("/health/live")) {
       say(HttpStatus.OK_200, "live\n", response, done);
     } else if (ready.getAsBoolean()) {
       say(HttpStatus.OK_200, "ready\n", response, done);
     } else {
       say(HttpStatus.SERVICE_UNAVAILABLE_503, "not ready\n", response, done);
+    }
+  }
+
+  /** A page's GET of its own site names no origin. With TLS, the browser checks the name. */
+  private void requireOwnHost(Request request) {
+    String host = request.getHttpURI().getHost();
+    boolean isTls = request.getConnectionMetaData().getConnection().getEndPoint().isSecure();
+    if (host != null && !isTls && !origins.allowsHost(host)) {
+      throw Failure.of(
+              ERROR_REASON_PERMISSION_DENIED,
+              "this node is on loopback, and "
+                  + shown(host)
+                  + " is no name of that; call it as localhost, or add that site to http.origins")
+          .withField("Host")
+          .withValue(host)
+          .toException();
     }
   }
 
@@ -142,7 +160,7 @@ final class FrontDoor extends Handler.Abstract {
       refuseMethod("POST", request, response, done);
       return;
     }
-    Exchange exchange = new Exchange(request, response, done);
+    Exchange exchange = new Exchange(request, response, done, untaken);
     Dialect dialect = Api.dialect(method, exchange);
     if (dialect == null) {
       refuse(
@@ -201,22 +219,13 @@ final class FrontDoor extends Handler.Abstract {
     response.setStatus(status);
     response.getHeaders().put("Content-Type", ConnectErrors.CONTENT_TYPE);
     ConnectErrors.addHints(end.status(), end.trailers(), response.getHeaders());
-    write(body.toByteArray(), response, done);
+    untaken.send(body.toByteArray(), response, done);
   }
 
   private void say(int status, String text, Response response, Callback done) {
     response.setStatus(status);
     response.getHeaders().put("Content-Type", "text/plain; charset=utf-8");
-    write(text.getBytes(StandardCharsets.UTF_8), response, done);
-  }
-
-  /** Does not wait for the caller. While too many others take nothing, he gets the status alone. */
-  private void write(byte[] body, Response response, Callback done) {
-    if (untaken.tryAcquire()) {
-      response.write(true, ByteBuffer.wrap(body), Callback.from(untaken::release, done));
-    } else {
-      done.succeeded();
-    }
+    untaken.send(text.getBytes(StandardCharsets.UTF_8), response, done);
   }
 
   private static String shown(String text) {

@@ -16,8 +16,10 @@ final class MetricsDialect implements Dialect {
 
   private final Exchange exchange;
   private final Supplier<String> page;
+  private final Untaken pages;
 
-  MetricsDialect(Exchange exchange, Supplier<String> page) {
+  MetricsDialect(Exchange exchange, Supplier<String> page, Untaken pages) {
+    this.pages = pages;
     this.exchange = exchange;
     this.page = page;
   }
@@ -54,7 +56,6 @@ final class MetricsDialect implements Dialect {
     }
     byte[] text = page.get().getBytes(UTF_8);
     exchange.respond(200, CONTENT_TYPE).put("Content-Length", text.length);
-    exchange.out().write(text);
-    exchange.finish();
+    exchange.finishLater(text, pages);
   }
 }

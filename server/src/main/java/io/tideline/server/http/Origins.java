@@ -1,5 +1,8 @@
 package io.tideline.server.http;
 
+import java.util.Locale;
+import java.net.InetSocketAddress;
+import com.google.common.net.InetAddresses;
 import java.util.List;
 import java.util.Set;
 import org.eclipse.jetty.http.HttpFields;
@@ -27,12 +30,32 @@ final class Origins {
 
   private final Set<String> allowed;
 
-  Origins(List<String> allowed) {
+  private final InetSocketAddress own;
+
+  /**
+   * @param own where the port listens
+   */
+  Origins(List<String> allowed, InetSocketAddress own) {
+    this.own = own;
     this.allowed = Set.copyOf(allowed);
   }
 
   boolean allows(String origin) {
     return allowed.contains(ANY) || allowed.contains(origin);
+  }
+
+  /**
+   * Whether the node may be called by a host name. On loopback not by one that a stranger's DNS may
+   * point there; on a network nobody knows its names.
+   */
+  boolean allowsHost(String host) {
+    String name = host.toLowerCase(Locale.ROOT);
+    return !own.getAddress().isLoopbackAddress()
+        || InetAddresses.isUriInetAddress(name)
+        || name.equals("localhost")
+        || name.equalsIgnoreCase(own.getHostString())
+        || allowed.contains(ANY)
+        || allowed.stream().anyMatch(site -> (site + ":").contains("://" + name + ":"));
   }
 
   /** Lets a page read the response. Never with cookies or the browser's certificates. */

@@ -75,21 +75,29 @@ final class StreamDialect implements Dialect {
 
   @Override
   public void reply(byte[] wire) throws IOException {
-    prefix(MESSAGE, codec.size(method.getOutputType(), wire));
+    int size = codec.size(method.getOutputType(), wire);
+    exchange.out().write(ByteBuffer.allocate(PREFIX_BYTES).put(MESSAGE).putInt(size).array());
     codec.write(method.getOutputType(), wire, exchange.out());
     exchange.flush();
   }
 
   @Override
   public void end(Status status, Metadata trailers) throws IOException {
-    if (!begun) {
-      exchange.respond(200, codec.streamType());
-    }
     ByteArrayOutputStream last = new ByteArrayOutputStream();
     Json.write(json -> writeEnd(status, trailers, json), last);
-    prefix(END_OF_STREAM, last.size());
-    last.writeTo(exchange.out());
-    exchange.finish();
+    byte[] framed =
+        ByteBuffer.allocate(PREFIX_BYTES + last.size())
+            .put(END_OF_STREAM)
+            .putInt(last.size())
+            .put(last.toByteArray())
+            .array();
+    if (begun) {
+      exchange.out().write(framed);
+      exchange.finish();
+    } else {
+      exchange.respond(200, codec.streamType());
+      exchange.refuse(framed);
+    }
   }
 
   private static void writeEnd(Status status, Metadata trailers, JsonGenerator json)
@@ -110,9 +118,5 @@ final class StreamDialect implements Dialect {
       json.writeEndObject();
     }
     json.writeEndObject();
-  }
-
-  private void prefix(byte flags, int length) throws IOException {
-    exchange.out().write(ByteBuffer.allocate(PREFIX_BYTES).put(flags).putInt(length).array());
   }
 }

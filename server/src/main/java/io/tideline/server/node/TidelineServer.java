@@ -1,5 +1,7 @@
 package io.tideline.server.node;
 
+import io.tideline.server.service.SenderGuard;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Server;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
@@ -238,7 +240,7 @@ public final class TidelineServer implements AutoCloseable {
     CallMemory callMemory = new CallMemory(memory.callBytes());
     CallRunner runner =
         new CallRunner(
-            callMemory, metrics.rpc(), config.number(ConfigKey.GRPC_WAIT), memory.networkBytes());
+            callMemory, metrics.rpc(), config.number(ConfigKey.GRPC_WAIT), memory.networkBytes(), config.count(ConfigKey.GRPC_CALLS_PER_CONNECTION));
     runner.refuseUntilStarted();
     Doorkeeper door =
         AccessSetup.doorkeeper(
@@ -493,6 +495,9 @@ public final class TidelineServer implements AutoCloseable {
       throws StartException {
     ExecutorService threads =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("call-", 0).factory());
+    PeerTransport transport = host.catalog().members().transport();
+    Optional<NodeTls> tls = transport.tls();
+    ServerServiceDefinition peers = tls.isEmpty() ? host.peerService().bindService() : ServerInterceptors.intercept(host.peerService(), new SenderGuard(tls.get()));
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address)
             .maxInboundMessageSize(Limits.TRANSPORT_MESSAGE_BYTES_MAX)
@@ -508,16 +513,11 @@ public final class TidelineServer implements AutoCloseable {
                 config.number(ConfigKey.GRPC_KEEPALIVE_PERMITTED), TimeUnit.MILLISECONDS)
             .permitKeepAliveWithoutCalls(true)
             .addService(InboundGuard.aroundStock(health.getHealthService()))
-            .addService(ServerInterceptors.intercept(host.peerService(), new InboundGuard()))
+            .addService(ServerInterceptors.intercept(peers, new InboundGuard()))
             .addService(ServerInterceptors.intercept(host.snapshotService(), new InboundGuard()))
             .addService(InboundGuard.aroundStock(ProtoReflectionServiceV1.newInstance()));
-    PeerTransport transport = host.catalog().members().transport();
-    Optional<NodeTls> tls = transport.tls();
-    if (door.configuredMode() == AccessMode.ACCESS_MODE_OBSERVE) {
-      TlsOrPlainText.use(builder, GrpcTls.server(tls.orElseThrow()), transport.plainNodes());
-    } else {
-      tls.ifPresent(it -> builder.sslContext(GrpcTls.server(it)));
-    }
+    boolean observes = door.configuredMode() == AccessMode.ACCESS_MODE_OBSERVE;
+    tls.ifPresent(it -> TlsOrPlainText.use(builder, GrpcTls.server(it), observes, transport.plainNodes()));
     // Before every call on either port; the last is asked first.
     List<ServerInterceptor> guards =
         List.of(

@@ -1,5 +1,6 @@
 package io.tideline.server.service;
 
+import io.tideline.server.tls.Probation;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -61,13 +62,22 @@ public final class AccessGuard implements ServerInterceptor {
     if (plainNodes.areTaken()
         && isAsOfANode(rule, headers)
         && plainNodes.admit(call.getAttributes())) {
+      Probation.pass();
       return Permit.OPEN; // As that node gives to all.
     }
     if (rule.audience() == MethodRule.Audience.ACCOUNTS) {
       // Until then its accounts are those of the last flush: it would refuse a new token for good.
       runner.requireStarted();
     }
-    return door.admit(rule, headers, call.getAttributes());
+    Permit permit = door.admit(rule, headers, call.getAttributes());
+    if (rule.audience() != MethodRule.Audience.ANYBODY) {
+      Probation.pass();
+    }
+    InboundBudget.Arriving arriving = InboundBudget.current();
+    if (arriving != null && !permit.isOfANode()) {
+      arriving.isOf(permit.callerName());
+    }
+    return permit;
   }
 
   private static boolean isAsOfANode(MethodRule rule, Metadata headers) {

@@ -60,6 +60,10 @@ final class CallContext {
   private final boolean forwarded;
   private final int entryBytesMax;
   private final CallMemory memory;
+
+  /** Whose share of it counts; null for nobody's. */
+  private final @Nullable String account;
+
   private final PassedOn passedOn = new PassedOn();
 
   /** Held while a large request is parsed, checked and encoded. */
@@ -119,6 +123,7 @@ final class CallContext {
       boolean forwarded,
       int entryBytesMax) {
     this.permit = permit;
+    this.account = permit.isOfANode() ? null : permit.callerName();
     this.forwarded = forwarded;
     this.entryBytesMax = entryBytesMax;
     this.callerDeadline = callerDeadline;
@@ -238,7 +243,7 @@ final class CallContext {
 
   /** Takes memory, given back when the call has ended. */
   synchronized void reserve(long bytes) {
-    memory.reserve(bytes, smallBytes + largeBytes);
+    memory.reserve(bytes, smallBytes + largeBytes, account);
     if (CallMemory.isSmall(bytes)) {
       smallBytes += bytes;
     } else {
@@ -256,7 +261,7 @@ final class CallContext {
     long kept = Math.min(replyBytes, smallBytes + largeBytes);
     long large = Math.min(kept, largeBytes);
     long small = kept - large;
-    memory.release(smallBytes - small, largeBytes - large);
+    memory.release(smallBytes - small, largeBytes - large, account);
     smallBytes = small;
     largeBytes = large;
   }
@@ -264,7 +269,7 @@ final class CallContext {
   /** Gives back all memory of the call; safe to call again. */
   synchronized void releaseAll() {
     endHeavyWork();
-    memory.release(smallBytes, largeBytes);
+    memory.release(smallBytes, largeBytes, account);
     smallBytes = 0;
     largeBytes = 0;
   }
@@ -318,7 +323,7 @@ final class CallContext {
       // Less is there if the caller has just gone.
       long small = Math.min(smallBytes, requestSmallBytes);
       long large = Math.min(largeBytes, requestLargeBytes);
-      memory.release(smallBytes - small, largeBytes - large);
+      memory.release(smallBytes - small, largeBytes - large, account);
       smallBytes = small;
       largeBytes = large;
     }

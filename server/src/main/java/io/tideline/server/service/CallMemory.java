@@ -1,5 +1,8 @@
 package io.tideline.server.service;
 
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import io.tideline.server.cluster.ClusterClock;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES;
 
 import io.tideline.server.metrics.NodeMetrics;
@@ -27,13 +30,19 @@ public final class CallMemory {
   static final int SMALL_SHARE = 4;
 
   /** Long enough for calls in flight to end, short enough not to idle. */
-  private static final long RETRY_AFTER_MILLIS = 50;
+  static final long RETRY_AFTER_MILLIS = 50;
 
   private final long limitBytes;
+  private final AccountShares shares;
   private final AtomicLong smallBytes = new AtomicLong();
   private final AtomicLong largeBytes = new AtomicLong();
 
   public CallMemory(long limitBytes) {
+    this(limitBytes, ClusterClock.MONOTONIC_MILLIS);
+  }
+
+  CallMemory(long limitBytes, LongSupplier monotonicMillis) {
+    this.shares = new AccountShares(limitBytes / 2, monotonicMillis);
     this.limitBytes = limitBytes;
   }
 
@@ -42,8 +51,12 @@ public final class CallMemory {
    * were taken as small and as large ones at once or in parts.
    *
    * @param held what the same call has already
+   * @param account who calls; null for a node, and where nobody is asked
    */
-  void reserve(long bytes, long held) {
+  void reserve(long bytes, long held, @Nullable String account) {
+    if (account != null) {
+      shares.reserve(account, bytes, held);
+    }
     boolean small = isSmall(bytes);
     AtomicLong kind = small ? smallBytes : largeBytes;
     long ofKind = kind.addAndGet(bytes);
@@ -51,7 +64,7 @@ public final class CallMemory {
     if (others < limitBytes || (small && ofKind <= limitBytes / SMALL_SHARE)) {
       return;
     }
-    kind.addAndGet(-bytes);
+    release(small ? bytes : 0, small ? 0 : bytes, account);
     throw Failure.of(
             ERROR_REASON_IN_FLIGHT_BYTES,
             "other calls in flight on this node hold "
@@ -71,7 +84,10 @@ public final class CallMemory {
     return bytes <= SMALL_BYTES_MAX;
   }
 
-  void release(long small, long large) {
+  void release(long small, long large, @Nullable String account) {
+    if (account != null) {
+      shares.release(account, small, large);
+    }
     smallBytes.addAndGet(-small);
     largeBytes.addAndGet(-large);
   }

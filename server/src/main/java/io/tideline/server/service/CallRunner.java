@@ -121,7 +121,7 @@ public final class CallRunner {
   /** What streams have sent and their callers have not taken: it waits in Netty's memory. */
   private final AtomicLong untakenBytes = new AtomicLong();
 
-  private final LateRefusals lateRefusals = new LateRefusals(ClusterClock.MONOTONIC_MILLIS);
+  private final LateRefusals lateRefusals;
   private final RightOfWay rightOfWay =
       new RightOfWay(
           Runtime.getRuntime().availableProcessors(),
@@ -137,8 +137,10 @@ public final class CallRunner {
   /**
    * @param waitMillisMax longest wait of a call for a partition
    * @param networkBytes Netty's memory
+   * @param callsPerConnection how many it may have at once
    */
-  public CallRunner(CallMemory memory, RpcMetrics metrics, long waitMillisMax, long networkBytes) {
+  public CallRunner(CallMemory memory, RpcMetrics metrics, long waitMillisMax, long networkBytes, int callsPerConnection) {
+    this.lateRefusals = new LateRefusals(ClusterClock.MONOTONIC_MILLIS, callsPerConnection);
     this.untakenBytesMax = networkBytes / STREAMS_SHARE;
     this.memory = memory;
     this.metrics = metrics;

@@ -1,5 +1,6 @@
 package io.tideline.server.service;
 
+import java.util.HashMap;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
 
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * node instead of the refusal.
  *
  * <p>A caller who sends a part of a request, or does not end it, would keep its bytes for ever. So
- * each is due at some time, and is given up after it when another call finds no room.
+ * each is due at some time, and is given up after it when another call finds no room. An account could send them anew for ever, so what it has beyond half of the room is given up at once for other accounts.
  *
  * <p>Requests of gRPC's stock services, health and reflection, have a small room of their own:
  * strangers can send them.
@@ -91,6 +92,9 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
   /** What small requests may take beyond the limit when large ones have reached it. */
   private final long reserve;
 
+  /** What an account's parts of requests may keep from others: half, but the largest request. */
+  private final long accountBytesMax;
+
   private final AtomicLong usedBytes = new AtomicLong();
 
   private final AtomicLong stockBytes = new AtomicLong();
@@ -113,6 +117,7 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     long fits = networkBytes / BUFFER_FACTOR;
     // A small node takes more than its share, or the largest request would be refused for ever.
     limitBytes = Math.max(fits / NETWORK_SHARE, Math.min(fits, Limits.REQUEST_BYTES_MAX));
+    accountBytesMax = Math.max(limitBytes / 2, Limits.REQUEST_BYTES_MAX);
     reserve = limitBytes / CallMemory.SMALL_SHARE;
   }
 
@@ -163,16 +168,41 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     return Deadline.after(millis, TimeUnit.MILLISECONDS, ticker);
   }
 
-  /** Refuses requests whose rest is overdue, but no more of them than is needed. */
+  /** Refuses requests whose rest is overdue, then those beyond a share, but no more than needed. */
   private void makeRoom(Arriving needy, BooleanSupplier lacksRoom) {
     for (Map.Entry<Arriving, Deadline> call : partial.entrySet()) {
       if (!call.getKey().equals(needy) && call.getValue().isExpired()) {
-        call.getKey().giveUp();
+        call.getKey().giveUp(call.getKey().tooSlow());
         if (!lacksRoom.getAsBoolean()) {
           return;
         }
       }
     }
+    Map<String, Long> held = new HashMap<>();
+    for (Arriving call : partial.keySet()) {
+      String account = call.account;
+      if (account != null
+          && !account.equals(needy.account)
+          && held.merge(account, call.heldBytes(), Long::sum) > accountBytesMax) {
+        call.giveUp(beyondShare(account));
+        if (!lacksRoom.getAsBoolean()) {
+          return;
+        }
+      }
+    }
+  }
+
+  private Failure beyondShare(String account) {
+    return Failure.of(
+            ERROR_REASON_IN_FLIGHT_BYTES,
+            "arriving requests of "
+                + account
+                + " hold more than "
+                + accountBytesMax
+                + " bytes, and other callers need that memory; nothing was done; retry later, with"
+                + " fewer or smaller calls at once")
+        .withLimit(accountBytesMax + " bytes")
+        .withRetryAfterMillis(RETRY_AFTER_MILLIS);
   }
 
   private void resetUnended() {
@@ -189,6 +219,10 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     private volatile Runnable refusal = () -> {};
     private volatile @Nullable Failure failure;
     private volatile boolean answered;
+
+    /** Who calls; null for a node, and where nobody is asked. */
+    private volatile @Nullable String account;
+
     private final boolean resetsItself;
     private final boolean isStock;
 
@@ -231,6 +265,15 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     void reset() {
       Objects.requireNonNull(parent, "the call has not begun")
           .cancel(new TimeoutException("the node has ended the call"));
+    }
+
+    /** Says who calls, when the call begins. */
+    void isOf(String caller) {
+      account = caller;
+    }
+
+    private synchronized long heldBytes() {
+      return heldBytes;
     }
 
     /** After the call was closed with a refusal, while its request may still be on its way. */
@@ -278,12 +321,12 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     }
 
     /** On any thread. A call that lacks a part of its request has done nothing. */
-    private void giveUp() {
+    private void giveUp(Failure why) {
       synchronized (this) {
         if (!isPartial) {
           return;
         }
-        failure = tooSlow();
+        failure = why;
         release();
       }
       refusal.run();

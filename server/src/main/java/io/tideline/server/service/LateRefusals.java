@@ -52,6 +52,9 @@ final class LateRefusals {
   /** Each keeps one of its connection's streams, which other calls need: a tenth of the default. */
   static final int CONNECTION_WAITING_MAX = 100;
 
+  /** Where a connection has fewer streams, one part in so many of them. */
+  private static final int CONNECTION_SHARE = 5;
+
   /** Hosts that are remembered, a hundred bytes each: those that were refused last. */
   static final int HOSTS_MAX = 1_024;
 
@@ -59,6 +62,7 @@ final class LateRefusals {
   private static final Object UNKNOWN_HOST = new Object();
 
   private final LongSupplier monotonicMillis;
+  private final int connectionWaitingMax;
   private final Set<CompletableFuture<Void>> waiting = ConcurrentHashMap.newKeySet();
   private final Multiset<Object> connections = ConcurrentHashMultiset.create();
 
@@ -66,7 +70,8 @@ final class LateRefusals {
   private final SequencedMap<Object, Long> bookedUntil = new LinkedHashMap<>();
   private boolean closed;
 
-  LateRefusals(LongSupplier monotonicMillis) {
+  LateRefusals(LongSupplier monotonicMillis, int callsPerConnection) {
+    this.connectionWaitingMax = Math.min(CONNECTION_WAITING_MAX, callsPerConnection / CONNECTION_SHARE);
     this.monotonicMillis = monotonicMillis;
   }
 
@@ -101,7 +106,7 @@ final class LateRefusals {
     if (millis == 0
         || closed
         || waiting.size() >= WAITING_MAX
-        || connections.count(connection) >= CONNECTION_WAITING_MAX) {
+        || connections.count(connection) >= connectionWaitingMax) {
       return CompletableFuture.completedFuture(null);
     }
     CompletableFuture<Void> due = new CompletableFuture<>();

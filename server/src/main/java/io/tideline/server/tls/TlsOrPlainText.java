@@ -15,7 +15,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has one gRPC port take both TLS and plain text, told apart by a connection's first byte. So the
+ * How a connection to the gRPC port of a node with certificates begins: on {@link Probation}, and with TLS. While the node observes it
+ * may be in plain text too, told apart by its first byte. So the
  * applications of a cluster that is being closed can change one by one, and keep its addresses.
  *
  * <p>gRPC has no public way to do this; its two negotiators are used as its own extensions do.
@@ -25,19 +26,21 @@ public final class TlsOrPlainText implements InternalProtocolNegotiator.Protocol
   /** The type of TLS's first record. HTTP/2 begins with a letter. */
   private static final byte HANDSHAKE = 22;
 
+  private final boolean takesPlainText;
   private final PlainNodes plainNodes;
   private final InternalProtocolNegotiator.ProtocolNegotiator tls;
   private final InternalProtocolNegotiator.ProtocolNegotiator plainText =
       InternalProtocolNegotiators.serverPlaintext();
 
-  private TlsOrPlainText(SslContext context, PlainNodes plainNodes) {
+  private TlsOrPlainText(SslContext context, boolean takesPlainText, PlainNodes plainNodes) {
+    this.takesPlainText = takesPlainText;
     this.plainNodes = plainNodes;
     this.tls = InternalProtocolNegotiators.serverTls(context);
   }
 
   /** In place of {@link NettyServerBuilder#sslContext}. */
-  public static void use(NettyServerBuilder server, SslContext context, PlainNodes plainNodes) {
-    server.protocolNegotiator(new TlsOrPlainText(context, plainNodes));
+  public static void use(NettyServerBuilder server, SslContext context, boolean takesPlainText, PlainNodes plainNodes) {
+    server.protocolNegotiator(new TlsOrPlainText(context, takesPlainText, plainNodes));
   }
 
   /** Whether the first bytes of a connection, at least one, are those of TLS. */
@@ -52,7 +55,7 @@ public final class TlsOrPlainText implements InternalProtocolNegotiator.Protocol
 
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
-    return new FirstByte(grpc);
+    return new Probation(takesPlainText ? new FirstByte(grpc) : tls.newHandler(grpc), grpc);
   }
 
   @Override

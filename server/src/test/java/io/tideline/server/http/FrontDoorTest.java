@@ -1,5 +1,8 @@
 package io.tideline.server.http;
 
+import static org.junit.jupiter.api.Assertions.assertTimeout;
+import java.time.Duration;
+import java.util.ArrayList;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -150,6 +153,51 @@ final class FrontDoorTest {
       assertThat(refusal.message()).contains(origin, "http.origins");
     }
     assertThat(node.scanned("im", "untouched")).isZero();
+  }
+
+  @Test
+  void pagesWhoseHostNamePointsToLoopbackReadNoMetrics() throws Exception {
+    String get = "GET /metrics HTTP/1.1\r\nHost: %s:7422\r\n\r\n";
+    for (String host : List.of("evil.example", "localhost.evil.example", "example.org")) {
+      assertThat(firstAnswer(bytes(get.formatted(host)))).startsWith("HTTP/1.1 403").contains(host);
+    }
+    for (String host : List.of("LocalHost", "127.0.0.1", "[::1]", "chat.example.org")) {
+      assertThat(firstAnswer(bytes(get.formatted(host)))).startsWith("HTTP/1.1 200");
+    }
+  }
+
+  @Test
+  void callersWhoTakeNoAnswersKeepNothingFromOthers() throws Exception {
+    int each = 50;
+    List<Socket> sockets = new ArrayList<>();
+    try {
+      // One after the other: else the first would be refused for each other.
+      for (int i = 0; i < 3 * Api.SCRAPES_MAX; i++) {
+        sockets.add(answered(new Http2Frames().takingNothing().get("/metrics"), 1));
+      }
+      for (int waiting = 0; waiting < 2 * FrontDoor.UNTAKEN_MAX; waiting += each) {
+        Http2Frames refused = new Http2Frames().takingNothing();
+        for (int i = 0; i < each; i++) {
+          refused.call(i % 2 == 0 ? "Append" : "Tail", "{}");
+        }
+        sockets.add(answered(refused, each));
+      }
+
+      assertThat(http.send(http.to("/metrics")).statusCode()).isEqualTo(200);
+      assertThat(Caller.metric(node, "tideline_http_calls_bytes")).isZero();
+      assertThat(http.refused(400, http.json("Append", "{}")).message()).contains("is missing");
+    } finally {
+      for (Socket socket : sockets) {
+        socket.close();
+      }
+    }
+  }
+
+  private static Socket answered(Http2Frames requests, int count) throws IOException {
+    Socket socket = http.connect();
+    socket.getOutputStream().write(requests.toBytes());
+    Http2Frames.awaitResponses(socket.getInputStream(), count);
+    return socket;
   }
 
   @Test

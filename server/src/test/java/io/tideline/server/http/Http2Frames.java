@@ -67,6 +67,28 @@ final class Http2Frames {
     }
   }
 
+  /** Adds a request for a page. */
+  Http2Frames get(String path) {
+    ByteArrayOutputStream headers = new ByteArrayOutputStream();
+    literal(headers, ":method", "GET");
+    literal(headers, ":scheme", "http");
+    literal(headers, ":authority", "localhost");
+    literal(headers, ":path", path);
+    stream += 2;
+    frame(HEADERS, END_HEADERS | END_STREAM, stream, headers.toByteArray());
+    return this;
+  }
+
+  /** Reads what the node sends until it has begun so many responses. */
+  static void awaitResponses(InputStream in, int count) throws IOException {
+    DataInputStream frames = new DataInputStream(in);
+    for (int begun = 0; begun < count; ) {
+      int lengthAndType = frames.readInt();
+      frames.skipNBytes(1 + Integer.BYTES + (lengthAndType >>> 8));
+      begun += (lengthAndType & 0xff) == HEADERS ? 1 : 0;
+    }
+  }
+
   byte[] toBytes() {
     return bytes.toByteArray();
   }

@@ -89,6 +89,27 @@ final class InboundBudgetTest {
   }
 
   @Test
+  void anAccountThatKeepsSendingPartsAnewYieldsAllBeyondHalfToOthersAtOnce() {
+    InboundBudget usual = new InboundBudget(128 << 20);
+    List<InboundBudget.Arriving> parts =
+        Stream.generate(() -> part(usual, "greedy", 1 << 20)).limit(16).toList();
+    assertThat(part(usual, "greedy", 1 << 20).isRefused()).isTrue();
+    assertThat(parts).noneMatch(InboundBudget.Arriving::isRefused);
+
+    assertThat(part(usual, "modest", 2 << 20).isRefused()).isFalse();
+    assertThat(parts).filteredOn(InboundBudget.Arriving::isRefused).hasSize(2);
+    assertThat(part(usual, "modest", 7 << 20).isRefused()).isTrue();
+    assertThat(parts).filteredOn(InboundBudget.Arriving::isRefused).hasSize(8);
+  }
+
+  private static InboundBudget.Arriving part(InboundBudget of, String account, int bytes) {
+    InboundBudget.Arriving call = arriving(of);
+    call.isOf(account);
+    call.inboundWireSize(bytes);
+    return call;
+  }
+
+  @Test
   void aSlowRequestIsGivenUpOnlyWhenItIsOverdueAndItsRoomIsNeeded() {
     InboundBudget.Arriving whole = sending(100_000);
     whole.inboundMessageRead(0, 100_000, -1);

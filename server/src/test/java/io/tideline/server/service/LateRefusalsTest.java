@@ -30,7 +30,7 @@ final class LateRefusalsTest {
   private static final long FOR_EVER = Long.MAX_VALUE;
 
   private long now = -1_000_000;
-  private final LateRefusals refusals = new LateRefusals(() -> now);
+  private final LateRefusals refusals = new LateRefusals(() -> now, 1_000);
   private int ports;
 
   private static InetSocketAddress caller(int host, int port) {
@@ -43,6 +43,16 @@ final class LateRefusalsTest {
 
   private void mistakes(int host, int count) {
     IntStream.range(0, count).forEach(_ -> mistake(host));
+  }
+
+  @Test
+  void aConnectionWithFewStreamsKeepsMostOfThemForOtherCalls() {
+    LateRefusals few = new LateRefusals(() -> now, 20);
+    for (int i = 0; i < 20; i++) {
+      var _ = few.after(null, 60_000);
+    }
+    assertThat(few.waiting()).isEqualTo(4);
+    few.close();
   }
 
   @Test

@@ -20,6 +20,8 @@ import java.util.OptionalLong;
  * @param storageType on which disks the copies are
  * @param messageIndex what of the messages can be searched; empty for nothing
  * @param metaIndex the same of the meta
+ * @param auditAll whether calls of services are audited too
+ * @param bytesMax nothing is added while one copy has so many bytes of tables; empty for no limit
  */
 public record StoreOptions(
     SequenceMode sequenceMode,
@@ -30,7 +32,9 @@ public record StoreOptions(
     Duration dedupWindow,
     StorageType storageType,
     Optional<IndexSchema> messageIndex,
-    Optional<IndexSchema> metaIndex) {
+    Optional<IndexSchema> metaIndex,
+    boolean auditAll,
+    OptionalLong bytesMax) {
 
   /** One of the two indexes; empty if the store does not have it. */
   public Optional<IndexSchema> index(IndexKind kind) {
@@ -51,7 +55,9 @@ public record StoreOptions(
             .map(WireIndexes::fromWire),
         Optional.of(options.getMetaIndex())
             .filter(index -> options.hasMetaIndex())
-            .map(WireIndexes::fromWire));
+            .map(WireIndexes::fromWire),
+        options.getAuditAll(),
+        positive(options.getBytesMax()));
   }
 
   private static OptionalLong positive(long value) {

@@ -16,12 +16,15 @@ import io.tideline.proto.v1.DescribeStoreResponse;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.PartitionDescriptor;
 import io.tideline.proto.v1.ReplicaDescriptor;
+import io.tideline.proto.v1.TimelineServiceGrpc;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -55,6 +58,34 @@ class RoutesTest {
     client.close();
     any.close();
     leader.close();
+  }
+
+  @Test
+  void closeCutsACallToANodeThatLeadsNothingAnyMore() throws InterruptedException {
+    ClientExecutor executor = new ClientExecutor();
+    Connection connection =
+        new Connection(
+            List.of(ServerAddress.parse(any.address())),
+            null,
+            "",
+            List.of(),
+            ManualClock.stepped(),
+            executor);
+    ServerAddress former = ServerAddress.parse(leader.address());
+    leader.faults().next("Append", Fault.hang());
+    await().until(() -> connection.connected(former) != null);
+    Future<?> call =
+        TimelineServiceGrpc.newFutureStub(connection.connected(former).channel())
+            .append(AppendRequest.getDefaultInstance());
+    leader.faults().awaitUsed("Append");
+    connection.keepOnly(Set.of());
+
+    Thread.currentThread().interrupt(); // Else it would give the call some seconds.
+    connection.close();
+
+    assertThat(Thread.interrupted()).isTrue();
+    await().until(call::isDone);
+    executor.close();
   }
 
   @Test

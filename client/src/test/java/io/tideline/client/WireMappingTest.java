@@ -369,7 +369,9 @@ class WireMappingTest {
                     Duration.ofHours(2),
                     StorageType.HDD,
                     Optional.empty(),
-                    Optional.empty()),
+                    Optional.empty(),
+                    false,
+                    OptionalLong.empty()),
                 Instant.ofEpochMilli(11),
                 Optional.empty()));
     assertThat(created.partitions().get(0).endKey()).isEqualTo("01fe");

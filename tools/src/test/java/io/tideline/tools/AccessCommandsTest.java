@@ -76,6 +76,24 @@ class AccessCommandsTest {
   }
 
   @Test
+  void doctorCallsANodeWithItsLogin() {
+    String doctor = "doctor --quick --set grpc.port=0 --set raft.port=0 --set http.port=0 --data ";
+    assertThat(admin(ExitCode.OK, doctor + directory.resolve("none") + " -e " + address))
+        .contains("answers at " + address + "; up for");
+  }
+
+  @Test
+  void storesHaveALimitAndTheirAudit() {
+    admin(ExitCode.OK, "store create watched --id user --audit all --bytes-max 1GiB");
+    assertThat(admin(ExitCode.OK, "store describe watched -o json"))
+        .contains("\"audit\":\"all\"", "\"bytes_max\":1073741824");
+    admin(ExitCode.OK, "store alter watched --audit people --bytes-max 0");
+    assertThat(admin(ExitCode.OK, "store describe watched -o json"))
+        .doesNotContain("audit", "bytes_max");
+    admin(ExitCode.OK, "store drop watched --yes");
+  }
+
+  @Test
   void accountGetsATokenLogsInAndLosesItsRights() throws Exception {
     assertThat(admin(ExitCode.OK, "account create ana writer:im_* edit:log"))
         .contains("ana has writer:im_* edit:log.");

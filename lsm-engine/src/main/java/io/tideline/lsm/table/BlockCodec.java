@@ -5,6 +5,7 @@ import com.github.luben.zstd.ZstdException;
 import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.EngineOptions.Compression;
 import io.tideline.lsm.file.FileFrame;
+import io.tideline.lsm.fs.UnpackedLibraries;
 import io.tideline.lsm.seeded.SeededBug;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -31,6 +32,10 @@ final class BlockCodec {
 
   private static final LZ4Compressor LZ4 = LZ4Factory.fastestInstance().fastCompressor();
   private static final LZ4SafeDecompressor UNLZ4 = LZ4Factory.fastestInstance().safeDecompressor();
+
+  static {
+    UnpackedLibraries.deleteLz4();
+  }
 
   private BlockCodec() {}
 

@@ -28,6 +28,9 @@ final class CheckedPermit implements Permit {
   /** Null unless the call is audited and not answered yet. Taken by {@link #takeLine}. */
   private volatile @Nullable Begun audited;
 
+  /** The request of a call about content that needs a line only if one of its stores says so. */
+  private volatile @Nullable Message unaudited;
+
   /** The last that was let pass, so that a call counts once however often it is checked. */
   private volatile Offences.@Nullable Kind passed;
 
@@ -151,6 +154,8 @@ final class CheckedPermit implements Permit {
       case NEED_READ, NEED_APPEND, NEED_EDIT -> {
         if (standing.account().getKind() == AccountKind.ACCOUNT_KIND_PERSON) {
           audited = door.audit().begin(newLine(store).withTimelinesOf(request), Room.CONTENT);
+        } else if (!isOfANode()) {
+          unaudited = request;
         }
       }
       case NEED_MONITOR, NEED_ANY_RIGHT, NEED_IDENTITY, NEED_UNSPECIFIED, UNRECOGNIZED -> {}
@@ -163,10 +168,20 @@ final class CheckedPermit implements Permit {
     }
   }
 
+  private synchronized void auditAfterAll() {
+    Message request = unaudited;
+    if (request != null) {
+      audited =
+          door.audit().begin(newLine(rule.storeOf(request)).withTimelinesOf(request), Room.CONTENT);
+      unaudited = null;
+    }
+  }
+
   /** Once, so that its room is given back once. */
   private synchronized @Nullable Begun takeLine() {
     Begun begun = audited;
     audited = null;
+    unaudited = null;
     return begun;
   }
 
@@ -185,6 +200,9 @@ final class CheckedPermit implements Permit {
   public void requireStore(String store) {
     if (rule.isAboutAStore()) {
       require(door.standingOf(caller), rule.need(), store);
+      if (unaudited != null && door.auditsAll(store)) {
+        auditAfterAll();
+      }
       Begun begun = audited;
       if (begun != null) {
         begun.line().addStore(shorten(store));

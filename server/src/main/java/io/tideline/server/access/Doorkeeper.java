@@ -25,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -47,8 +48,13 @@ public final class Doorkeeper {
    *
    * @param accounts as this node knows them at the moment
    * @param tokenUsed has the catalog note the use of a token, by its id; returns at once
+   * @param auditsAll whether the store of a name has the calls of all callers audited
    */
-  public record Cluster(String id, Supplier<AccessImage> accounts, Consumer<String> tokenUsed) {}
+  public record Cluster(
+      String id,
+      Supplier<AccessImage> accounts,
+      Consumer<String> tokenUsed,
+      Predicate<String> auditsAll) {}
 
   private final AccessMode configured;
   private final Cluster cluster;
@@ -87,7 +93,7 @@ public final class Doorkeeper {
   public static Doorkeeper open() {
     return new Doorkeeper(
         ACCESS_MODE_OPEN,
-        new Cluster("", () -> AccessImage.EMPTY, tokenId -> {}),
+        new Cluster("", () -> AccessImage.EMPTY, tokenId -> {}, store -> false),
         InstantSource.system(),
         () -> 0,
         null);
@@ -186,6 +192,10 @@ public final class Doorkeeper {
 
   Usage usage() {
     return usage;
+  }
+
+  boolean auditsAll(String store) {
+    return cluster.auditsAll().test(store);
   }
 
   AuditLog audit() {

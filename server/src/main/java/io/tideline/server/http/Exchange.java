@@ -1,6 +1,5 @@
 package io.tideline.server.http;
 
-import java.util.concurrent.ExecutionException;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MALFORMED_REQUEST;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
@@ -15,6 +14,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.eclipse.jetty.http.HttpException;
@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One request and its response, for a thread that may block. A caller who neither sends nor takes
- * anything ends each wait after {@link HttpPort#IDLE_MILLIS}, and has no longer than that for a whole reply or message.
+ * anything ends each wait after {@link HttpPort#IDLE_MILLIS}, and has no longer than that for a
+ * whole reply or message.
  *
  * <p>Threading: one thread.
  */
@@ -71,7 +72,8 @@ final class Exchange {
     this(request, response, done, refusals, Deadline.getSystemTicker());
   }
 
-  Exchange(Request request, Response response, Callback done, Untaken refusals, Deadline.Ticker ticker) {
+  Exchange(
+      Request request, Response response, Callback done, Untaken refusals, Deadline.Ticker ticker) {
     this.refusals = refusals;
     this.ticker = ticker;
     this.ending = done::succeeded;

@@ -51,7 +51,8 @@ final class JettyServer {
     connections = new NetworkConnectionLimit(connectionsMax, connector);
     jetty.addConnector(connector);
     jetty.addBean(connections);
-    FrontDoor door = new FrontDoor(new Origins(settings.origins(), settings.address()), served, metrics, ready);
+    FrontDoor door =
+        new FrontDoor(new Origins(settings.origins(), settings.address()), served, metrics, ready);
     jetty.setHandler(door);
     jetty.setErrorHandler(door::handleError);
   }

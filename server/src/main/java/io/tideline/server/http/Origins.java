@@ -1,9 +1,9 @@
 package io.tideline.server.http;
 
-import java.util.Locale;
-import java.net.InetSocketAddress;
 import com.google.common.net.InetAddresses;
+import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import org.eclipse.jetty.http.HttpFields;
 

@@ -44,7 +44,8 @@ final class AccessSetup {
             tokenId -> {
               // If this fails, a later use of the token does it again.
               var _ = catalog.changeAccess(AccessChange.newBuilder().setTokenUsed(tokenId).build());
-            }),
+            },
+            name -> catalog.find(name).filter(store -> store.options().getAuditAll()).isPresent()),
         clock,
         ClusterClock.MONOTONIC_NANOS,
         opened.apply(audit));

@@ -21,6 +21,8 @@ public final class RoutineRaftEvents extends Filter<ILoggingEvent> {
               "(PreVote|RequestVote) to \\S+ error: Status\\[(ENOENT|.*has just given its vote)",
               // A new copy tells the leader where its log ends.
               "reject term_unmatched AppendEntriesRequest .* localPrevLogTerm=0,",
+              // A member that stops just when it has begun to lead.
+              "Fail to run ConfigurationChangeDone, status: Status\\[EPERM<1008>: Leader stepped down",
               // Answers to a member that has just handed over.
               "^(ThreadId:|Fail to unlock with) Replicator \\[state=Destroyed"));
 

@@ -1,10 +1,9 @@
 package io.tideline.server.node;
 
-import io.tideline.server.service.SenderGuard;
-import io.grpc.ServerServiceDefinition;
 import io.grpc.Server;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
@@ -45,6 +44,7 @@ import io.tideline.server.service.InboundGuard;
 import io.tideline.server.service.Limits;
 import io.tideline.server.service.NodeAddress;
 import io.tideline.server.service.NodeInfo;
+import io.tideline.server.service.SenderGuard;
 import io.tideline.server.service.Tails;
 import io.tideline.server.tls.GrpcTls;
 import io.tideline.server.tls.NodeTls;
@@ -240,7 +240,11 @@ public final class TidelineServer implements AutoCloseable {
     CallMemory callMemory = new CallMemory(memory.callBytes());
     CallRunner runner =
         new CallRunner(
-            callMemory, metrics.rpc(), config.number(ConfigKey.GRPC_WAIT), memory.networkBytes(), config.count(ConfigKey.GRPC_CALLS_PER_CONNECTION));
+            callMemory,
+            metrics.rpc(),
+            config.number(ConfigKey.GRPC_WAIT),
+            memory.networkBytes(),
+            config.count(ConfigKey.GRPC_CALLS_PER_CONNECTION));
     runner.refuseUntilStarted();
     Doorkeeper door =
         AccessSetup.doorkeeper(
@@ -497,7 +501,10 @@ public final class TidelineServer implements AutoCloseable {
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("call-", 0).factory());
     PeerTransport transport = host.catalog().members().transport();
     Optional<NodeTls> tls = transport.tls();
-    ServerServiceDefinition peers = tls.isEmpty() ? host.peerService().bindService() : ServerInterceptors.intercept(host.peerService(), new SenderGuard(tls.get()));
+    ServerServiceDefinition peers =
+        tls.isEmpty()
+            ? host.peerService().bindService()
+            : ServerInterceptors.intercept(host.peerService(), new SenderGuard(tls.get()));
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address)
             .maxInboundMessageSize(Limits.TRANSPORT_MESSAGE_BYTES_MAX)
@@ -517,7 +524,8 @@ public final class TidelineServer implements AutoCloseable {
             .addService(ServerInterceptors.intercept(host.snapshotService(), new InboundGuard()))
             .addService(InboundGuard.aroundStock(ProtoReflectionServiceV1.newInstance()));
     boolean observes = door.configuredMode() == AccessMode.ACCESS_MODE_OBSERVE;
-    tls.ifPresent(it -> TlsOrPlainText.use(builder, GrpcTls.server(it), observes, transport.plainNodes()));
+    tls.ifPresent(
+        it -> TlsOrPlainText.use(builder, GrpcTls.server(it), observes, transport.plainNodes()));
     // Before every call on either port; the last is asked first.
     List<ServerInterceptor> guards =
         List.of(

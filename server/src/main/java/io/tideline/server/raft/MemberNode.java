@@ -466,7 +466,8 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
   }
 
   @Override
-  public Message handleTimeoutNowRequest(TimeoutNowRequest request, RpcRequestClosure done) {
+  public @Nullable Message handleTimeoutNowRequest(
+      TimeoutNowRequest request, RpcRequestClosure done) {
     if (isEnding) {
       // A leader that ends asks for that, as when all delete the group. JRaft would stand all the
       // same.
@@ -475,7 +476,15 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
               TimeoutNowResponse.getDefaultInstance(), RaftError.ENODESHUTDOWN, "this member ends");
     }
     takeOverTerm = request.getTerm() + 1;
-    return super.handleTimeoutNowRequest(request, done);
+    try {
+      return super.handleTimeoutNowRequest(request, done);
+    } catch (IllegalStateException e) {
+      if (!isEnding) {
+        throw e;
+      }
+      // The end has begun meanwhile, and closed JRaft's client. The leader has its answer already.
+      return null;
+    }
   }
 
   @Override

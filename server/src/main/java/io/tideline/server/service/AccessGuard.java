@@ -1,6 +1,5 @@
 package io.tideline.server.service;
 
-import io.tideline.server.tls.Probation;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -13,6 +12,7 @@ import io.tideline.server.access.MethodRule;
 import io.tideline.server.access.Permit;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.tls.PlainNodes;
+import io.tideline.server.tls.Probation;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 

@@ -85,7 +85,10 @@ final class AccountShares {
         held.compute(
             account,
             (_, had) -> {
-              Held now = had == null ? new Held(small, large) : new Held(had.small() + small, had.large() + large);
+              Held now =
+                  had == null
+                      ? new Held(small, large)
+                      : new Held(had.small() + small, had.large() + large);
               return now.small() + now.large() == 0 ? null : now;
             });
     return sum == null ? new Held(0, 0) : sum;

@@ -1,12 +1,12 @@
 package io.tideline.server.service;
 
-import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
-import io.tideline.server.cluster.ClusterClock;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES;
 
+import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.metrics.NodeMetrics;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Bytes of requests and replies that calls hold between arrival and the last byte of the answer.

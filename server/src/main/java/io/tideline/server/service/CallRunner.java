@@ -139,7 +139,12 @@ public final class CallRunner {
    * @param networkBytes Netty's memory
    * @param callsPerConnection how many it may have at once
    */
-  public CallRunner(CallMemory memory, RpcMetrics metrics, long waitMillisMax, long networkBytes, int callsPerConnection) {
+  public CallRunner(
+      CallMemory memory,
+      RpcMetrics metrics,
+      long waitMillisMax,
+      long networkBytes,
+      int callsPerConnection) {
     this.lateRefusals = new LateRefusals(ClusterClock.MONOTONIC_MILLIS, callsPerConnection);
     this.untakenBytesMax = networkBytes / STREAMS_SHARE;
     this.memory = memory;

@@ -1,6 +1,5 @@
 package io.tideline.server.service;
 
-import java.util.HashMap;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
 
@@ -10,6 +9,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.tideline.server.metrics.NodeMetrics;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,7 +35,9 @@ import org.jspecify.annotations.Nullable;
  * node instead of the refusal.
  *
  * <p>A caller who sends a part of a request, or does not end it, would keep its bytes for ever. So
- * each is due at some time, and is given up after it when another call finds no room. An account could send them anew for ever, so what it has beyond half of the room is given up at once for other accounts.
+ * each is due at some time, and is given up after it when another call finds no room. An account
+ * could send them anew for ever, so what it has beyond half of the room is given up at once for
+ * other accounts.
  *
  * <p>Requests of gRPC's stock services, health and reflection, have a small room of their own:
  * strangers can send them.

@@ -71,7 +71,8 @@ final class LateRefusals {
   private boolean closed;
 
   LateRefusals(LongSupplier monotonicMillis, int callsPerConnection) {
-    this.connectionWaitingMax = Math.min(CONNECTION_WAITING_MAX, callsPerConnection / CONNECTION_SHARE);
+    this.connectionWaitingMax =
+        Math.min(CONNECTION_WAITING_MAX, callsPerConnection / CONNECTION_SHARE);
     this.monotonicMillis = monotonicMillis;
   }
 

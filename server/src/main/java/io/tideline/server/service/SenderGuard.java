@@ -66,7 +66,8 @@ public final class SenderGuard implements ServerInterceptor {
     SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     if (sender.isEmpty()
         || session == null
-        || !(CertificateIdentity.of(session).orElseThrow() instanceof CertificateIdentity.Node holder)
+        || !(CertificateIdentity.of(session).orElseThrow()
+            instanceof CertificateIdentity.Node holder)
         || holder.nodeId().equals(sender)) {
       return false;
     }

@@ -10,9 +10,10 @@ import io.netty.handler.codec.http2.Http2Error;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Stands first on a connection to the gRPC port of a closed node, until a call on it was {@linkplain
- * #pass admitted}, and lets only a few bytes through. Whatever a stranger makes of them (frames of a
- * byte that each keep a buffer, streams that stay, refusals that he does not read) is little.
+ * Stands first on a connection to the gRPC port of a closed node, until a call on it was
+ * {@linkplain #pass admitted}, and lets only a few bytes through. Whatever a stranger makes of them
+ * (frames of a byte that each keep a buffer, streams that stay, refusals that he does not read) is
+ * little.
  *
  * <p>Then the connection is told to go away, which clients do without losing a call: one that only
  * asks for health connects anew now and then.
@@ -82,7 +83,11 @@ public final class Probation extends ChannelInboundHandlerAdapter {
       int lastStream = grpc.connection().remote().lastStreamCreated();
       var _ =
           grpc.goAway(
-              http2, lastStream, Http2Error.NO_ERROR.code(), Unpooled.EMPTY_BUFFER, http2.newPromise());
+              http2,
+              lastStream,
+              Http2Error.NO_ERROR.code(),
+              Unpooled.EMPTY_BUFFER,
+              http2.newPromise());
       http2.flush();
     }
     var _ = context.executor().schedule(() -> context.close(), LATE_MILLIS, TimeUnit.MILLISECONDS);

@@ -15,9 +15,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a connection to the gRPC port of a node with certificates begins: on {@link Probation}, and with TLS. While the node observes it
- * may be in plain text too, told apart by its first byte. So the
- * applications of a cluster that is being closed can change one by one, and keep its addresses.
+ * How a connection to the gRPC port of a node with certificates begins: on {@link Probation}, and
+ * with TLS. While the node observes it may be in plain text too, told apart by its first byte. So
+ * the applications of a cluster that is being closed can change one by one, and keep its addresses.
  *
  * <p>gRPC has no public way to do this; its two negotiators are used as its own extensions do.
  */
@@ -39,7 +39,11 @@ public final class TlsOrPlainText implements InternalProtocolNegotiator.Protocol
   }
 
   /** In place of {@link NettyServerBuilder#sslContext}. */
-  public static void use(NettyServerBuilder server, SslContext context, boolean takesPlainText, PlainNodes plainNodes) {
+  public static void use(
+      NettyServerBuilder server,
+      SslContext context,
+      boolean takesPlainText,
+      PlainNodes plainNodes) {
     server.protocolNegotiator(new TlsOrPlainText(context, takesPlainText, plainNodes));
   }
 

@@ -21,10 +21,12 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.grpc.Channel;
 import io.tideline.proto.v1.AccountKind;
+import io.tideline.proto.v1.FanOutRequest;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.RevokeTokenRequest;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.access.AuditLog.Begun;
@@ -189,6 +191,35 @@ final class AuditTest {
     }
 
     assertThat(lines(directory).size()).isEqualTo(5);
+  }
+
+  @Test
+  void servicesAreAuditedInStoresThatSaySo() throws Exception {
+    Path data = directory.resolve("data");
+    try (Callers callers = new Callers(directory);
+        TestNode node = callers.start(data, InstantSource.system())) {
+      node.createStore("usual", SequenceMode.SEQUENCE_MODE_DENSE);
+      node.createStore("watched", StoreOptions.newBuilder().setAuditAll(true).build());
+      Channel chat = callers.bearer(node, service(node, "chat", on("*", RIGHT_READ, RIGHT_APPEND)));
+      scan(chat, "usual");
+      scan(chat, "watched");
+      tail(chat, "watched", "idle");
+      FanOutRequest.Builder second =
+          FanOutRequest.newBuilder()
+              .setInboxStore("usual")
+              .addInboxes(TestNode.timeline("ana"))
+              .setMessage(TestNode.message(CONTENT))
+              .setMessageKey("k");
+      second.getConversationBuilder().setStore("watched").setTimeline(TestNode.timeline("c"));
+      var _ = timelines(chat).fanOut(second.build());
+    }
+
+    assertThat(lines(data.resolve(AuditLog.DIRECTORY)))
+        .filteredOn(line -> line.contains("\"caller\":\"chat\""))
+        .satisfiesExactlyInAnyOrder(
+            line -> assertThat(line).contains("/Scan", "[\"watched\"],\"timelines\":[[\"c\"]]"),
+            line -> assertThat(line).contains("/Tail", "[\"watched\"]", "idle"),
+            line -> assertThat(line).contains("/FanOut", "\"usual\"", "\"watched\"", "ana"));
   }
 
   private static Begun begin(AuditLog log, Room room) {

@@ -1,12 +1,8 @@
 package io.tideline.server.access;
 
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_UNAUTHENTICATED;
-import static io.tideline.proto.v1.Right.RIGHT_READ;
 import static io.tideline.server.access.Callers.assertRefused;
-import static io.tideline.server.access.Callers.on;
 import static io.tideline.server.access.Callers.scan;
-import static io.tideline.server.access.Callers.service;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -109,7 +105,8 @@ final class HostileCallersTest {
   @Test
   void s4NoNodeCallsInTheNameOfAnother() {
     var second =
-        ReplicaServiceGrpc.newBlockingStub(callers.certified(node, callers.certificates().node("n2")));
+        ReplicaServiceGrpc.newBlockingStub(
+            callers.certified(node, callers.certificates().node("n2")));
     JoinRequest join =
         JoinRequest.newBuilder().setNode(ClusterNode.newBuilder().setNodeId("n3")).build();
     for (Runnable forged :
@@ -122,7 +119,11 @@ final class HostileCallersTest {
 
     assertThat(second.tellTime(TellTimeRequest.newBuilder().setNodeId("n2").build()).getTimeMs())
         .isPositive();
-    assertThat(node.admin().listNodes(ListNodesRequest.getDefaultInstance()).getNodes(0).getWarningsList())
+    assertThat(
+            node.admin()
+                .listNodes(ListNodesRequest.getDefaultInstance())
+                .getNodes(0)
+                .getWarningsList())
         .anyMatch(warning -> warning.contains("node n2 that claims to be from n3"));
   }
 
@@ -134,7 +135,11 @@ final class HostileCallersTest {
     HostAndPort at = HostAndPort.fromString(node.server().info().address().grpcAddress());
     SSLSocket socket =
         (SSLSocket)
-            callers.certificates().clientContext(null).getSocketFactory().createSocket(at.getHost(), at.getPort());
+            callers
+                .certificates()
+                .clientContext(null)
+                .getSocketFactory()
+                .createSocket(at.getHost(), at.getPort());
     SSLParameters parameters = socket.getSSLParameters();
     parameters.setApplicationProtocols(new String[] {"h2"});
     socket.setSSLParameters(parameters);

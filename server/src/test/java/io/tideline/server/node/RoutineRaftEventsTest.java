@@ -19,6 +19,7 @@ class RoutineRaftEventsTest {
           NEUTRAL | RequestVote to n1:0:2 error: Status[ETIMEDOUT<1010>: RPC exception].
           DENY    | reject term_unmatched AppendEntriesRequest from n2:0:1, term=2, localPrevLogTerm=0, lastLogIndex=0
           NEUTRAL | reject term_unmatched AppendEntriesRequest from n2:0:1, term=4, localPrevLogTerm=3, lastLogIndex=9
+          DENY    | Fail to run ConfigurationChangeDone, status: Status[EPERM<1008>: Leader stepped down].
           NEUTRAL | steps down when alive nodes don't satisfy quorum
           """)
   void onlyWhatIsRoutineIsLeftOut(FilterReply expected, String message) {

@@ -75,6 +75,25 @@ public final class StoreCommands {
     private @Nullable Long retainBytes;
 
     @Option(
+        names = "--bytes-max",
+        paramLabel = "SIZE",
+        converter = ConnectionOptions.SizeConverter.class,
+        description = "Add nothing while one copy of the store is so large; 0 for no limit.")
+    private @Nullable Long bytesMax;
+
+    /** Whose calls about content are in the audit log. */
+    enum Audit {
+      PEOPLE,
+      ALL
+    }
+
+    @Option(
+        names = "--audit",
+        paramLabel = "people|all",
+        description = "Whose reads and writes are in the audit log (default: people).")
+    private @Nullable Audit audit;
+
+    @Option(
         names = "--replicas",
         paramLabel = "N",
         description = "Copies of each partition: 1, 3 or 5.")
@@ -104,6 +123,12 @@ public final class StoreCommands {
       }
       if (retainBytes != null) {
         store.retentionMaxBytes(retainBytes);
+      }
+      if (bytesMax != null) {
+        store.bytesMax(bytesMax);
+      }
+      if (audit != null) {
+        store.auditAll(audit == Audit.ALL);
       }
       if (replicas != null) {
         store.replicas(replicas);

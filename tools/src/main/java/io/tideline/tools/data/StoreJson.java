@@ -29,11 +29,13 @@ final class StoreJson {
           Column.time("CREATED", "create_time_ms"),
           Column.time("DROPPED", "drop_time_ms"));
 
-  /** Of one store; a list has no room for its indexes. */
+  /** Of one store; a list has no room for all. */
   static final List<Column> DETAIL_COLUMNS =
       Stream.concat(
               COLUMNS.stream(),
               Stream.of(
+                  Column.size("BYTES MAX", "bytes_max"),
+                  Column.text("AUDIT", "audit"),
                   Column.text("MESSAGE INDEX", "message_index"),
                   Column.text("META INDEX", "meta_index")))
           .toList();
@@ -67,6 +69,10 @@ final class StoreJson {
     options.ttl().ifPresent(ttl -> json.put("ttl_ms", ttl.toMillis()));
     options.retentionMaxEntries().ifPresent(max -> json.put("retention_max_entries", max));
     options.retentionMaxBytes().ifPresent(max -> json.put("retention_max_bytes", max));
+    options.bytesMax().ifPresent(max -> json.put("bytes_max", max));
+    if (options.auditAll()) {
+      json.put("audit", "all");
+    }
     json.put("replicas", options.replicas());
     json.put("storage_type", lower(options.storageType()));
     json.put("dedup_window_ms", options.dedupWindow().toMillis());

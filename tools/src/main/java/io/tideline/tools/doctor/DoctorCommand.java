@@ -18,6 +18,9 @@ import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.OutputOptions;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.data.ConnectionOptions;
+import io.tideline.tools.data.CredentialFlags;
+import io.tideline.tools.data.Login;
+import io.tideline.tools.data.Logins;
 import io.tideline.tools.data.TlsFlags;
 import io.tideline.tools.node.DevDirectory;
 import io.tideline.tools.node.ServerCommand;
@@ -45,7 +48,7 @@ import picocli.CommandLine.Option;
       "missing parts), memory, open files, clock, ports, and whether a node answers. If none runs on",
       "the data, it also verifies every checksum. Each finding is OK, WARN or FAIL with advice;",
       "exit code 1 if any is FAIL. A port used by the node of this data directory is OK; one used",
-      "by another is FAIL.",
+      "by another is FAIL. A node that you have logged in to is called with that login.",
       "With --output json: one object per finding:"
           + " {\"check\",\"severity\",\"message\",\"advice\"}.",
       "",
@@ -213,9 +216,17 @@ public final class DoctorCommand implements Callable<Integer> {
     Function<String, TidelineClientBuilder> clients =
         endpoint -> {
           TidelineClientBuilder client = TidelineClient.builder().addresses(endpoint);
-          return material.isEmpty() || tls.isGiven()
-              ? tls.applyTo(client)
-              : client.tls(TlsOptions.folder(effective.tlsDirectory().orElseThrow()));
+          if (tls.isGiven()) {
+            return tls.applyTo(client);
+          }
+          Optional<Login> login = Logins.of(context.environment()).find(List.of(endpoint));
+          // The node's own certificate does for it, whatever rights a login has.
+          if (login.isPresent() && (material.isEmpty() || endpoints.contains(endpoint))) {
+            return CredentialFlags.client(login.get(), List.of(endpoint));
+          }
+          return material.isPresent()
+              ? client.tls(TlsOptions.folder(effective.tlsDirectory().orElseThrow()))
+              : client;
         };
     String local = host + ":" + grpcPort;
     PortOwners owners = new PortOwners(directory, effective.clusterId(), host, grpcPort, clients);

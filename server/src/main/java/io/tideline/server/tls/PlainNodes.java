@@ -3,6 +3,7 @@ package io.tideline.server.tls;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
 import java.net.SocketAddress;
 import java.util.HashSet;
 import java.util.List;
@@ -90,9 +91,10 @@ public final class PlainNodes {
     }
     for (Channel connection : open) {
       // Past the pipeline: HTTP/2 would wait for its streams, for as long as the caller likes.
-      connection
-          .eventLoop()
-          .execute(() -> connection.unsafe().close(connection.unsafe().voidPromise()));
+      ChannelHandlerContext first = connection.pipeline().firstContext();
+      if (first != null) {
+        var _ = first.close();
+      }
     }
   }
 }

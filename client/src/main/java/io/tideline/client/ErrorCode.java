@@ -54,6 +54,8 @@ public enum ErrorCode {
   ACCOUNT_NOT_FOUND(45, Effect.REFUSED),
   ACCOUNT_ALREADY_EXISTS(46, Effect.REFUSED),
   TOKEN_NOT_FOUND(47, Effect.REFUSED),
+  ISSUER_NOT_FOUND(48, Effect.REFUSED),
+  ISSUER_ALREADY_EXISTS(49, Effect.REFUSED),
 
   // --- The caller may not; nothing was written. ---
   /** The call has no credentials, or they are unknown or revoked. */

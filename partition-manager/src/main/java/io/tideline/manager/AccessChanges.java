@@ -20,10 +20,12 @@ import java.util.function.Function;
 final class AccessChanges {
   private final CatalogEdit edit;
   private final long timeMillis;
+  private final IssuerChanges issuers;
 
   AccessChanges(CatalogEdit edit, long timeMillis) {
     this.edit = edit;
     this.timeMillis = timeMillis;
+    this.issuers = new IssuerChanges(edit, timeMillis);
   }
 
   CatalogOutcome apply(AccessChange change) {
@@ -43,6 +45,10 @@ final class AccessChanges {
           case TOKEN_USED ->
               ofToken(change.getTokenUsed(), record -> used(record, change.getTokenUsed()));
           case ENFORCE -> enforce(change.getEnforce());
+          case CREATE_ISSUER -> issuers.create(change.getCreateIssuer());
+          case ALTER_ISSUER -> issuers.alter(change.getAlterIssuer());
+          case DROP_ISSUER -> issuers.drop(change.getDropIssuer());
+          case REVOKE_USER -> issuers.revoke(change.getRevokeUser());
           case CHANGE_NOT_SET -> throw new IllegalArgumentException("the change is empty");
         };
     return CatalogOutcome.newBuilder().setAccess(outcome).build();

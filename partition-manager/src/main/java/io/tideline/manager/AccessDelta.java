@@ -11,14 +11,19 @@ import org.jspecify.annotations.Nullable;
  * @param accounts that are new or different
  * @param dropped names of accounts that are gone
  * @param settings null if they do not change
+ * @param issuers in the order in which they are to be written
  */
 public record AccessDelta(
-    List<AccountRecord> accounts, List<String> dropped, @Nullable AccessRecord settings) {
+    List<AccountRecord> accounts,
+    List<String> dropped,
+    @Nullable AccessRecord settings,
+    List<IssuerDelta> issuers) {
   /** Of a change that is about something else. */
-  public static final AccessDelta NONE = new AccessDelta(List.of(), List.of(), null);
+  public static final AccessDelta NONE = new AccessDelta(List.of(), List.of(), null, List.of());
 
   public AccessDelta {
     accounts = List.copyOf(accounts);
     dropped = List.copyOf(dropped);
+    issuers = List.copyOf(issuers);
   }
 }

@@ -2,14 +2,16 @@ package io.tideline.manager;
 
 import io.tideline.proto.internal.v1.AccessRecord;
 import io.tideline.proto.internal.v1.AccountRecord;
+import io.tideline.proto.internal.v1.IssuerRecord;
+import io.tideline.proto.internal.v1.RevocationRecord;
 import io.tideline.proto.v1.TokenInfo;
 import java.util.Collection;
 import java.util.Optional;
 import org.pcollections.TreePMap;
 
 /**
- * All accounts of a cluster at one moment. Immutable; a change of the catalog that is about
- * something else keeps the same object.
+ * All accounts and issuers of a cluster at one moment. Immutable; a change of the catalog that is
+ * about something else keeps the same object.
  *
  * <p>Invariant: no two tokens have one id.
  */
@@ -25,7 +27,8 @@ public final class AccessImage {
 
   /** A cluster without an account. */
   public static final AccessImage EMPTY =
-      new AccessImage(TreePMap.empty(), TreePMap.empty(), AccessRecord.getDefaultInstance());
+      new AccessImage(
+          TreePMap.empty(), TreePMap.empty(), AccessRecord.getDefaultInstance(), TreePMap.empty());
 
   private final TreePMap<String, AccountRecord> byName;
 
@@ -33,11 +36,14 @@ public final class AccessImage {
   private final TreePMap<String, String> owners;
 
   private final AccessRecord settings;
+  private final TreePMap<String, IssuerImage> issuers;
 
   private AccessImage(
       TreePMap<String, AccountRecord> byName,
       TreePMap<String, String> owners,
-      AccessRecord settings) {
+      AccessRecord settings,
+      TreePMap<String, IssuerImage> issuers) {
+    this.issuers = issuers;
     this.byName = byName;
     this.owners = owners;
     this.settings = settings;
@@ -81,8 +87,34 @@ public final class AccessImage {
     return settings;
   }
 
+  /** By name. */
+  public Collection<IssuerImage> issuers() {
+    return issuers.values();
+  }
+
+  public Optional<IssuerImage> issuer(String name) {
+    return Optional.ofNullable(issuers.get(name));
+  }
+
+  /** With an issuer changed; or added, as it was persisted. */
+  public AccessImage with(IssuerDelta delta) {
+    IssuerRecord stored = delta.stored();
+    if (stored == null) {
+      return new AccessImage(byName, owners, settings, issuers.minus(delta.name()));
+    }
+    IssuerImage image =
+        issuer(delta.name()).map(was -> was.with(stored)).orElseGet(() -> IssuerImage.of(stored));
+    for (String user : delta.forgotten()) {
+      image = image.withoutRevocation(user);
+    }
+    for (RevocationRecord revoked : delta.revoked()) {
+      image = image.withRevocation(revoked.getUser(), revoked.getTimeMs());
+    }
+    return new AccessImage(byName, owners, settings, issuers.plus(delta.name(), image));
+  }
+
   AccessImage with(AccessRecord changed) {
-    return new AccessImage(byName, owners, changed);
+    return new AccessImage(byName, owners, changed, issuers);
   }
 
   AccessImage with(AccountRecord record) {
@@ -91,7 +123,7 @@ public final class AccessImage {
     for (TokenInfo token : record.getAccount().getTokensList()) {
       tokens = tokens.plus(token.getTokenId(), name);
     }
-    return new AccessImage(byName.plus(name, record), tokens, settings);
+    return new AccessImage(byName.plus(name, record), tokens, settings, issuers);
   }
 
   AccessImage without(String name) {
@@ -103,6 +135,7 @@ public final class AccessImage {
         byName.minus(name),
         owners.minusAll(
             record.getAccount().getTokensList().stream().map(TokenInfo::getTokenId).toList()),
-        settings);
+        settings,
+        issuers);
   }
 }

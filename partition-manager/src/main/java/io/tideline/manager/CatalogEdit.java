@@ -6,7 +6,9 @@ import io.tideline.proto.internal.v1.CatalogOutcome;
 import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.NextIds;
 import io.tideline.proto.internal.v1.StoreState;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -34,6 +36,7 @@ final class CatalogEdit {
   private final Set<Long> changedStores = new TreeSet<>();
   private final Set<Long> changedPartitions = new TreeSet<>();
   private final Set<String> changedAccounts = new TreeSet<>();
+  private final List<IssuerDelta> changedIssuers = new ArrayList<>();
 
   CatalogEdit(CatalogImage before) {
     this.before = before;
@@ -92,7 +95,8 @@ final class CatalogEdit {
     return new AccessDelta(
         changedAccounts.stream().flatMap(name -> access.find(name).stream()).toList(),
         changedAccounts.stream().filter(name -> access.find(name).isEmpty()).toList(),
-        access.settings().equals(before.access().settings()) ? null : access.settings());
+        access.settings().equals(before.access().settings()) ? null : access.settings(),
+        changedIssuers);
   }
 
   Optional<StoreDescriptor> store(long storeId) {
@@ -162,6 +166,11 @@ final class CatalogEdit {
   void dropAccount(String name) {
     access = access.without(name);
     changedAccounts.add(name);
+  }
+
+  void changeIssuer(IssuerDelta delta) {
+    access = access.with(delta);
+    changedIssuers.add(delta);
   }
 
   void setAccessSettings(AccessRecord changed) {

@@ -4,6 +4,7 @@ import com.google.protobuf.Message;
 import io.tideline.it.harness.Wire;
 import io.tideline.proto.v1.AccountKind;
 import io.tideline.proto.v1.AlterAccountRequest;
+import io.tideline.proto.v1.AlterIssuerRequest;
 import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.BatchAppendItem;
@@ -13,6 +14,7 @@ import io.tideline.proto.v1.Comparison;
 import io.tideline.proto.v1.ComparisonOperator;
 import io.tideline.proto.v1.CountUnreadRequest;
 import io.tideline.proto.v1.CreateAccountRequest;
+import io.tideline.proto.v1.CreateIssuerRequest;
 import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.CreateTokenRequest;
 import io.tideline.proto.v1.Cursor;
@@ -21,6 +23,7 @@ import io.tideline.proto.v1.DeleteRequest;
 import io.tideline.proto.v1.DeleteTimelineRequest;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.DropAccountRequest;
+import io.tideline.proto.v1.DropIssuerRequest;
 import io.tideline.proto.v1.DropStoreRequest;
 import io.tideline.proto.v1.FanOutRequest;
 import io.tideline.proto.v1.Filter;
@@ -37,10 +40,12 @@ import io.tideline.proto.v1.ListCursorsRequest;
 import io.tideline.proto.v1.ListMetaRequest;
 import io.tideline.proto.v1.ListPartitionsRequest;
 import io.tideline.proto.v1.ListTimelinesRequest;
+import io.tideline.proto.v1.Policy;
 import io.tideline.proto.v1.PutMetaRequest;
 import io.tideline.proto.v1.PutRequest;
 import io.tideline.proto.v1.RecallRequest;
 import io.tideline.proto.v1.RevokeTokenRequest;
+import io.tideline.proto.v1.RevokeUserRequest;
 import io.tideline.proto.v1.Right;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.SequenceMode;
@@ -54,6 +59,7 @@ import io.tideline.proto.v1.TransferLeaderRequest;
 import io.tideline.proto.v1.TrimRequest;
 import io.tideline.proto.v1.UpdateMetaRequest;
 import io.tideline.proto.v1.UpdateRequest;
+import io.tideline.proto.v1.UserTimelines;
 import io.tideline.proto.v1.Value;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,6 +80,7 @@ final class LargestRequests {
   private static final int MEBIBYTE = 1 << 20;
   private static final int GRANTS = 32;
   private static final String ACCOUNT = "a".repeat(64);
+  private static final String ISSUER = "i".repeat(32);
 
   /** Of 4,096 encoded bytes, with a number in them. */
   private static final String LONG_NAME = "n".repeat(4_000);
@@ -321,6 +328,18 @@ final class LargestRequests {
             entry(
                 "AccessService/RevokeToken",
                 RevokeTokenRequest.newBuilder().setTokenId("0".repeat(12)).build()),
+            entry(
+                "AccessService/CreateIssuer",
+                CreateIssuerRequest.newBuilder().setName(ISSUER).setPolicy(policy()).build()),
+            smallest("AccessService/ListIssuers"),
+            entry(
+                "AccessService/AlterIssuer",
+                AlterIssuerRequest.newBuilder().setName(ISSUER).setPolicy(policy()).build()),
+            entry(
+                "AccessService/RevokeUser",
+                RevokeUserRequest.newBuilder().setIssuer(ISSUER).setUser("u".repeat(128)).build()),
+            entry(
+                "AccessService/DropIssuer", DropIssuerRequest.newBuilder().setName(ISSUER).build()),
             smallest("AccessService/CheckAccess"),
             smallest("AccessService/EnforceAccess"),
             smallest("AdminService/GetNodeStatus"),
@@ -435,5 +454,17 @@ final class LargestRequests {
                       .setValue(operand)));
     }
     return Filter.newBuilder().setOr(any).build();
+  }
+
+  private static Policy policy() {
+    Policy.Builder policy = Policy.newBuilder();
+    for (int i = 10; i < 42; i++) {
+      policy
+          .addRulesBuilder()
+          .setStore("s".repeat(60) + i)
+          .setTimelines(UserTimelines.USER_TIMELINES_MEMBER)
+          .setMembershipStore("m".repeat(62));
+    }
+    return policy.build();
   }
 }

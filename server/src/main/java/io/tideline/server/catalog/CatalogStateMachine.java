@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 final class CatalogStateMachine implements StateMachine {
 
   // Keys in the CATALOG table, on disk, never renumbered: one byte, and for stores and partitions
-  // their id, for accounts their name.
+  // their id, for accounts their name. 16 and 17 are those of IssuerRecords.
   private static final byte NEXT_IDS = 1;
   private static final byte STORE = 2;
   private static final byte DRAINED_NODES = 3;
@@ -132,7 +132,7 @@ final class CatalogStateMachine implements StateMachine {
       return new Shown(
           engine.appliedState().position().index(),
           CatalogImage.of(stores, next.getStoreId(), next.getPartitionId(), drained, nodes(view))
-              .with(access(view)));
+              .with(IssuerRecords.addTo(access(view), view)));
     } catch (IllegalArgumentException e) {
       FormatException wrapped = new FormatException("records of stores: " + e.getMessage());
       wrapped.initCause(e);
@@ -279,6 +279,7 @@ final class CatalogStateMachine implements StateMachine {
     for (String name : delta.dropped()) {
       out.deleteRecord(RecordTables.CATALOG, accountKey(name));
     }
+    delta.issuers().forEach(issuer -> IssuerRecords.write(issuer, out));
     AccessRecord settings = delta.settings();
     if (settings != null) {
       put(out, new byte[] {ACCESS}, settings);
@@ -290,7 +291,7 @@ final class CatalogStateMachine implements StateMachine {
     return ByteBuffer.allocate(1 + bytes.length).put(ACCOUNT).put(bytes).array();
   }
 
-  private static void put(WriteBatch out, byte[] key, MessageLite record) {
+  static void put(WriteBatch out, byte[] key, MessageLite record) {
     out.putRecord(RecordTables.CATALOG, key, record.toByteArray(), WriteBatch.NEVER);
   }
 

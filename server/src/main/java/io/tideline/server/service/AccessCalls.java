@@ -4,6 +4,8 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ACCOUNT_ALREADY_EXIS
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ACCOUNT_NOT_FOUND;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FEATURE_NOT_ACTIVE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ISSUER_ALREADY_EXISTS;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ISSUER_NOT_FOUND;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_QUOTA_EXCEEDED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOKEN_NOT_FOUND;
 
@@ -13,6 +15,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.tideline.manager.AccessImage;
+import io.tideline.manager.IssuerImage;
 import io.tideline.proto.internal.v1.AccessChange;
 import io.tideline.proto.internal.v1.AccessOutcome;
 import io.tideline.proto.internal.v1.AccountRecord;
@@ -25,21 +28,30 @@ import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.Account;
 import io.tideline.proto.v1.AccountChange;
 import io.tideline.proto.v1.AlterAccountRequest;
+import io.tideline.proto.v1.AlterIssuerRequest;
 import io.tideline.proto.v1.CheckAccessRequest;
 import io.tideline.proto.v1.CheckAccessResponse;
 import io.tideline.proto.v1.CreateAccountRequest;
+import io.tideline.proto.v1.CreateIssuerRequest;
 import io.tideline.proto.v1.CreateTokenRequest;
 import io.tideline.proto.v1.CreateTokenResponse;
 import io.tideline.proto.v1.DescribeCallerRequest;
 import io.tideline.proto.v1.DescribeCallerResponse;
 import io.tideline.proto.v1.DropAccountRequest;
+import io.tideline.proto.v1.DropIssuerRequest;
 import io.tideline.proto.v1.EnforceAccessRequest;
 import io.tideline.proto.v1.EnforceAccessResponse;
 import io.tideline.proto.v1.Grant;
+import io.tideline.proto.v1.Issuer;
+import io.tideline.proto.v1.IssuerChange;
 import io.tideline.proto.v1.ListAccountsRequest;
 import io.tideline.proto.v1.ListAccountsResponse;
+import io.tideline.proto.v1.ListIssuersRequest;
+import io.tideline.proto.v1.ListIssuersResponse;
 import io.tideline.proto.v1.NodeAccess;
 import io.tideline.proto.v1.RevokeTokenRequest;
+import io.tideline.proto.v1.RevokeUserRequest;
+import io.tideline.proto.v1.RevokeUserResponse;
 import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.access.Tokens;
 import io.tideline.server.catalog.Catalog;
@@ -48,6 +60,7 @@ import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.service.Marshallers.Reply;
 import java.security.SecureRandom;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -94,6 +107,11 @@ final class AccessCalls {
         .on(AccessServiceGrpc.getRevokeTokenMethod(), this::revokeToken)
         .on(AccessServiceGrpc.getCheckAccessMethod(), this::check)
         .on(AccessServiceGrpc.getEnforceAccessMethod(), this::enforce)
+        .on(AccessServiceGrpc.getCreateIssuerMethod(), this::createIssuer)
+        .on(AccessServiceGrpc.getListIssuersMethod(), this::listIssuers)
+        .on(AccessServiceGrpc.getAlterIssuerMethod(), this::alterIssuer)
+        .on(AccessServiceGrpc.getDropIssuerMethod(), this::dropIssuer)
+        .on(AccessServiceGrpc.getRevokeUserMethod(), this::revokeUser)
         .build();
   }
 
@@ -264,6 +282,60 @@ final class AccessCalls {
     }
   }
 
+  private Reply createIssuer(CreateIssuerRequest request, CallContext context) throws Exception {
+    CreateIssuerRequest settled = IssuerValidator.settled(request);
+    return issuerChanged(AccessChange.newBuilder().setCreateIssuer(settled), context);
+  }
+
+  private Reply listIssuers(ListIssuersRequest request, CallContext context) {
+    String name = request.getName();
+    if (!name.isEmpty()) {
+      IssuerValidator.validateName(FieldPath.of("name"), name);
+    }
+    stores.awaitCurrent();
+    AccessImage image = catalog.image().access();
+    Collection<IssuerImage> found =
+        name.isEmpty()
+            ? image.issuers()
+            : List.of(image.issuer(name).orElseThrow(() -> noIssuer(name)));
+    return Reply.of(
+        ListIssuersResponse.newBuilder()
+            .addAllIssuers(found.stream().map(IssuerImage::issuer).toList())
+            .setClusterId(node.get().clusterId())
+            .build(),
+        context);
+  }
+
+  private Reply alterIssuer(AlterIssuerRequest request, CallContext context) throws Exception {
+    AlterIssuerRequest settled = IssuerValidator.settled(request);
+    return issuerChanged(AccessChange.newBuilder().setAlterIssuer(settled), context);
+  }
+
+  private Reply dropIssuer(DropIssuerRequest request, CallContext context) throws Exception {
+    IssuerValidator.validateName(FieldPath.of("name"), request.getName());
+    return issuerChanged(AccessChange.newBuilder().setDropIssuer(request.getName()), context);
+  }
+
+  private Reply revokeUser(RevokeUserRequest request, CallContext context) throws Exception {
+    IssuerValidator.validate(request);
+    AccessOutcome outcome = change(AccessChange.newBuilder().setRevokeUser(request), context);
+    return Reply.of(
+        RevokeUserResponse.newBuilder()
+            .setRevokeTimeMs(outcome.getRevoked().getTimeMs())
+            .addAllSilentNodeIds(spread())
+            .build());
+  }
+
+  private Reply issuerChanged(AccessChange.Builder change, CallContext context) throws Exception {
+    Issuer issuer = change(change, context).getIssuer();
+    return Reply.of(
+        IssuerChange.newBuilder()
+            .setIssuer(issuer)
+            .addAllSilentNodeIds(spread())
+            .setClusterId(node.get().clusterId())
+            .build());
+  }
+
   private Reply changed(AccessChange.Builder change, CallContext context) throws Exception {
     Account account = change(change, context).getDone();
     return Reply.of(
@@ -297,7 +369,7 @@ final class AccessCalls {
     AccessOutcome outcome =
         StoreCalls.outcome(catalog.changeAccess(change.build()), context).outcome().getAccess();
     return switch (outcome.getOutcomeCase()) {
-      case DONE, SETTINGS -> outcome;
+      case DONE, SETTINGS, ISSUER, REVOKED -> outcome;
       case ACCOUNT_EXISTS ->
           throw Failure.of(
                   ERROR_REASON_ACCOUNT_ALREADY_EXISTS,
@@ -328,6 +400,33 @@ final class AccessCalls {
       case TOO_MANY_TOKENS ->
           throw tooMany("an account", outcome.getTooManyTokens() + " tokens", "revoke one");
       case STILL_GRANTED -> throw stillGranted(outcome.getStillGranted()).toException();
+      case ISSUER_EXISTS ->
+          throw Failure.of(
+                  ERROR_REASON_ISSUER_ALREADY_EXISTS,
+                  "there is an issuer "
+                      + outcome.getIssuerExists()
+                      + "; alter it, or use another name")
+              .withField("name")
+              .withValue(outcome.getIssuerExists())
+              .toException();
+      case ISSUER_NOT_FOUND -> throw noIssuer(outcome.getIssuerNotFound());
+      case KEY_ID_TAKEN ->
+          throw Failure.of(
+                  ERROR_REASON_CONDITION_FAILED,
+                  "the issuer has another key with the id "
+                      + outcome.getKeyIdTaken()
+                      + "; nothing was done. Use a new id")
+              .withValue(outcome.getKeyIdTaken())
+              .toException();
+      case TOO_MANY_ISSUERS ->
+          throw tooMany("a cluster", outcome.getTooManyIssuers() + " issuers", "drop one");
+      case TOO_MANY_KEYS ->
+          throw tooMany("an issuer", outcome.getTooManyKeys() + " keys", "remove one");
+      case TOO_MANY_REVOCATIONS ->
+          throw tooMany(
+              "an issuer",
+              outcome.getTooManyRevocations() + " revocations",
+              "lower its ttl_max_ms, after which they are forgotten, or replace its key");
       case OUTCOME_NOT_SET -> throw new IllegalStateException("the catalog answered nothing");
     };
   }
@@ -337,6 +436,14 @@ final class AccessCalls {
             ERROR_REASON_ACCOUNT_NOT_FOUND,
             "there is no account " + name + "; create it, or list the accounts to find the name")
         .withValue(name);
+  }
+
+  private static FailureException noIssuer(String name) {
+    return Failure.of(
+            ERROR_REASON_ISSUER_NOT_FOUND,
+            "there is no issuer " + name + "; create it, or list the issuers to find the name")
+        .withValue(name)
+        .toException();
   }
 
   private static FailureException tooMany(String whose, String limit, String whatToDo) {

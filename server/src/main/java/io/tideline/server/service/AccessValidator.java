@@ -147,7 +147,7 @@ final class AccessValidator {
     Check.range(path.field("tails"), limits.getTails(), 0, TAILS_MAX, none);
   }
 
-  private static void requireForm(FieldPath path, String text, Pattern form, String what) {
+  static void requireForm(FieldPath path, String text, Pattern form, String what) {
     if (!form.matcher(text).matches()) {
       throw Check.refuse(
           ERROR_REASON_INVALID_NAME, path, text.length() + " characters", form.pattern(), what);

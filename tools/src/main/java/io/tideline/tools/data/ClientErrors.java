@@ -81,6 +81,8 @@ public final class ClientErrors {
       case PERMISSION_DENIED -> "'tideline access whoami' shows your rights.";
       case ACCOUNT_NOT_FOUND, ACCOUNT_ALREADY_EXISTS ->
           "See which accounts there are: 'tideline account list'.";
+      case ISSUER_NOT_FOUND, ISSUER_ALREADY_EXISTS ->
+          "See which issuers there are: 'tideline issuer list'.";
       case TOKEN_NOT_FOUND -> "See which tokens there are: 'tideline token list'.";
       case RATE_LIMITED ->
           "Try again, with a longer --timeout; 'tideline account list' shows the limits.";

@@ -1,0 +1,137 @@
+package io.tideline.manager;
+
+import io.tideline.proto.internal.v1.AccessOutcome;
+import io.tideline.proto.internal.v1.IssuerRecord;
+import io.tideline.proto.internal.v1.RevocationRecord;
+import io.tideline.proto.v1.AlterIssuerRequest;
+import io.tideline.proto.v1.CreateIssuerRequest;
+import io.tideline.proto.v1.Issuer;
+import io.tideline.proto.v1.IssuerKey;
+import io.tideline.proto.v1.RevokeUserRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** Changes of issuers, their keys and their revocations. */
+final class IssuerChanges {
+  private final CatalogEdit edit;
+  private final long timeMillis;
+
+  IssuerChanges(CatalogEdit edit, long timeMillis) {
+    this.edit = edit;
+    this.timeMillis = timeMillis;
+  }
+
+  AccessOutcome.Builder create(CreateIssuerRequest asked) {
+    if (edit.access().issuer(asked.getName()).isPresent()) {
+      return outcome().setIssuerExists(asked.getName());
+    }
+    if (edit.access().issuers().size() >= IssuerImage.ISSUERS_MAX) {
+      return outcome().setTooManyIssuers(IssuerImage.ISSUERS_MAX);
+    }
+    IssuerRecord.Builder stored = IssuerRecord.newBuilder();
+    stored
+        .getIssuerBuilder()
+        .setName(asked.getName())
+        .setTtlMaxMs(asked.getTtlMaxMs())
+        .setPolicy(asked.getPolicy())
+        .setLimits(asked.getLimits())
+        .setCreateTimeMs(timeMillis);
+    return addKeys(stored, asked.getKeysList());
+  }
+
+  AccessOutcome.Builder alter(AlterIssuerRequest asked) {
+    return ofIssuer(asked.getName(), image -> alter(image.stored().toBuilder(), asked));
+  }
+
+  private AccessOutcome.Builder alter(IssuerRecord.Builder stored, AlterIssuerRequest asked) {
+    Issuer.Builder issuer = stored.getIssuerBuilder();
+    List<IssuerKey> kept =
+        issuer.getKeysList().stream()
+            .filter(key -> !asked.getRemoveKeyIdsList().contains(key.getKeyId()))
+            .toList();
+    issuer.clearKeys().addAllKeys(kept).mergeLimits(asked.getLimits());
+    if (asked.getTtlMaxMs() != 0) {
+      issuer.setTtlMaxMs(asked.getTtlMaxMs());
+    }
+    if (asked.hasPolicy()) {
+      issuer.setPolicy(asked.getPolicy());
+    }
+    return addKeys(stored, asked.getAddKeysList());
+  }
+
+  private AccessOutcome.Builder addKeys(IssuerRecord.Builder stored, List<IssuerKey> keys) {
+    Issuer.Builder issuer = stored.getIssuerBuilder();
+    for (IssuerKey key : keys) {
+      Optional<IssuerKey> present =
+          issuer.getKeysList().stream().filter(k -> k.getKeyId().equals(key.getKeyId())).findAny();
+      if (present.isEmpty()) {
+        issuer.addKeys(key.toBuilder().setCreateTimeMs(timeMillis));
+      } else if (!present.get().getPublicKeyPem().equals(key.getPublicKeyPem())) {
+        return outcome().setKeyIdTaken(key.getKeyId());
+      }
+    }
+    if (issuer.getKeysCount() > IssuerImage.KEYS_MAX) {
+      return outcome().setTooManyKeys(IssuerImage.KEYS_MAX);
+    }
+    edit.changeIssuer(new IssuerDelta(issuer.getName(), stored.build(), List.of(), List.of()));
+    return outcome().setIssuer(stored.getIssuer());
+  }
+
+  AccessOutcome.Builder drop(String name) {
+    return ofIssuer(
+        name,
+        image -> {
+          List<String> users = List.copyOf(image.revocations().keySet());
+          edit.changeIssuer(new IssuerDelta(name, null, List.of(), users));
+          return outcome().setIssuer(image.issuer());
+        });
+  }
+
+  AccessOutcome.Builder revoke(RevokeUserRequest asked) {
+    return ofIssuer(asked.getIssuer(), image -> revoke(image, asked.getUser()));
+  }
+
+  /** Also forgets the revocations whose tokens have ended anyway. */
+  private AccessOutcome.Builder revoke(IssuerImage image, String user) {
+    long endedMillis = timeMillis - image.issuer().getTtlMaxMs() - IssuerImage.SKEW_MILLIS;
+    long forgottenMillis = image.stored().getForgottenTimeMs();
+    List<String> forgotten = new ArrayList<>();
+    int kept = 1;
+    for (Map.Entry<String, Long> other : image.revocations().entrySet()) {
+      if (other.getKey().equals(user)) {
+        continue;
+      }
+      if (other.getValue() < endedMillis) {
+        forgotten.add(other.getKey());
+        forgottenMillis = Math.max(forgottenMillis, other.getValue());
+      } else {
+        kept++;
+      }
+    }
+    if (kept > IssuerImage.REVOCATIONS_MAX) {
+      return outcome().setTooManyRevocations(IssuerImage.REVOCATIONS_MAX);
+    }
+    String name = image.issuer().getName();
+    IssuerRecord.Builder stored = image.stored().toBuilder().setForgottenTimeMs(forgottenMillis);
+    stored.getIssuerBuilder().setRevokedUsers(kept);
+    RevocationRecord revoked =
+        RevocationRecord.newBuilder().setIssuer(name).setUser(user).setTimeMs(timeMillis).build();
+    edit.changeIssuer(new IssuerDelta(name, stored.build(), List.of(revoked), forgotten));
+    return outcome().setRevoked(revoked);
+  }
+
+  private AccessOutcome.Builder ofIssuer(
+      String name, Function<IssuerImage, AccessOutcome.Builder> change) {
+    return edit.access()
+        .issuer(name)
+        .map(change)
+        .orElseGet(() -> outcome().setIssuerNotFound(name));
+  }
+
+  private static AccessOutcome.Builder outcome() {
+    return AccessOutcome.newBuilder();
+  }
+}

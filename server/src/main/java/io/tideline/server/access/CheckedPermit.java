@@ -114,11 +114,15 @@ final class CheckedPermit implements Permit {
     }
   }
 
-  private static String shorten(String store) {
+  static String shorten(String store) {
     return Ascii.truncate(store, STORE_CHARS_MAX, "...");
   }
 
   private String address() {
+    return address(from);
+  }
+
+  static String address(@Nullable SocketAddress from) {
     return from instanceof InetSocketAddress ip ? ip.getHostString() : "";
   }
 

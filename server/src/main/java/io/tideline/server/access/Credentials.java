@@ -62,6 +62,18 @@ final class Credentials {
     return caller;
   }
 
+  /**
+   * Null unless the call has what is meant to be the token of an end user: only those have dots.
+   */
+  static @Nullable String userToken(Metadata headers) {
+    String authorization = headers.get(AUTHORIZATION);
+    return authorization != null
+            && authorization.indexOf('.') >= 0
+            && authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())
+        ? authorization.substring(BEARER.length())
+        : null;
+  }
+
   private static Caller bearer(String token, AccessImage accounts) {
     String id = Tokens.id(token);
     AccountRecord owner = accounts.ownerOf(id).orElse(null);

@@ -61,6 +61,9 @@ public final class Doorkeeper {
   private final InstantSource clock;
   private final @Nullable AuditLog audit;
   private final Usage usage;
+  private final KnownUsers users;
+  private final long userBytes;
+  private final LongAdder limitedUsers = new LongAdder();
   private final Offences offences = new Offences();
 
   /** When the catalog was told last that a token is in use, by its id. */
@@ -72,13 +75,15 @@ public final class Doorkeeper {
   /**
    * @param configured the node's {@code security.mode}
    * @param audit null if, and only if, that is open
+   * @param userBytes heap for what is remembered of end users
    */
   public Doorkeeper(
       AccessMode configured,
       Cluster cluster,
       InstantSource clock,
       LongSupplier monotonicNanos,
-      @Nullable AuditLog audit) {
+      @Nullable AuditLog audit,
+      long userBytes) {
     if ((configured == ACCESS_MODE_OPEN) != (audit == null)) {
       throw new IllegalArgumentException("the audit log does not fit " + configured);
     }
@@ -87,6 +92,8 @@ public final class Doorkeeper {
     this.clock = clock;
     this.audit = audit;
     this.usage = new Usage(monotonicNanos);
+    this.userBytes = userBytes;
+    this.users = new KnownUsers(cluster.id(), monotonicNanos, limitedUsers, userBytes / 2);
   }
 
   /** That of an open node: it looks at nothing. */
@@ -96,7 +103,8 @@ public final class Doorkeeper {
         new Cluster("", () -> AccessImage.EMPTY, tokenId -> {}, store -> false),
         InstantSource.system(),
         () -> 0,
-        null);
+        null,
+        0);
   }
 
   /**
@@ -110,6 +118,14 @@ public final class Doorkeeper {
       return Permit.OPEN;
     }
     SSLSession session = connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+    String userToken = Credentials.userToken(headers);
+    if (session != null && userToken != null) {
+      return admitUser(
+          rule,
+          userToken,
+          session,
+          CheckedPermit.address(connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)));
+    }
     CheckedPermit permit =
         new CheckedPermit(
             this,
@@ -118,6 +134,27 @@ public final class Doorkeeper {
             connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
     permit.admit();
     return permit;
+  }
+
+  private Permit admitUser(MethodRule rule, String token, SSLSession session, String address) {
+    EndUser user;
+    try {
+      user = users.identify(token, session, address, accounts());
+    } catch (AccessRefusal refusal) {
+      refused(
+          new Offences.Kind(Caller.ANONYMOUS, address, Caller.Stranger.CREDENTIALS, ""),
+          rule,
+          refusal);
+      throw refusal;
+    }
+    UserPermit permit = new UserPermit(this, rule, user, address);
+    permit.admit();
+    return permit;
+  }
+
+  /** Heap for the memberships of end users: what their tokens leave. */
+  public long membershipBytes() {
+    return userBytes / 2;
   }
 
   /** Whether all calls get {@link Permit#OPEN}. */
@@ -167,7 +204,14 @@ public final class Doorkeeper {
         "tideline.auth.failures", "Calls refused for their credentials", unauthenticated::sum);
     metrics.counter("tideline.access.denied", "Calls refused for want of a right", denied::sum);
     metrics.counter(
-        "tideline.rate.limited", "Calls refused by a limit of their account", usage::refusals);
+        "tideline.rate.limited",
+        "Calls refused by a limit of their account or user",
+        () -> usage.refusals() + limitedUsers.sum());
+    metrics.counter(
+        "tideline.user.signature.checks",
+        "Signatures of end users' tokens that were checked",
+        users::checks);
+    metrics.gauge("tideline.user.tokens", "Tokens of end users that are known", "", users::count);
     metrics.counter(
         "tideline.audit.lost",
         "Lines of refusals that the audit log had no room for",
@@ -188,6 +232,10 @@ public final class Doorkeeper {
         .find(caller.name())
         .map(AccountRecord::getAccount)
         .orElse(Account.getDefaultInstance());
+  }
+
+  long nowMillis() {
+    return clock.millis();
   }
 
   Usage usage() {

@@ -16,18 +16,16 @@ import java.util.function.LongSupplier;
  * <p>Threading: safe for many threads.
  */
 final class Usage {
-  private static final double NANOS_PER_SECOND = 1e9;
-  private static final double MILLIS_PER_SECOND = 1e3;
 
   /** Nobody knows when a tail will end. */
-  private static final long TAIL_RETRY_MILLIS = 1_000;
+  static final long TAIL_RETRY_MILLIS = 1_000;
 
   private final LongSupplier monotonicNanos;
   private final LongAdder refusals = new LongAdder();
 
   // By the account's name. Only who has the right secure can add names.
-  private final Map<String, Bucket> calls = new ConcurrentHashMap<>();
-  private final Map<String, Bucket> bytes = new ConcurrentHashMap<>();
+  private final Map<String, Allowance> calls = new ConcurrentHashMap<>();
+  private final Map<String, Allowance> bytes = new ConcurrentHashMap<>();
 
   /** Guarded by itself. */
   private final Map<String, Integer> tails = new HashMap<>();
@@ -45,7 +43,7 @@ final class Usage {
     requireBytes(account);
     long rate = account.getLimits().getCallsPerSecond();
     if (rate > 0) {
-      long waitMillis = bucket(calls, account).takeOne(rate);
+      long waitMillis = bucket(calls, account).takeOne(rate, rate);
       if (waitMillis > 0) {
         throw refusal(account, rate + " calls a second", waitMillis);
       }
@@ -56,7 +54,7 @@ final class Usage {
   void requireBytes(Account account) {
     long rate = account.getLimits().getBytesPerSecond();
     if (rate > 0) {
-      long waitMillis = bucket(bytes, account).millisUntil(0, rate);
+      long waitMillis = bucket(bytes, account).millisUntil(0, rate, rate);
       if (waitMillis > 0) {
         throw refusal(account, rate + " bytes a second", waitMillis);
       }
@@ -67,7 +65,7 @@ final class Usage {
   void takeBytes(Account account, long taken) {
     long rate = account.getLimits().getBytesPerSecond();
     if (rate > 0) {
-      bucket(bytes, account).take(taken, rate);
+      bucket(bytes, account).take(taken, rate, rate);
     }
   }
 
@@ -88,8 +86,8 @@ final class Usage {
     };
   }
 
-  private Bucket bucket(Map<String, Bucket> buckets, Account account) {
-    return buckets.computeIfAbsent(account.getName(), name -> new Bucket());
+  private Allowance bucket(Map<String, Allowance> buckets, Account account) {
+    return buckets.computeIfAbsent(account.getName(), name -> new Allowance(monotonicNanos));
   }
 
   private AccessRefusal refusal(Account account, String limit, long waitMillis) {
@@ -104,39 +102,5 @@ final class Usage {
         "",
         limit,
         waitMillis);
-  }
-
-  /** Fills at the rate that it is asked with, up to what a second brings. */
-  private final class Bucket {
-    // Guarded by this.
-    private double level = Double.MAX_VALUE;
-    private long filledAtNanos = monotonicNanos.getAsLong();
-
-    /** 0 if there was one; else how long it takes until there is. */
-    synchronized long takeOne(long rate) {
-      long waitMillis = millisUntil(1, rate);
-      level -= waitMillis == 0 ? 1 : 0;
-      return waitMillis;
-    }
-
-    synchronized void take(long amount, long rate) {
-      fill(rate);
-      level -= (double) amount;
-    }
-
-    synchronized long millisUntil(int wanted, long rate) {
-      fill(rate);
-      return level >= wanted
-          ? 0
-          : (long) Math.ceil((wanted - level) * MILLIS_PER_SECOND / (double) rate);
-    }
-
-    private void fill(long rate) {
-      long now = monotonicNanos.getAsLong();
-      double perSecond = (double) rate;
-      double seconds = (double) (now - filledAtNanos) / NANOS_PER_SECOND;
-      level = Math.min(perSecond, level + seconds * perSecond);
-      filledAtNanos = now;
-    }
   }
 }

@@ -9,6 +9,9 @@
  * io.tideline.server.access.MethodRule}. When its request is there, its {@link
  * io.tideline.server.access.Permit} checks the store that it names. And wherever the name of a
  * store is looked up for it, the permit is asked again. Start reading at the doorkeeper.
+ *
+ * <p>An end user has no account but a signed {@link io.tideline.server.access.UserToken}, and gets
+ * a {@link io.tideline.server.access.UserPermit}.
  */
 @NullMarked
 package io.tideline.server.access;

@@ -48,6 +48,11 @@ public record MemoryPlan(
    */
   private static final int POOL_SHARE = 4;
 
+  /**
+   * With 2 GiB, room for 35,000 tokens and 90,000 memberships. What does not fit costs time only.
+   */
+  private static final int USERS_SHARE = 32;
+
   /** Larger ones save little, and a crash replays what they hold. */
   private static final long MEMTABLE_BYTES_MAX = 128L << 20;
 
@@ -132,6 +137,11 @@ public record MemoryPlan(
     return memtablePoolBytes + blockCacheBytes + networkBytes;
   }
 
+  /** Heap for the tokens and memberships of end users that a closed node remembers. */
+  public long userBytes() {
+    return heapLimitBytes / USERS_SHARE;
+  }
+
   /** One line for the log. */
   public String describe() {
     return "heap up to "
@@ -142,6 +152,8 @@ public record MemoryPlan(
         + mebibytes(writeBytes)
         + ", HTTP "
         + mebibytes(httpBytes)
+        + ", end users "
+        + mebibytes(userBytes())
         + "), off-heap up to "
         + mebibytes(offHeapBytes())
         + " (memtables "

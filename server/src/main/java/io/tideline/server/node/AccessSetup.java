@@ -8,6 +8,7 @@ import io.tideline.server.catalog.Catalog;
 import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.config.ConfigException;
 import io.tideline.server.config.ConfigKey;
+import io.tideline.server.config.MemoryPlan;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.config.SecurityMode;
 import java.time.Duration;
@@ -23,7 +24,11 @@ final class AccessSetup {
    * @param opened is given the audit log, if there is one, and closes it after the ports
    */
   static Doorkeeper doorkeeper(
-      NodeConfig config, Catalog catalog, InstantSource clock, UnaryOperator<AuditLog> opened)
+      NodeConfig config,
+      Catalog catalog,
+      InstantSource clock,
+      MemoryPlan memory,
+      UnaryOperator<AuditLog> opened)
       throws ConfigException {
     SecurityMode mode = config.securityMode();
     if (mode == SecurityMode.OPEN) {
@@ -48,6 +53,7 @@ final class AccessSetup {
             name -> catalog.find(name).filter(store -> store.options().getAuditAll()).isPresent()),
         clock,
         ClusterClock.MONOTONIC_NANOS,
-        opened.apply(audit));
+        opened.apply(audit),
+        memory.userBytes());
   }
 }

@@ -248,7 +248,7 @@ public final class TidelineServer implements AutoCloseable {
     runner.refuseUntilStarted();
     Doorkeeper door =
         AccessSetup.doorkeeper(
-            config, host.catalog(), host.clock(), audit -> opened("audit log", audit));
+            config, host.catalog(), host.clock(), memory, audit -> opened("audit log", audit));
     HealthStatusManager health = new HealthStatusManager();
     InboundBudget inbound = new InboundBudget(memory.networkBytes());
     // Before the host serves: other members may need its snapshots to make a majority with it.

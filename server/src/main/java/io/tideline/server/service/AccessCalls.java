@@ -98,7 +98,7 @@ final class AccessCalls {
 
   ServerServiceDefinition bind(CallRunner runner) {
     return new ServiceTable(AccessServiceGrpc.getServiceDescriptor(), runner, false)
-        .on(AccessServiceGrpc.getDescribeCallerMethod(), this::describeCaller)
+        .on(AccessServiceGrpc.getDescribeCallerMethod(), this::describeCaller, this::describeCaller)
         .on(AccessServiceGrpc.getCreateAccountMethod(), this::create)
         .on(AccessServiceGrpc.getListAccountsMethod(), this::list)
         .on(AccessServiceGrpc.getAlterAccountMethod(), this::alter)

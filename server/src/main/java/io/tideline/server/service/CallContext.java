@@ -8,6 +8,7 @@ import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.tideline.server.access.Permit;
+import io.tideline.server.access.UserPermit;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.WriteOutcome;
@@ -134,6 +135,11 @@ final class CallContext {
   /** What the caller may do. */
   Permit permit() {
     return permit;
+  }
+
+  /** Whether the caller is an end user. */
+  boolean isOfAUser() {
+    return permit instanceof UserPermit;
   }
 
   /** Whether another node has passed the call on: it is not to be passed on again. */
@@ -345,7 +351,8 @@ final class CallContext {
 
   /** Of the reply: whether other nodes decided something of what the call wrote. */
   Metadata trailers() {
-    return passedOn.trailers();
+    // They have the bounds of a partition, which are other users' names.
+    return isOfAUser() ? new Metadata() : passedOn.trailers();
   }
 
   /**

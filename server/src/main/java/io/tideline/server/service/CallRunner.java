@@ -330,7 +330,7 @@ public final class CallRunner {
         call.close(Status.OK, context.trailers());
         measured.finish(Status.Code.OK.name(), requestSize, reply.size());
       } catch (Exception e) {
-        Failure failure = CallErrors.toFailure(e);
+        Failure failure = UserReplies.told(CallErrors.toFailure(e), context.permit());
         context.permit().answered(ErrorMapper.code(failure.reason()).name(), 0);
         if (refusesLate && LateRefusals.isCallersFault(failure)) {
           refuseLate(failure, requestSize);
@@ -621,7 +621,7 @@ public final class CallRunner {
         measured.finish(Status.Code.OK.name(), requestSize, sentBytes.get());
         return;
       }
-      StatusRuntimeException status = ErrorMapper.toStatus(failure);
+      StatusRuntimeException status = ErrorMapper.toStatus(UserReplies.told(failure, permit));
       Metadata trailers = status.getTrailers();
       call.close(status.getStatus(), trailers == null ? new Metadata() : trailers);
       measured.finish(status.getStatus().getCode().name(), requestSize, sentBytes.get());

@@ -70,12 +70,13 @@ final class CursorCalls {
     this.forwarding = forwarding;
   }
 
-  ServerServiceDefinition bind(CallRunner runner) {
+  ServerServiceDefinition bind(CallRunner runner, UserGate gate) {
+    UserCursors users = new UserCursors(gate, this);
     return new ServiceTable(CursorServiceGrpc.getServiceDescriptor(), runner, true)
-        .on(CursorServiceGrpc.getCommitCursorsMethod(), this::commit)
-        .on(CursorServiceGrpc.getGetCursorsMethod(), this::get)
-        .on(CursorServiceGrpc.getListCursorsMethod(), this::list)
-        .on(CursorServiceGrpc.getCountUnreadMethod(), this::countUnread)
+        .on(CursorServiceGrpc.getCommitCursorsMethod(), this::commit, users::commit)
+        .on(CursorServiceGrpc.getGetCursorsMethod(), this::get, users::get)
+        .on(CursorServiceGrpc.getListCursorsMethod(), this::list, users::list)
+        .on(CursorServiceGrpc.getCountUnreadMethod(), this::countUnread, users::countUnread)
         .build();
   }
 
@@ -192,24 +193,28 @@ final class CursorCalls {
                       .setSequenceId(stored.sequenceId())
                       .setUpdateTimeMs(stored.updateTimeMillis()))
               .build();
-      case CursorsResult.BeyondLast beyond -> {
-        FieldPath path = CURSORS.index(place).field("sequence_id");
-        yield failed(
-            Failure.of(
-                    ERROR_REASON_OUT_OF_RANGE,
-                    path
-                        + " is "
-                        + beyond.sequenceId()
-                        + ", beyond the timeline's last id "
-                        + beyond.lastSequenceId()
-                        + "; commit at most that id")
-                .withField(path.toString())
-                .withValue(Long.toString(beyond.sequenceId()))
-                .withLimit("at most " + beyond.lastSequenceId())
-                .withStore(store.name())
-                .withTimeline(asked.getTimeline()));
-      }
+      case CursorsResult.BeyondLast beyond ->
+          beyond(beyond.lastSequenceId(), place, asked, store.name());
     };
+  }
+
+  /** Of a cursor that was to be moved beyond the last id. */
+  static CursorResult beyond(long last, int place, Cursor asked, String store) {
+    FieldPath path = CURSORS.index(place).field("sequence_id");
+    return failed(
+        Failure.of(
+                ERROR_REASON_OUT_OF_RANGE,
+                path
+                    + " is "
+                    + asked.getSequenceId()
+                    + ", beyond the timeline's last id "
+                    + last
+                    + "; commit at most that id")
+            .withField(path.toString())
+            .withValue(Long.toString(asked.getSequenceId()))
+            .withLimit("at most " + last)
+            .withStore(store)
+            .withTimeline(asked.getTimeline()));
   }
 
   private static void fail(CursorResult[] results, List<Integer> places, Failure failure) {
@@ -289,7 +294,7 @@ final class CursorCalls {
         throws Exception;
   }
 
-  private Reply get(GetCursorsRequest request, CallContext context) throws Exception {
+  Reply get(GetCursorsRequest request, CallContext context) throws Exception {
     CursorValidator.validate(request);
     List<CursorResult> results = new ArrayList<>();
     ByteString token =
@@ -323,7 +328,7 @@ final class CursorCalls {
         context);
   }
 
-  private Reply countUnread(CountUnreadRequest request, CallContext context) throws Exception {
+  Reply countUnread(CountUnreadRequest request, CallContext context) throws Exception {
     CursorValidator.validate(request);
     List<UnreadResult> results = new ArrayList<>();
     ByteString token =
@@ -393,7 +398,7 @@ final class CursorCalls {
 
   // --- All readers of a timeline ---
 
-  private Reply list(ListCursorsRequest request, CallContext context) throws Exception {
+  Reply list(ListCursorsRequest request, CallContext context) throws Exception {
     CursorValidator.validate(request);
     StoreDescriptor store = stores.require(request.getStore(), context);
     byte[] key =
@@ -444,9 +449,7 @@ final class CursorCalls {
         bytes += key.length + reader.length() + CURSOR_BYTES;
         boolean isFull = reply.getCursorsCount() > 0 && bytes > Limits.PAGE_BYTES_DEFAULT;
         if (reply.getCursorsCount() == limit || isFull) {
-          reply.setNextPageToken(
-              ByteString.copyFrom(new byte[] {TOKEN_VERSION})
-                  .concat(ByteString.copyFromUtf8(reader)));
+          reply.setNextPageToken(token(reader));
           return;
         }
         context.reserve(CURSOR_BYTES + reader.length());
@@ -465,15 +468,24 @@ final class CursorCalls {
       return new byte[0];
     }
     if (token.byteAt(0) != TOKEN_VERSION || token.size() > 1 + Limits.READER_BYTES_MAX) {
-      throw Check.refuse(
-          ERROR_REASON_INVALID_TOKEN,
-          PAGE_TOKEN,
-          "",
-          "next_page_token of the same listing",
-          "is not one that this listing returned; repeat the call without a token from the first"
-              + " page");
+      throw invalidToken();
     }
     return token.substring(1).toByteArray();
+  }
+
+  /** Of the page that begins at a reader. */
+  static ByteString token(String reader) {
+    return ByteString.copyFrom(new byte[] {TOKEN_VERSION}).concat(ByteString.copyFromUtf8(reader));
+  }
+
+  static FailureException invalidToken() {
+    return Check.refuse(
+        ERROR_REASON_INVALID_TOKEN,
+        PAGE_TOKEN,
+        "",
+        "next_page_token of the same listing",
+        "is not one that this listing returned; repeat the call without a token from the first"
+            + " page");
   }
 
   private static byte[] bytes(String reader) {

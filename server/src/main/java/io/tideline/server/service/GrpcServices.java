@@ -24,6 +24,7 @@ public final class GrpcServices {
   private final NewsElsewhere newsElsewhere;
   private final NewsCalls newsCalls;
   private final PartitionSearches searches;
+  private final Memberships memberships;
   private final List<ServerServiceDefinition> definitions;
 
   private GrpcServices(
@@ -31,11 +32,13 @@ public final class GrpcServices {
       NewsElsewhere newsElsewhere,
       NewsCalls newsCalls,
       PartitionSearches searches,
+      Memberships memberships,
       List<ServerServiceDefinition> definitions) {
     this.tails = tails;
     this.newsElsewhere = newsElsewhere;
     this.newsCalls = newsCalls;
     this.searches = searches;
+    this.memberships = memberships;
     this.definitions = definitions;
   }
 
@@ -48,6 +51,10 @@ public final class GrpcServices {
   public void bindTo(NodeMetrics metrics) {
     metrics.gauge("tideline.tails", "Open tails", "", tails::count);
     searches.bindTo(metrics);
+    metrics.counter(
+        "tideline.user.membership.reads",
+        "Reads of end users' membership records",
+        memberships::reads);
   }
 
   /** Waits for what calls have left running, after the server has stopped. */
@@ -129,18 +136,22 @@ public final class GrpcServices {
             TAILS_SHARE * runner.memory().limitBytes());
     ClusterNodes cluster = new ClusterNodes(catalog, peers);
     PartitionSearches searches = new PartitionSearches(catalog, stores, runner.rightOfWay());
+    MetaListing metas = new MetaListing(stores, forwarding, new MetaValidator(messages));
+    Memberships memberships = new Memberships(metas, clock, door.membershipBytes());
+    UserGate gate = new UserGate(catalog, stores, memberships, clock);
     AccessCalls access = new AccessCalls(catalog, stores, calls, door, node, messageBytesMax);
     return new GrpcServices(
         tails,
         newsElsewhere,
         newsCalls,
         searches,
+        memberships,
         List.of(
             newsCalls.bindService(),
             new StoreCalls(catalog, stores, protos, cluster).bind(runner),
-            timelines(stores, forwarding, messages, validator, clock, sync, tails, runner),
-            new MetaCalls(stores, forwarding, messages).bind(runner),
-            new CursorCalls(stores, forwarding).bind(runner),
+            timelines(stores, forwarding, messages, validator, clock, sync, tails, gate, runner),
+            new MetaCalls(stores, forwarding, messages, metas, gate).bind(runner),
+            new CursorCalls(stores, forwarding).bind(runner, gate),
             access.bind(runner),
             access.bindForNodes(runner),
             searches.bind(runner),
@@ -190,6 +201,7 @@ public final class GrpcServices {
       InstantSource clock,
       SyncReads sync,
       Tails tails,
+      UserGate gate,
       CallRunner runner) {
     TimelineWrites writes = new TimelineWrites(stores, validator, clock);
     TimelineEdits edits = new TimelineEdits(stores, forwarding, validator, messages);
@@ -198,6 +210,8 @@ public final class GrpcServices {
     TimelineReads reads = new TimelineReads(stores, forwarding, validator);
     ManyTimelineReads many = new ManyTimelineReads(stores, forwarding, validator);
     TimelineListing listing = new TimelineListing(stores, forwarding, validator);
+    UserReads users = new UserReads(gate, validator, reads, many, listing);
+    UserSyncs userSyncs = new UserSyncs(gate, validator, sync, reads);
     return new ServiceTable(TimelineServiceGrpc.getServiceDescriptor(), runner, true)
         .on(TimelineServiceGrpc.getAppendMethod(), writes::append)
         .on(TimelineServiceGrpc.getBatchAppendMethod(), batches::append)
@@ -208,13 +222,16 @@ public final class GrpcServices {
         .on(TimelineServiceGrpc.getRecallMethod(), edits::recall)
         .on(TimelineServiceGrpc.getDeleteMethod(), edits::delete)
         .on(TimelineServiceGrpc.getDeleteTimelineMethod(), edits::deleteTimeline)
-        .on(TimelineServiceGrpc.getGetMethod(), reads::get)
-        .on(TimelineServiceGrpc.getScanMethod(), reads::scan)
-        .on(TimelineServiceGrpc.getLatestMethod(), many::latest)
-        .on(TimelineServiceGrpc.getHeadsMethod(), many::heads)
-        .on(TimelineServiceGrpc.getListTimelinesMethod(), listing::list)
-        .on(TimelineServiceGrpc.getSyncMethod(), sync::sync)
-        .onStream(TimelineServiceGrpc.getTailMethod(), tails::open)
+        .on(TimelineServiceGrpc.getGetMethod(), reads::get, users::get)
+        .on(TimelineServiceGrpc.getScanMethod(), reads::scan, users::scan)
+        .on(TimelineServiceGrpc.getLatestMethod(), many::latest, users::latest)
+        .on(TimelineServiceGrpc.getHeadsMethod(), many::heads, users::heads)
+        .on(TimelineServiceGrpc.getListTimelinesMethod(), listing::list, users::list)
+        .on(TimelineServiceGrpc.getSyncMethod(), sync::sync, userSyncs::sync)
+        .onStream(
+            TimelineServiceGrpc.getTailMethod(),
+            tails::open,
+            (request, context, out) -> tails.openForUser(userSyncs, request, context, out))
         .build();
   }
 }

@@ -129,6 +129,13 @@ final class ManyTimelineReads {
     }
   }
 
+  /** Bytes that the entries of a Latest about so many timelines may have. */
+  static long roomForEntries(int count) {
+    return Limits.REPLY_BYTES_MAX
+        - Limits.REPLY_OVERHEAD_BYTES
+        - (long) Limits.RESULT_BYTES * count;
+  }
+
   Reply latest(LatestRequest request, CallContext context) throws Exception {
     validator.validate(request);
     StoreDescriptor store = stores.require(request.getStore(), context);
@@ -161,12 +168,7 @@ final class ManyTimelineReads {
       this.context = context;
       int count = request.getTimelinesCount();
       this.results = new ReplyBuffer[count];
-      this.room =
-          new Room(
-              Limits.REPLY_BYTES_MAX
-                  - Limits.REPLY_OVERHEAD_BYTES
-                  - (long) Limits.RESULT_BYTES * count,
-              context.entryBytesMax());
+      this.room = new Room(roomForEntries(count), context.entryBytesMax());
     }
 
     Reply run() throws InterruptedException {
@@ -315,7 +317,7 @@ final class ManyTimelineReads {
   }
 
   /** What is said of a timeline whose newest entry did not fit. */
-  private static Coverage leftOut(Coverage coverage) {
+  static Coverage leftOut(Coverage coverage) {
     return coverage.toBuilder()
         .setStatus(CoverageStatus.COVERAGE_STATUS_MORE)
         .setNextSequenceId(coverage.getLastSequenceId())

@@ -16,6 +16,7 @@ import io.tideline.proto.v1.DeleteMetaResponse;
 import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.GetMetaRequest;
 import io.tideline.proto.v1.GetMetaResponse;
+import io.tideline.proto.v1.ListMetaRequest;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.Meta;
 import io.tideline.proto.v1.MetaServiceGrpc;
@@ -37,6 +38,7 @@ import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.service.Marshallers.Reply;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.Lock;
 
@@ -64,25 +66,32 @@ final class MetaCalls {
   private final MetaValidator validator;
   private final MessageValidator messages;
   private final MetaListing listing;
+  private final UserGate gate;
 
   /** That no update is lost does not depend on it but on the version each put names. */
   private final UpdateLocks updating = new UpdateLocks();
 
-  MetaCalls(Stores stores, Forwarding forwarding, MessageValidator messages) {
+  MetaCalls(
+      Stores stores,
+      Forwarding forwarding,
+      MessageValidator messages,
+      MetaListing listing,
+      UserGate gate) {
     this.stores = stores;
     this.forwarding = forwarding;
     this.validator = new MetaValidator(messages);
     this.messages = messages;
-    this.listing = new MetaListing(stores, forwarding, validator);
+    this.listing = listing;
+    this.gate = gate;
   }
 
   ServerServiceDefinition bind(CallRunner runner) {
     return new ServiceTable(MetaServiceGrpc.getServiceDescriptor(), runner, true)
         .on(MetaServiceGrpc.getPutMetaMethod(), this::put)
         .on(MetaServiceGrpc.getUpdateMetaMethod(), this::update)
-        .on(MetaServiceGrpc.getGetMetaMethod(), this::get)
+        .on(MetaServiceGrpc.getGetMetaMethod(), this::get, this::getForUser)
         .on(MetaServiceGrpc.getDeleteMetaMethod(), this::delete)
-        .on(MetaServiceGrpc.getListMetaMethod(), listing::list)
+        .on(MetaServiceGrpc.getListMetaMethod(), listing::list, this::listForUser)
         .build();
   }
 
@@ -235,6 +244,27 @@ final class MetaCalls {
       pace.work(heapBytes(present));
       return FilterEvaluator.matches(condition, decode(present), pace);
     }
+  }
+
+  private Reply getForUser(GetMetaRequest request, CallContext context) throws Exception {
+    return gate.read(
+        request.getStore(),
+        List.of(request.getTimeline()),
+        _ -> TIMELINE,
+        context,
+        sights -> {
+          var _ = UserGate.requireMember(sights.getFirst(), request.getStore(), context);
+          return get(request.toBuilder().clearRoute().build(), context);
+        });
+  }
+
+  private Reply listForUser(ListMetaRequest request, CallContext context) throws Exception {
+    return gate.list(
+        request.getStore(),
+        request.getPrefixList(),
+        context,
+        (prefix, _) ->
+            listing.list(request.toBuilder().clearPrefix().addAllPrefix(prefix).build(), context));
   }
 
   private Reply get(GetMetaRequest request, CallContext context) throws Exception {

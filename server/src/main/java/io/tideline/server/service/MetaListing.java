@@ -32,17 +32,7 @@ final class MetaListing {
   Reply list(ListMetaRequest request, CallContext context) throws Exception {
     validator.validate(request);
     StoreDescriptor store = stores.require(request.getStore(), context);
-    Listing.Asked asked =
-        new Listing.Asked(
-            request.getPrefixList(),
-            request.hasStart() ? request.getStart() : null,
-            request.hasEnd() ? request.getEnd() : null,
-            request.hasLimit() ? request.getLimit() : Limits.PAGE_ENTRIES_DEFAULT,
-            request.getPageToken(),
-            request.getRead());
-    Listing.Page<Meta> page =
-        new Listing<>(store, asked, new Metas(request, forwarding, context), context)
-            .fill(stores, forwarding);
+    Listing.Page<Meta> page = page(request, store, context);
     return Reply.of(
         ListMetaResponse.newBuilder()
             .addAllMetas(page.items())
@@ -51,6 +41,21 @@ final class MetaListing {
             .setSessionToken(page.sessionToken())
             .build(),
         context);
+  }
+
+  /** For a valid request, whoever calls. */
+  Listing.Page<Meta> page(ListMetaRequest request, StoreDescriptor store, CallContext context)
+      throws Exception {
+    Listing.Asked asked =
+        new Listing.Asked(
+            request.getPrefixList(),
+            request.hasStart() ? request.getStart() : null,
+            request.hasEnd() ? request.getEnd() : null,
+            request.hasLimit() ? request.getLimit() : Limits.PAGE_ENTRIES_DEFAULT,
+            request.getPageToken(),
+            request.getRead());
+    return new Listing<>(store, asked, new Metas(request, forwarding, context), context)
+        .fill(stores, forwarding);
   }
 
   private record Metas(ListMetaRequest request, Forwarding forwarding, CallContext context)

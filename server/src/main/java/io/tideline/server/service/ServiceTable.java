@@ -8,6 +8,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.tideline.server.access.MethodRule;
+import io.tideline.server.service.Marshallers.Reply;
 import java.io.InputStream;
 import java.util.HashMap;
 import java.util.Map;
@@ -15,6 +16,9 @@ import java.util.Map;
 /**
  * Binds the methods of one service of the contract to handlers. Methods without a handler answer
  * UNIMPLEMENTED with the contract's detail, so that none is forgotten and none pretends.
+ *
+ * <p>An end user is served only by a handler that is bound for users, which keeps him to his
+ * policy.
  */
 final class ServiceTable {
 
@@ -34,30 +38,61 @@ final class ServiceTable {
 
   <Q extends Message> ServiceTable on(
       MethodDescriptor<Q, ?> method, CallRunner.Handler<Q> handler) {
-    return on(method, handler, false);
+    return on(method, handler, ServiceTable::refuseUser, false);
+  }
+
+  /** The same for a method that end users may call, too. */
+  <Q extends Message> ServiceTable on(
+      MethodDescriptor<Q, ?> method,
+      CallRunner.Handler<Q> handler,
+      CallRunner.Handler<Q> forUsers) {
+    return on(method, handler, forUsers, false);
+  }
+
+  private static Reply refuseUser(Message request, CallContext context) {
+    throw UserGate.permit(context).notForUsers();
   }
 
   /** The same for a method with {@link LateRefusals}. */
   <Q extends Message> ServiceTable onSearch(
       MethodDescriptor<Q, ?> method, CallRunner.Handler<Q> handler) {
-    return on(method, handler, true);
+    return on(method, handler, ServiceTable::refuseUser, true);
   }
 
   private <Q extends Message> ServiceTable on(
-      MethodDescriptor<Q, ?> method, CallRunner.Handler<Q> handler, boolean refusesLate) {
+      MethodDescriptor<Q, ?> method,
+      CallRunner.Handler<Q> handler,
+      CallRunner.Handler<Q> forUsers,
+      boolean refusesLate) {
     requireInContract(method);
+    CallRunner.Handler<Q> either =
+        (request, context) -> (context.isOfAUser() ? forUsers : handler).handle(request, context);
     handlers.put(
         method.getFullMethodName(),
-        runner.unary(shortName(method), prototype(method), handler, isRepeatable, refusesLate));
+        runner.unary(shortName(method), prototype(method), either, isRepeatable, refusesLate));
     return this;
   }
 
   <Q extends Message> ServiceTable onStream(
       MethodDescriptor<Q, ?> method, CallRunner.StreamHandler<Q> handler) {
+    return onStream(
+        method,
+        handler,
+        (request, context, out) -> {
+          throw UserGate.permit(context).notForUsers();
+        });
+  }
+
+  <Q extends Message> ServiceTable onStream(
+      MethodDescriptor<Q, ?> method,
+      CallRunner.StreamHandler<Q> handler,
+      CallRunner.StreamHandler<Q> forUsers) {
     requireInContract(method);
+    CallRunner.StreamHandler<Q> either =
+        (request, context, out) ->
+            (context.isOfAUser() ? forUsers : handler).open(request, context, out);
     handlers.put(
-        method.getFullMethodName(),
-        runner.streaming(shortName(method), prototype(method), handler));
+        method.getFullMethodName(), runner.streaming(shortName(method), prototype(method), either));
     return this;
   }
 

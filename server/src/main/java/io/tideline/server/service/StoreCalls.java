@@ -69,7 +69,7 @@ final class StoreCalls {
   ServerServiceDefinition bind(CallRunner runner) {
     return new ServiceTable(StoreServiceGrpc.getServiceDescriptor(), runner, false)
         .on(StoreServiceGrpc.getCreateStoreMethod(), this::create)
-        .on(StoreServiceGrpc.getDescribeStoreMethod(), this::describe)
+        .on(StoreServiceGrpc.getDescribeStoreMethod(), this::describe, this::describeToUser)
         .on(StoreServiceGrpc.getListStoresMethod(), this::list)
         .on(StoreServiceGrpc.getAlterStoreMethod(), this::alter)
         .on(StoreServiceGrpc.getDropStoreMethod(), this::drop)
@@ -119,6 +119,12 @@ final class StoreCalls {
             .setStore(StoreProtos.store(store))
             .addAllPartitions(protos.partitions(store))
             .build());
+  }
+
+  /** Without partitions: their bounds are other users' names. */
+  private Reply describeToUser(DescribeStoreRequest request, CallContext context) {
+    StoreDescriptor store = stores.require(request.getName(), context);
+    return Reply.of(DescribeStoreResponse.newBuilder().setStore(StoreProtos.store(store)).build());
   }
 
   private Reply list(ListStoresRequest request, CallContext context) {

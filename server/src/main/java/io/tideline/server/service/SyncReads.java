@@ -67,12 +67,9 @@ final class SyncReads {
   private Reply sync(SyncRequest request, StoreDescriptor store, CallContext context)
       throws Exception {
     List<byte[]> keys = encode(POSITIONS, request.getPositionsList(), store);
-    int bytesMax = TimelineReads.pageBytes(request.hasLimitBytes(), request.getLimitBytes());
     try (ManyTimelines many =
         ManyTimelines.open(stores, forwarding, store, keys, request.getRead(), context)) {
-      return new Run(
-              request, many, bytesMax, new SyncElsewhere(forwarding, request, context), context)
-          .run();
+      return new Run(request, many, new SyncElsewhere(forwarding, request, context), context).run();
     }
   }
 
@@ -103,6 +100,28 @@ final class SyncReads {
         : TimelineReads.firstIdOf(mode) - 1;
   }
 
+  static int entriesMax(SyncRequest request) {
+    return request.hasLimit() ? request.getLimit() : Limits.SYNC_ENTRIES_DEFAULT;
+  }
+
+  static int entriesPerTimeline(SyncRequest request) {
+    return request.hasLimitPerTimeline()
+        ? request.getLimitPerTimeline()
+        : Limits.SYNC_ENTRIES_PER_TIMELINE_DEFAULT;
+  }
+
+  /**
+   * Of all entries: at most what a reply has beside timelines, coverages or failures, and token.
+   */
+  static long bytesMax(SyncRequest request) {
+    return Math.min(
+        TimelineReads.pageBytes(request.hasLimitBytes(), request.getLimitBytes()),
+        Limits.REPLY_BYTES_MAX
+            - Limits.REPLY_OVERHEAD_BYTES
+            - request.getSerializedSize()
+            - (long) Limits.RESULT_BYTES * request.getPositionsCount());
+  }
+
   /** One call: the budget and the results by place. */
   private static final class Run {
     private final SyncRequest request;
@@ -117,12 +136,7 @@ final class SyncReads {
     private long bytesLeft;
     private boolean any;
 
-    Run(
-        SyncRequest request,
-        ManyTimelines many,
-        int bytesMax,
-        SyncElsewhere elsewhere,
-        CallContext context) {
+    Run(SyncRequest request, ManyTimelines many, SyncElsewhere elsewhere, CallContext context) {
       this.context = context;
       this.elsewhere = elsewhere;
       this.request = request;
@@ -131,23 +145,11 @@ final class SyncReads {
       this.facts = new TimelineFacts[count];
       this.views = new ReadView[count];
       this.results = new ReplyBuffer[count];
-      this.perTimeline =
-          request.hasLimitPerTimeline()
-              ? request.getLimitPerTimeline()
-              : Limits.SYNC_ENTRIES_PER_TIMELINE_DEFAULT;
-      this.entriesLeft = request.hasLimit() ? request.getLimit() : Limits.SYNC_ENTRIES_DEFAULT;
-      this.bytesLeft =
-          Math.min(context.entryBytesMax(), Math.min(bytesMax, roomForEntries(request)));
+      this.perTimeline = entriesPerTimeline(request);
+      this.entriesLeft = entriesMax(request);
+      this.bytesLeft = Math.min(context.entryBytesMax(), bytesMax(request));
       // Another node has an entry already, or will ask for the first one again.
       this.any = context.entryBytesMax() != PeerCalls.NO_LIMIT;
-    }
-
-    /** What a reply has beside the timelines, their coverages or failures, and the token. */
-    private static long roomForEntries(SyncRequest request) {
-      return Limits.REPLY_BYTES_MAX
-          - Limits.REPLY_OVERHEAD_BYTES
-          - request.getSerializedSize()
-          - (long) Limits.RESULT_BYTES * request.getPositionsCount();
     }
 
     Reply run() throws InterruptedException {

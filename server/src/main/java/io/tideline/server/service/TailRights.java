@@ -1,9 +1,11 @@
 package io.tideline.server.service;
 
 import io.tideline.manager.AccessImage;
+import io.tideline.proto.v1.PolicyRule;
 import io.tideline.server.access.AccessRefusal;
 import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.access.Permit;
+import io.tideline.server.access.UserPermit;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +24,17 @@ final class TailRights {
   /** Credentials end without a change: all tails are checked at every so many looks, 10 s. */
   private static final int LOOKS_PER_ROUND = 40;
 
-  private record Reader(Permit permit, String store) {}
+  /**
+   * @param rule by which an end user's timelines were last found to be his; null for an account
+   */
+  private record Reader(Permit permit, String store, @Nullable PolicyRule rule) {
+    /** Refuses who has lost the store. */
+    static Reader of(Permit permit, String store) {
+      permit.requireStore(store);
+      return new Reader(
+          permit, store, permit instanceof UserPermit user ? user.ruleOn(store) : null);
+    }
+  }
 
   private final Doorkeeper door;
   private final Map<TailStream, Reader> readers = new ConcurrentHashMap<>();
@@ -51,7 +63,7 @@ final class TailRights {
     if (door.isOpen()) {
       return () -> {};
     }
-    readers.put(stream, new Reader(permit, store));
+    readers.put(stream, Reader.of(permit, store));
     return () -> readers.remove(stream);
   }
 
@@ -59,14 +71,18 @@ final class TailRights {
     AccessImage accounts = door.accounts();
     looks = (looks + 1) % LOOKS_PER_ROUND;
     if ((accounts != seen || looks == 0) && !readers.isEmpty()) {
-      threads.workers().execute(() -> readers.forEach(TailRights::check));
+      threads.workers().execute(() -> readers.forEach(this::check));
     }
     seen = accounts;
   }
 
-  private static void check(TailStream stream, Reader reader) {
+  private void check(TailStream stream, Reader reader) {
     try {
-      reader.permit().requireStore(reader.store());
+      Reader now = Reader.of(reader.permit(), reader.store());
+      if (!now.equals(reader)) {
+        readers.replace(stream, now);
+        stream.readAll();
+      }
     } catch (AccessRefusal refusal) {
       stream.close(CallErrors.toFailure(refusal));
     }

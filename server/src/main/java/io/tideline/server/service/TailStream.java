@@ -151,7 +151,8 @@ final class TailStream implements TimelineWatchers.Watcher {
     readAll();
   }
 
-  private void readAll() {
+  /** Reads every timeline, whether it has news or not. */
+  void readAll() {
     synchronized (this) {
       lanes.forEach(lane -> lane.pending.or(lane.part.places()));
     }
@@ -357,8 +358,9 @@ final class TailStream implements TimelineWatchers.Watcher {
   private void note(int place, SyncResult result) {
     Coverage coverage = result.getCoverage();
     // One that had no room in this read will tell what is gone with its first entries.
+    boolean isLeftOut = coverage.getHasMore() && coverage.getNextSequenceId() - 1 == after[place];
     boolean tellsOfLoss =
-        coverage.getStatus() == CoverageStatus.COVERAGE_STATUS_TRIMMED && !coverage.getHasMore();
+        coverage.getStatus() == CoverageStatus.COVERAGE_STATUS_TRIMMED && !isLeftOut;
     if (result.getEntriesCount() > 0 || tellsOfLoss) {
       out.requireRoom(result.getSerializedSize());
       send(TailResponse.newBuilder().setEntries(result).build());

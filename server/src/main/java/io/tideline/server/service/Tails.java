@@ -124,6 +124,20 @@ public final class Tails {
   CallRunner.OpenStream open(TailRequest request, CallContext context, Outbound out)
       throws Exception {
     validator.validate(request);
+    return open(request, sync::readOn, context, out);
+  }
+
+  /** Opens the tail of an end user: each of its reads passes the gate anew. */
+  CallRunner.OpenStream openForUser(
+      UserSyncs users, TailRequest request, CallContext context, Outbound out) throws Exception {
+    validator.validate(request);
+    users.require(request, context);
+    return open(request, users::readOn, context, out);
+  }
+
+  private CallRunner.OpenStream open(
+      TailRequest request, TailStream.Source source, CallContext context, Outbound out)
+      throws Exception {
     StoreDescriptor store = stores.require(request.getStore(), context);
     List<byte[]> keys = SyncReads.encode(POSITIONS, request.getPositionsList(), store);
     int heartbeat =
@@ -164,7 +178,7 @@ public final class Tails {
             parts,
             heartbeat,
             out,
-            new TailStream.Surroundings(sync::readOn, store.storeId(), threads, held::giveBack));
+            new TailStream.Surroundings(source, store.storeId(), threads, held::giveBack));
     try {
       held.add(context.permit().takeTail());
       held.add(rights.watch(stream, context.permit(), request.getStore()));

@@ -129,7 +129,7 @@ final class TimelineReads {
     }
   }
 
-  private static void validateBounds(ScanRequest request, SequenceMode mode) {
+  static void validateBounds(ScanRequest request, SequenceMode mode) {
     TimelineValidator.validatePosition(
         FieldPath.of("from_sequence_id"), request.getFromSequenceId(), mode);
     TimelineValidator.validatePosition(

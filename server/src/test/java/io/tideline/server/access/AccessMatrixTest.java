@@ -98,6 +98,8 @@ final class AccessMatrixTest {
     for (Map.Entry<String, String> role : tokens.entrySet()) {
       all.put(role.getKey(), callers.visitor(node, role.getValue()));
     }
+    TestIssuer app = TestIssuer.create(node, "app", InstantSource.system(), TestIssuer.own(OWN));
+    all.put("end user", callers.visitor(node, app.token("ana")));
     all.put("node", callers.certifiedVisitor(node, callers.certificates().node("node-2")));
     // The last, for it drops the other store.
     all.put("admin", callers.certifiedVisitor(node, callers.certificates().account("admin")));

@@ -35,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Somebody with certain credentials, who calls any method of a node in any way that there is. */
@@ -142,6 +143,11 @@ final class Visitor {
   HttpRequest.Builder to(String path) {
     HttpRequest.Builder request = HttpRequest.newBuilder(root.resolve(path)).timeout(PATIENCE);
     return token == null ? request : request.header("Authorization", "Bearer " + token);
+  }
+
+  /** The body of a reply, as it comes. */
+  Stream<String> lines(HttpRequest request) throws Exception {
+    return http.send(request, HttpResponse.BodyHandlers.ofLines()).body();
   }
 
   Answer byHttp(HttpRequest.Builder request) throws Exception {

@@ -1,0 +1,58 @@
+package io.tideline.server.access;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import java.util.function.LongSupplier;
+import javax.net.ssl.SSLSession;
+
+/**
+ * Keeps wrong signatures from taking the processors: each costs as much as some twenty calls.
+ *
+ * <p>Only connections that have sent one are limited. Many honest users may share a forger's
+ * address, and a new connection has paid for a check with its handshake.
+ *
+ * <p>Threading: safe for many threads.
+ */
+final class Forgers {
+  /** Wrong signatures of an address: a hundredth of a processor. */
+  static final int ADDRESS_PER_SECOND = 20;
+
+  /** Of all addresses. */
+  static final int NODE_PER_SECOND = 200;
+
+  /** More than can fail in the second that an address is remembered for. */
+  private static final int ADDRESSES_MAX = 1_024;
+
+  /** Under which a TLS session is marked. */
+  private static final String HAS_FORGED = Forgers.class.getName();
+
+  private final LongSupplier monotonicNanos;
+  private final Allowance node;
+  private final Cache<String, Allowance> addresses =
+      Caffeine.newBuilder().executor(Runnable::run).maximumSize(ADDRESSES_MAX).build();
+
+  Forgers(LongSupplier monotonicNanos) {
+    this.monotonicNanos = monotonicNanos;
+    this.node = new Allowance(monotonicNanos);
+  }
+
+  /** How long until a signature of this caller is checked, in milliseconds; 0 for now. */
+  long waitMillis(SSLSession session, String address) {
+    return session.getValue(HAS_FORGED) == null
+        ? 0
+        : Math.max(
+            of(address).millisUntil(1, ADDRESS_PER_SECOND, ADDRESS_PER_SECOND),
+            node.millisUntil(1, NODE_PER_SECOND, NODE_PER_SECOND));
+  }
+
+  /** A signature was wrong. */
+  void note(SSLSession session, String address) {
+    session.putValue(HAS_FORGED, true);
+    var _ = of(address).takeOne(ADDRESS_PER_SECOND, ADDRESS_PER_SECOND);
+    var _ = node.takeOne(NODE_PER_SECOND, NODE_PER_SECOND);
+  }
+
+  private Allowance of(String address) {
+    return addresses.get(address, _ -> new Allowance(monotonicNanos));
+  }
+}

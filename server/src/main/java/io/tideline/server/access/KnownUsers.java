@@ -1,0 +1,164 @@
+package io.tideline.server.access;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_RATE_LIMITED;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.Expiry;
+import com.google.common.hash.HashCode;
+import io.tideline.manager.AccessImage;
+import io.tideline.manager.IssuerImage;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLSession;
+
+/**
+ * Finds out which end user calls. A signature is checked once: the token is then known by its
+ * SHA-256, and the last one of a connection without that.
+ *
+ * <p>Threading: safe for many threads.
+ */
+final class KnownUsers {
+  /** Under which a TLS session keeps its last token. */
+  private static final String KEPT = KnownUsers.class.getName();
+
+  /** Heap of a known token with its user's usage, but for the user's name and the lists. */
+  private static final int TOKEN_BYTES = 700;
+
+  /** Heap of a string in a list, but for its characters. */
+  private static final int STRING_BYTES = 48;
+
+  private record Kept(String text, EndUser user) {}
+
+  private final String clusterId;
+  private final LongSupplier monotonicNanos;
+  private final LongAdder limited;
+  private final Forgers forgers;
+  private final LongAdder checks = new LongAdder();
+  private final Cache<HashCode, EndUser> tokens;
+
+  /** By the user's name. Those that no token and no call refers to vanish. */
+  private final Cache<String, UserUsage> usages =
+      Caffeine.newBuilder().executor(Runnable::run).weakValues().build();
+
+  /**
+   * @param limited counts what is refused as RATE_LIMITED
+   * @param bytesMax heap for tokens
+   */
+  KnownUsers(String clusterId, LongSupplier monotonicNanos, LongAdder limited, long bytesMax) {
+    this.clusterId = clusterId;
+    this.monotonicNanos = monotonicNanos;
+    this.limited = limited;
+    this.forgers = new Forgers(monotonicNanos);
+    this.tokens =
+        Caffeine.newBuilder()
+            .executor(Runnable::run)
+            .maximumWeight(bytesMax)
+            .weigher((HashCode _, EndUser user) -> heapBytes(user))
+            .expireAfter(Expiry.creating((HashCode _, EndUser user) -> life(user.token())))
+            .ticker(monotonicNanos::getAsLong)
+            .build();
+  }
+
+  private static int heapBytes(EndUser user) {
+    UserToken token = user.token();
+    return TOKEN_BYTES
+        + Stream.of(
+                List.of(user.name(), token.user()),
+                token.audiences(),
+                Objects.requireNonNullElse(token.only(), List.<String>of()))
+            .flatMap(List::stream)
+            .mapToInt(text -> STRING_BYTES + Character.BYTES * text.length())
+            .sum();
+  }
+
+  /** Without this, ended tokens that were used often would keep new ones out. */
+  private static Duration life(UserToken token) {
+    return Duration.ofMillis(token.endMillis() - token.issueTimeMillis() + IssuerImage.SKEW_MILLIS);
+  }
+
+  /** How many signatures were checked. */
+  long checks() {
+    return checks.sum();
+  }
+
+  /** About how many tokens are known. */
+  long count() {
+    return tokens.estimatedSize();
+  }
+
+  /**
+   * The user for whom an issuer has signed a token for this cluster.
+   *
+   * @throws AccessRefusal if none has
+   */
+  EndUser identify(String text, SSLSession session, String address, AccessImage accounts) {
+    if (session.getValue(KEPT) instanceof Kept kept && isEqual(text, kept.text())) {
+      return kept.user();
+    }
+    HashCode hash = HashCode.fromBytes(Tokens.hash(text));
+    EndUser user = tokens.getIfPresent(hash);
+    if (user == null) {
+      user = check(read(text), session, address, accounts);
+      tokens.put(hash, user);
+    }
+    session.putValue(KEPT, new Kept(text, user));
+    return user;
+  }
+
+  /** In a time that does not tell where they differ: through a proxy, users share connections. */
+  private static boolean isEqual(String given, String kept) {
+    return MessageDigest.isEqual(
+        given.getBytes(StandardCharsets.ISO_8859_1), kept.getBytes(StandardCharsets.ISO_8859_1));
+  }
+
+  private static UserToken.Signed read(String text) {
+    try {
+      return UserToken.read(text);
+    } catch (UserToken.MalformedException e) {
+      throw EndUser.invalid(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private EndUser check(
+      UserToken.Signed signed, SSLSession session, String address, AccessImage accounts) {
+    UserToken token = signed.token();
+    if (!token.audiences().contains(clusterId)) {
+      throw EndUser.invalid("its aud is not the id of this cluster");
+    }
+    String key =
+        accounts
+            .issuer(token.issuer())
+            .map(image -> EndUser.keyOf(image.issuer(), token.keyId()))
+            .orElseThrow(() -> EndUser.invalid("no issuer has the key that its kid names"));
+    requireTurn(session, address);
+    checks.increment();
+    if (!IssuerKeys.hasSigned(key, signed.content(), signed.signature())) {
+      forgers.note(session, address);
+      throw EndUser.invalid("its signature is not of the key that its kid names");
+    }
+    String name = "user:" + token.issuer() + "/" + token.user();
+    return new EndUser(
+        name, token, key, usages.get(name, _ -> new UserUsage(monotonicNanos, limited)));
+  }
+
+  private void requireTurn(SSLSession session, String address) {
+    long waitMillis = forgers.waitMillis(session, address);
+    if (waitMillis > 0) {
+      limited.increment();
+      throw new AccessRefusal(
+          ERROR_REASON_RATE_LIMITED,
+          "too many tokens had wrong signatures, some on this connection; this one was not looked"
+              + " at. Retry later",
+          "",
+          Forgers.ADDRESS_PER_SECOND + " wrong signatures a second",
+          waitMillis);
+    }
+  }
+}

@@ -1,0 +1,189 @@
+package io.tideline.server.access;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PERMISSION_DENIED;
+
+import com.google.protobuf.Message;
+import io.tideline.proto.v1.Grant;
+import io.tideline.proto.v1.Issuer;
+import io.tideline.proto.v1.Need;
+import io.tideline.proto.v1.Policy;
+import io.tideline.proto.v1.PolicyRule;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The permit of a call by an end user. It knows methods and stores; which timelines and ids of a
+ * store are his is for those who serve the call to find out, by the {@link #ruleOn rule}.
+ *
+ * <p>It refuses also while the node only observes: no application of an open cluster has such a
+ * token, and a device must never be shown more than is its user's.
+ */
+public final class UserPermit implements Permit {
+  /** Whatever else there is, or will be, is refused before its request is read. */
+  private static final Set<String> METHODS =
+      Set.of(
+          "AccessService/DescribeCaller",
+          "StoreService/DescribeStore",
+          "TimelineService/Get",
+          "TimelineService/Scan",
+          "TimelineService/Latest",
+          "TimelineService/Heads",
+          "TimelineService/ListTimelines",
+          "TimelineService/Sync",
+          "TimelineService/Tail",
+          "MetaService/GetMeta",
+          "MetaService/ListMeta",
+          "CursorService/CommitCursors",
+          "CursorService/GetCursors",
+          "CursorService/ListCursors",
+          "CursorService/CountUnread");
+
+  private final Doorkeeper door;
+  private final MethodRule method;
+  private final EndUser user;
+  private final String address;
+  private final boolean isTail;
+
+  UserPermit(Doorkeeper door, MethodRule method, EndUser user, String address) {
+    this.door = door;
+    this.method = method;
+    this.user = user;
+    this.address = address;
+    this.isTail = method.name().equals("TimelineService/Tail");
+  }
+
+  /** Requires all that can be known before the request has arrived. */
+  void admit() {
+    user.usage().takeCall(issuer().getLimits());
+    if (!METHODS.contains(method.name())) {
+      throw notForUsers();
+    }
+  }
+
+  /** The {@code sub} of his token. */
+  public String sub() {
+    return user.token().user();
+  }
+
+  /** What he may read of a store at this moment; refuses if that is nothing. */
+  public PolicyRule ruleOn(String store) {
+    PolicyRule rule = find(store);
+    if (rule == null) {
+      throw deny(
+          store, "a rule", "neither the issuer's policy nor the token gives the user this store");
+    }
+    if (method.need() == Need.NEED_APPEND && !rule.getCommitCursors()) {
+      throw deny(store, "commit_cursors", "the issuer's policy lets users move no cursors here");
+    }
+    return rule;
+  }
+
+  private @Nullable PolicyRule find(String store) {
+    Policy policy = issuer().getPolicy();
+    List<String> only = user.token().only();
+    if (only == null || only.contains(store)) {
+      for (int i = 0; i < policy.getRulesCount(); i++) {
+        if (policy.getRules(i).getStore().equals(store)) {
+          return policy.getRules(i);
+        }
+      }
+    }
+    return null;
+  }
+
+  private Issuer issuer() {
+    try {
+      return user.requireValid(door.accounts(), door.nowMillis(), isTail);
+    } catch (AccessRefusal refusal) {
+      throw counted(refusal);
+    }
+  }
+
+  /** The refusal of the whole method, counted; to be thrown. */
+  public AccessRefusal notForUsers() {
+    return deny("", "an account", "it is not for end users, but for the application's server");
+  }
+
+  /**
+   * A refusal, counted; to be thrown.
+   *
+   * @param lacks in a few words, which name no timeline
+   */
+  public AccessRefusal deny(String store, String lacks, String why) {
+    String shown = CheckedPermit.shorten(store);
+    return counted(
+        new AccessRefusal(
+            ERROR_REASON_PERMISSION_DENIED,
+            method.name()
+                + (store.isEmpty() ? "" : " on store \"" + shown + "\"")
+                + " is refused to "
+                + user.name()
+                + ": "
+                + why
+                + "; nothing was done",
+            shown,
+            lacks,
+            0));
+  }
+
+  private AccessRefusal counted(AccessRefusal refusal) {
+    door.refused(
+        new Offences.Kind(user.name(), address, refusal.limit(), refusal.store()), method, refusal);
+    return refusal;
+  }
+
+  @Override
+  public String callerName() {
+    return user.name();
+  }
+
+  @Override
+  public List<Grant> grants() {
+    return List.of();
+  }
+
+  @Override
+  public boolean isOfANode() {
+    return false;
+  }
+
+  @Override
+  public void accept(Message request, int requestBytes) {
+    // Again: a caller may begin a call, and send its request after he was revoked.
+    if (method.isAboutAStore()) {
+      requireStore(method.storeOf(request));
+    } else {
+      var _ = issuer();
+    }
+  }
+
+  @Override
+  public void requireStore(String store) {
+    var _ = ruleOn(store);
+  }
+
+  @Override
+  public boolean allows(Need need, String store) {
+    return false;
+  }
+
+  @Override
+  public Runnable takeTail() {
+    return user.usage().takeTail(issuer().getLimits());
+  }
+
+  // Like those of services, his calls get no line in the audit log; and his bytes are not counted.
+
+  @Override
+  public void note(String name, String value) {}
+
+  @Override
+  public void answered(String code, long replyBytes) {}
+
+  @Override
+  public void requireBytes() {}
+
+  @Override
+  public void sent(long bytes) {}
+}

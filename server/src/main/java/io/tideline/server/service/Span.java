@@ -1,0 +1,69 @@
+package io.tideline.server.service;
+
+import io.tideline.proto.v1.Coverage;
+import io.tideline.proto.v1.CoverageStatus;
+
+/**
+ * The ids {@code [from, to)} that a user asks for, and what a page of them covers for him: as
+ * {@link PageReader} would say if all that he may not see were trimmed.
+ *
+ * @param isFromGiven whether he has named {@code from}, so that he misses what is hidden after it
+ */
+record Span(long from, boolean isFromGiven, long to) {
+
+  /**
+   * @param read of what the span has of his first range at or after {@code from}
+   */
+  Coverage forward(Coverage read, Sight sight) {
+    Coverage.Builder cut = sight.cut(read, from);
+    Sight.Range range = sight.atOrAfter(from);
+    long end = Math.min(to, cut.getLastSequenceId() + 1);
+    if (range == null || !read.getTimelineExists() || from >= end) {
+      return covering(cut, false, false, from);
+    }
+    if (read.getHasMore() && read.getNextSequenceId() <= Math.max(from, range.start())) {
+      // A Sync had no room for it. What is gone is told with the first entries.
+      return covering(cut, false, true, from);
+    }
+    boolean isTrimmed = isFromGiven && (from < range.start() || isTrimmed(read));
+    if (read.getHasMore()) {
+      return covering(cut, isTrimmed, true, read.getNextSequenceId());
+    }
+    return covering(cut, isTrimmed, range.end() < end, Math.min(range.end(), end));
+  }
+
+  /**
+   * @param read of what the span has of his last range before {@code to}
+   */
+  Coverage backward(Coverage read, Sight sight) {
+    Coverage.Builder cut = sight.cut(read);
+    if (read.getHasMore()) {
+      return covering(cut, false, true, read.getNextSequenceId());
+    }
+    long first = cut.getFirstRetainedSequenceId();
+    long bottom = Math.min(isFromGiven ? from : first, to) - 1;
+    if (!read.getTimelineExists() || from >= to || from > cut.getLastSequenceId()) {
+      return covering(cut, false, false, bottom);
+    }
+    Sight.Range range = sight.before(to);
+    Sight.Range earlier = range == null ? null : sight.before(range.start());
+    if (earlier != null && earlier.through() >= Math.max(from, first)) {
+      return covering(cut, isFromGiven && isTrimmed(read), true, earlier.through());
+    }
+    boolean hasHidden = range == null || from < range.start() || from > range.through();
+    boolean isMissed = isFromGiven || to <= first;
+    return covering(cut, isMissed && (hasHidden || isTrimmed(read)), false, bottom);
+  }
+
+  private static boolean isTrimmed(Coverage read) {
+    return read.getStatus() == CoverageStatus.COVERAGE_STATUS_TRIMMED;
+  }
+
+  private static Coverage covering(
+      Coverage.Builder cut, boolean isTrimmed, boolean hasMore, long next) {
+    return cut.setStatus(PageReader.status(isTrimmed, hasMore))
+        .setHasMore(hasMore)
+        .setNextSequenceId(next)
+        .build();
+  }
+}

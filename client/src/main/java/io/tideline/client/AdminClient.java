@@ -252,7 +252,8 @@ public final class AdminClient {
    * Moves a copy of a partition to another node while it serves. Returns when the move is planned:
    * the new copy is a learner until it has everything, and the move is over when {@link
    * PartitionInfo#replicas} no longer has the old one. Errors: PARTITION_NOT_FOUND, OUT_OF_RANGE if
-   * the copy cannot be moved so, QUOTA_EXCEEDED if the node would have too many partitions,
+   * the copy cannot be moved so (with {@link TidelineException#retryAfter} in the seconds after a
+   * split or a merge), QUOTA_EXCEEDED if the node would have too many partitions,
    * PARTITION_UNAVAILABLE if it does not answer.
    *
    * @param fromNodeId the node whose copy goes

@@ -21,6 +21,9 @@ import java.util.Optional;
 /** Moves replicas between nodes for operators, and takes moves back. */
 final class MoveCalls {
 
+  /** A split or a merge is over for the catalog after a few seconds. */
+  private static final long MADE_RETRY_MILLIS = 200;
+
   private final Catalog catalog;
   private final PeerAdmin peers;
   private final Stores stores;
@@ -60,6 +63,7 @@ final class MoveCalls {
                                 + target.nodeId()
                                 + " does not answer; start it, or name another one"));
     requireRoom(id, described);
+    requireMade(id);
     StoreDescriptor store =
         StoreCalls.change(
             catalog.moveReplica(
@@ -70,6 +74,20 @@ final class MoveCalls {
                     .build()),
             context);
     return Reply.of(MoveReplicaResponse.newBuilder().setPartition(described(store, id)).build());
+  }
+
+  /** The catalog would refuse, too, but could not say when to come back. */
+  private void requireMade(long id) throws Exception {
+    stores.awaitCurrent();
+    if (catalog.storeOf(id).filter(store -> store.isYetToBeMade(id)).isPresent()) {
+      throw Failure.of(
+              ERROR_REASON_OUT_OF_RANGE,
+              "partition %d was made by a split or a merge that a node has yet to carry out; try again in a moment, or start the node that is down"
+                  .formatted(id))
+          .withField("partition_id")
+          .withRetryAfterMillis(MADE_RETRY_MILLIS)
+          .toException();
+    }
   }
 
   /**

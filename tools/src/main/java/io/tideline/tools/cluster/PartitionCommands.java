@@ -2,6 +2,7 @@ package io.tideline.tools.cluster;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.ErrorCode;
 import io.tideline.client.Identifier;
 import io.tideline.client.MergeState;
 import io.tideline.client.PartitionInfo;
@@ -9,6 +10,7 @@ import io.tideline.client.PartitionStatus;
 import io.tideline.client.ReplicaListing;
 import io.tideline.client.StorageType;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
@@ -20,6 +22,7 @@ import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.data.ConnectionOptions;
 import io.tideline.tools.data.IdentifierText;
 import io.tideline.tools.data.TimelineArguments;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -441,13 +444,17 @@ public final class PartitionCommands {
       footer = {
         "",
         "Waits until the copy is moved; after Ctrl-C the nodes go on by themselves. The new copy is made",
-        "beside the old one, which is deleted in the end.",
+        "beside the old one, which is deleted in the end. Right after a split or a merge, it first waits",
+        "up to 20 s until all nodes have the partition.",
         "",
         "Examples:",
         "  tideline partition move 7 --from node-1 --to node-4",
         "  tideline partition move 7 --cancel",
       })
   public static final class Move implements Callable<Integer> {
+
+    /** For a split or a merge to be over on all nodes. It takes longer only if one is down. */
+    private static final Duration MADE_MAX = Duration.ofSeconds(20);
 
     /** How often it is looked whether the copy is there. */
     private static final long LOOK_MILLIS = 300;
@@ -498,9 +505,26 @@ public final class PartitionCommands {
       return ExitCode.OK;
     }
 
+    private PartitionInfo begin(TidelineClient client, String source, String target)
+        throws InterruptedException {
+      long end = context.nanoClock().getAsLong() + MADE_MAX.toNanos();
+      while (true) {
+        try {
+          return client.admin().moveReplica(partitionId, source, target);
+        } catch (TidelineException refused) {
+          if (refused.code() != ErrorCode.OUT_OF_RANGE
+              || refused.retryAfter().isEmpty()
+              || context.nanoClock().getAsLong() - end > 0) {
+            throw refused;
+          }
+          TimeUnit.MILLISECONDS.sleep(refused.retryAfter().orElseThrow().toMillis());
+        }
+      }
+    }
+
     private void move(TidelineClient client, String source, String target)
         throws InterruptedException {
-      PartitionInfo partition = client.admin().moveReplica(partitionId, source, target);
+      PartitionInfo partition = begin(client, source, target);
       long moved = 0;
       try (Progress progress = new Progress(context, "move partition " + partitionId, "bytes")) {
         while (isOn(partition, source) || !isOn(partition, target)) {

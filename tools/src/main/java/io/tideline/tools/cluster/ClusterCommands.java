@@ -53,6 +53,7 @@ public final class ClusterCommands {
         "HEALTHY: every node answers, every partition has a leader and followers that keep up.",
         "DEGRADED: a copy is missing, behind or damaged, or a node warns or refuses writes.",
         "UNAVAILABLE: some partition has no leader. Exit code 0 only for HEALTHY, else 1.",
+        "The catalog, which lists the stores, is partition 0. It is checked and counted like the others.",
         "",
         "Examples:",
         "  tideline cluster health",
@@ -113,7 +114,8 @@ public final class ClusterCommands {
               .append(nodes.size())
               .append(" nodes answer, ")
               .append(partitions.size())
-              .append(" partitions.");
+              .append(partitions.size() == 1 ? " partition" : " partitions")
+              .append(", counting the catalog.");
       for (Diagnosis.Problem problem : problems) {
         text.append("\n- ").append(problem.what()).append("\n  ").append(problem.advice());
       }

@@ -66,8 +66,6 @@ public final class ClusterBenchCommand extends LabCommand {
   /** The echo does so little that it is compiled soon. */
   private static final int ECHO_WARM_UP_SECONDS_MAX = 20;
 
-  private static final Duration CONNECT_MAX = Duration.ofSeconds(30);
-
   /** Figures that are read of processes on this machine. */
   private static final List<String> OF_SERVERS =
       List.of("server_cpu_us", "disk_bytes_per_append", "fsyncs_per_second");
@@ -335,7 +333,7 @@ public final class ClusterBenchCommand extends LabCommand {
     if (earlier == null || clientEarlier == null || measured.appends() == 0) {
       throw new ToolException(
           ExitCode.FAILED,
-          "nothing was appended within " + CONNECT_MAX.toSeconds() + " s",
+          "all " + measured.failures() + " appends that were measured have failed",
           "Look at the logs with --directory.");
     }
     return new Figures(

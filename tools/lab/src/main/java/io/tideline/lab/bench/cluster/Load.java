@@ -94,10 +94,10 @@ final class Load {
       long warm = nanoClock.getAsLong() + warmUp.toNanos();
       boolean measuring = false;
       long begun = nanoClock.getAsLong();
-      long end = warm + length.toNanos();
       long now = begun;
-      while (now < end) {
-        if (!measuring && now >= warm) {
+      // Cold JVMs may need longer for their first answer than a short run is to take.
+      while (!measuring || now - begun < length.toNanos() || appends.get() + failures.get() == 0) {
+        if (!measuring && now >= warm && appends.get() + failures.get() > 0) {
           measuring = true;
           appends.set(0);
           failures.set(0);

@@ -76,7 +76,7 @@ final class FanOutLoad {
     Histogram latency = new ConcurrentHistogram(LATENCY_MICROS_MAX, 3);
     AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
     long warm = nanoClock.getAsLong() + warmUp.toNanos();
-    long stop = warm + length.toNanos();
+    AtomicLong stop = new AtomicLong(Long.MAX_VALUE);
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < callers; i++) {
       Random random = new Random(31L * members + i);
@@ -86,10 +86,10 @@ final class FanOutLoad {
                   () -> {
                     try {
                       long called = nanoClock.getAsLong();
-                      while (called < stop && failure.get() == null) {
+                      while (called < stop.get() && failure.get() == null) {
                         write(members, random);
                         long now = nanoClock.getAsLong();
-                        if (called >= warm && now <= stop) {
+                        if (called >= warm && now <= stop.get()) {
                           calls.incrementAndGet();
                           latency.recordValue(
                               Math.min(
@@ -103,8 +103,17 @@ final class FanOutLoad {
                   }));
     }
     sleepUntil(warm);
-    ProcessUse before = meter.read();
-    sleepUntil(stop);
+    ProcessUse before;
+    try {
+      before = meter.read();
+      sleepUntil(warm + length.toNanos());
+      // In cold JVMs a call may take longer than a short run, and no figure follows from none.
+      while (calls.get() == 0 && failure.get() == null) {
+        sleepUntil(nanoClock.getAsLong() + length.toNanos());
+      }
+    } finally {
+      stop.set(nanoClock.getAsLong());
+    }
     ProcessUse after = meter.read();
     for (Thread thread : threads) {
       thread.join();
@@ -116,7 +125,7 @@ final class FanOutLoad {
     return new Measured(
         calls.get(),
         calls.get() * Math.max(1, members),
-        TimeUnit.NANOSECONDS.toMillis(stop - warm) / 1e3,
+        TimeUnit.NANOSECONDS.toMillis(stop.get() - warm) / 1e3,
         latency.copy(),
         after.minus(before));
   }

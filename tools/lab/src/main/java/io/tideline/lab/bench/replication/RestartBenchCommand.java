@@ -64,6 +64,9 @@ public final class RestartBenchCommand extends LabCommand {
   /** A partition is flushed when it holds back an eighth of the backlog. */
   private static final long BACKLOG_PER_LOG_BYTE = 32;
 
+  /** However little is asked for, the log gets some segments, and must not be flushed for them. */
+  private static final long BACKLOG_LOG_MIB_MIN = 4 * SEGMENT_MIB;
+
   private static final Duration FIRST_APPEND = Duration.ofMinutes(5);
 
   private static final List<Column> COLUMNS =
@@ -130,7 +133,8 @@ public final class RestartBenchCommand extends LabCommand {
         "memory.memtable_pool_bytes=2GiB",
         "memory.off_heap_bytes=4GiB",
         "log.segment_bytes=" + SEGMENT_MIB + "MiB",
-        "log.backlog_bytes_max=" + BACKLOG_PER_LOG_BYTE * Math.max(2, logMib) * MEBIBYTE);
+        "log.backlog_bytes_max="
+            + BACKLOG_PER_LOG_BYTE * Math.max(BACKLOG_LOG_MIB_MIN, logMib) * MEBIBYTE);
   }
 
   private ObjectNode measure(LocalCluster node) throws IOException, InterruptedException {

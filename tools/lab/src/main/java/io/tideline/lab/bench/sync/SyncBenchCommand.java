@@ -197,6 +197,7 @@ public final class SyncBenchCommand extends LabCommand {
     Duration length = Duration.ofSeconds(seconds);
     output.note("filling " + users + " inboxes ...");
     load.fill(entries);
+    load.catchUp(); // Else the pulls after a short warm-up would bring all of that.
     output.note("pulling " + rate + " times a second ...");
     SyncLoad.Measured paced = load.pullPaced(rate, warmUp, length, meter);
     report

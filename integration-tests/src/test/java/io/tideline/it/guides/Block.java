@@ -3,6 +3,7 @@ package io.tideline.it.guides;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -12,9 +13,10 @@ import java.util.stream.Collectors;
  * ({@code text}), or a file, which the text before names as {@code `path`:}. {@link Kind} says what
  * it is on other pages.
  *
- * @param marks words after the language, which readers do not see: {@code setup} for commands that
- *     install, and are not run; {@code serves} for one that stays running; {@code on=1,2} for the
- *     machines
+ * @param marks words after the language, which readers do not see. In a guide: {@code setup} for
+ *     Maven and {@code export} in a checkout; {@code serves} for a command that stays running;
+ *     {@code long} for those that {@link Choice} may leave out; {@code on=1,2} for the machines.
+ *     Anywhere: {@code by=NameTest}
  * @param file empty unless it is one
  */
 public record Block(String language, List<String> marks, String file, String text) {
@@ -23,6 +25,7 @@ public record Block(String language, List<String> marks, String file, String tex
       Pattern.compile("(?ms)(?:`([^`\\n]+)`:\\n\\n)?^```(\\w*)([^\\n]*)\\n(.*?)^```$");
 
   private static final String ON = "on=";
+  private static final String BY = "by=";
 
   /** Those of this Markdown, in its order. */
   public static List<Block> of(String page) {
@@ -36,6 +39,14 @@ public record Block(String language, List<String> marks, String file, String tex
               found.group(4)));
     }
     return blocks;
+  }
+
+  /** The test that this block alone is left to. */
+  Optional<String> ownTest() {
+    return marks.stream()
+        .filter(mark -> mark.startsWith(BY))
+        .map(mark -> mark.substring(BY.length()))
+        .findFirst();
   }
 
   /** Their numbers; "0" is the reader's own. */

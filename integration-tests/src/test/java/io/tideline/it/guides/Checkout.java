@@ -2,7 +2,6 @@ package io.tideline.it.guides;
 
 import static io.tideline.it.guides.Reader.CHECKOUT;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.fail;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -16,9 +15,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Commands that build, test or measure the checkout. They take minutes, and Maven would build over
- * the build that runs this test. So they are not run, but what they name must exist: modules,
- * profiles, tests, their methods, properties and benchmarks.
+ * What commands that build, test or measure the checkout name must exist: modules, profiles, tests,
+ * their methods, properties and benchmarks. Maven itself says nothing of most that does not.
  */
 final class Checkout {
 
@@ -45,26 +43,20 @@ final class Checkout {
           "surefire.failIfNoSpecifiedTests",
           "failsafe.failIfNoSpecifiedTests",
           "mdep.outputFile",
-          "jazzer.hooks");
+          "jazzer.hooks",
+          "jazzer.max_duration");
 
   /** One that stands for any, and one that is to match none. */
   private static final Set<String> NO_TESTS = Set.of("NameTest", "None");
 
   private Checkout() {}
 
-  /** Fails for any other program: nothing would look at its commands. */
+  /** Of {@code mvn}, or of {@code java} with JMH. */
   static void check(Command command) {
-    List<String> arguments = command.arguments();
-    switch (command.program()) {
-      case "mvn" -> maven(command);
-      case "java" -> jmh(arguments);
-      case "cd" -> assertThat(CHECKOUT.resolve(arguments.getFirst())).isDirectory();
-      case "export" ->
-          assertThat(
-                  CHECKOUT.resolve(
-                      arguments.getFirst().replaceAll("PATH=\\$PWD/(.*):\\$PATH", "$1/tideline")))
-              .isExecutable();
-      default -> fail("No test runs '%s': write one, and name it with by=.", command);
+    if (command.program().equals("mvn")) {
+      maven(command);
+    } else {
+      jmh(command.arguments());
     }
   }
 
@@ -80,12 +72,12 @@ final class Checkout {
       if (word.startsWith("-pl=")) {
         inPom("<module>" + nameAndValue[1] + "</module>");
       } else if (word.startsWith("-P")) {
-        inPom("<id>" + word.substring(2) + "</id>");
+        Stream.of(word.substring(2).split(",")).forEach(id -> inPom("<id>" + id + "</id>"));
       } else if (word.startsWith("-Dtest=") || word.startsWith("-Dit.test=")) {
         selected(nameAndValue[1]);
       } else if (word.startsWith("-D")) {
         property(nameAndValue[0].substring(2));
-      } else if (!word.equals("-am")) {
+      } else if (!word.equals("-am") && !word.equals("-q")) {
         assertThat(word).as("%s", command).isIn(GOALS);
       }
     }

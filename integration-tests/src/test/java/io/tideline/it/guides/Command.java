@@ -2,21 +2,33 @@ package io.tideline.it.guides;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * A command of a page, in the words that a shell would give to its program.
+ * A command of a page.
  *
- * @param words the program first; {@code tideline} without its directory
+ * @param words as a shell would give them to its program, which is the first; {@code tideline}
+ *     without its directory. Of a line that only sets variables: {@code export} and those
  * @param shown what the page says that it prints; empty if it does not say
+ * @param written as on the page: with quotes, variables before it, redirections and "&"
  */
-record Command(List<String> words, String shown) {
+record Command(List<String> words, String shown, List<String> written) {
 
   private static final Pattern WORD =
       Pattern.compile("#.*|(?:'[^']*'|\"[^\"]*\"|\\$\\([^)]*\\)|\\S)+");
   private static final Pattern QUOTED = Pattern.compile("'([^']*)'|\"([^\"]*)\"");
-  private static final Pattern VARIABLE = Pattern.compile("[A-Z_]+=.*");
+  private static final Pattern VARIABLE = Pattern.compile("[A-Za-z_]\\w*=.*");
+
+  /** What only a shell understands, outside quotes. */
+  private static final Pattern SYNTAX = Pattern.compile("[|;<>&()$`*\\\\~]");
+
+  /** One of words that need no quotes. */
+  Command(List<String> words, String shown) {
+    this(words, shown, words);
+  }
 
   /** Those of a block of commands, or of a session. */
   static List<Command> of(Block block) {
@@ -36,27 +48,49 @@ record Command(List<String> words, String shown) {
   /** Several if "&&" joins them; it is the last one that prints what is shown. */
   static List<Command> of(String line, String shown) {
     List<Command> commands = new ArrayList<>();
-    List<String> words = new ArrayList<>();
+    List<String> written = new ArrayList<>();
     for (String word : WORD.matcher(line).results().map(MatchResult::group).toList()) {
       if (word.startsWith("#")) {
         break;
       } else if (word.equals("&&")) {
-        commands.add(new Command(List.copyOf(words), ""));
-        words.clear();
-      } else if (!words.isEmpty()) {
-        words.add(QUOTED.matcher(word).replaceAll("$1$2"));
-      } else if (!VARIABLE.matcher(word).matches()) {
-        words.add(word.endsWith("bin/tideline") ? "tideline" : word);
+        commands.add(read(written, ""));
+        written.clear();
+      } else {
+        written.add(word);
       }
     }
-    words.remove("&");
+    if (!written.isEmpty()) {
+      commands.add(read(written, shown));
+    }
+    return commands;
+  }
+
+  private static Command read(List<String> written, String shown) {
+    List<String> words = new ArrayList<>();
+    for (String word : withoutEnding(written)) {
+      if (!words.isEmpty()) {
+        words.add(QUOTED.matcher(word).replaceAll("$1$2"));
+      } else if (!VARIABLE.matcher(word).matches()) {
+        words.add(word.endsWith("/tideline") ? "tideline" : word);
+      }
+    }
+    if (words.isEmpty()) {
+      words.add("export");
+      words.addAll(written);
+    }
+    return new Command(List.copyOf(words), shown, List.copyOf(written));
+  }
+
+  /** Without "&" at its end, and without "> FILE". */
+  private static List<String> withoutEnding(List<String> written) {
+    List<String> words = new ArrayList<>(written);
+    if (words.getLast().equals("&")) {
+      words.removeLast();
+    }
     if (words.indexOf(">") >= 0) {
       words.subList(words.indexOf(">"), words.indexOf(">") + 2).clear();
     }
-    if (!words.isEmpty()) {
-      commands.add(new Command(List.copyOf(words), shown));
-    }
-    return commands;
+    return words;
   }
 
   String program() {
@@ -72,18 +106,66 @@ record Command(List<String> words, String shown) {
     return (this + " ").startsWith(beginning + " ");
   }
 
-  /** With these options, each followed by its value, in the place of its own of their names. */
-  Command with(String... optionsAndValues) {
-    List<String> changed = new ArrayList<>(words);
-    for (int i = 0; i < optionsAndValues.length; i += 2) {
-      int own = changed.indexOf(optionsAndValues[i]);
-      if (own >= 0) {
-        changed.set(own + 1, optionsAndValues[i + 1]);
+  /** Whether it goes on beside the commands that follow. */
+  boolean isInBackground() {
+    return written.getLast().equals("&");
+  }
+
+  /** The file that its standard output goes to. */
+  Optional<String> outputFile() {
+    int arrow = written.indexOf(">");
+    return arrow < 0 ? Optional.empty() : Optional.of(written.get(arrow + 1));
+  }
+
+  /** Whether it is more than its {@link #words} and {@link #outputFile}. */
+  boolean needsShell() {
+    return VARIABLE.matcher(written.getFirst()).matches()
+        || withoutEnding(written).stream()
+            .map(word -> QUOTED.matcher(word).replaceAll(quoted -> expands(quoted) ? "\\$" : ""))
+            .anyMatch(word -> SYNTAX.matcher(word).find());
+  }
+
+  private static boolean expands(MatchResult quoted) {
+    return quoted.group(2) != null && quoted.group(2).matches(".*[$`].*");
+  }
+
+  /** For a shell, in the foreground. */
+  String line() {
+    return String.join(" ", isInBackground() ? written.subList(0, written.size() - 1) : written);
+  }
+
+  /**
+   * With these options in the place of its own of their names. Each is followed by its value, or
+   * has the form {@code -Dname=value}.
+   */
+  Command with(String... options) {
+    return new Command(with(words, options), shown, with(written, options));
+  }
+
+  private static List<String> with(List<String> own, String... options) {
+    List<String> changed = new ArrayList<>(own);
+    boolean isInBackground = changed.remove("&");
+    for (int i = 0; i < options.length; i++) {
+      String option = options[i];
+      if (option.startsWith("-D")) {
+        changed.removeIf(word -> word.startsWith(option.substring(0, option.indexOf('=') + 1)));
+        changed.add(option);
+      } else if (changed.contains(option)) {
+        changed.set(changed.indexOf(option) + 1, options[++i]);
       } else {
-        changed.addAll(List.of(optionsAndValues[i], optionsAndValues[i + 1]));
+        changed.addAll(List.of(option, options[++i]));
       }
     }
-    return new Command(List.copyOf(changed), shown);
+    if (isInBackground) {
+      changed.add("&");
+    }
+    return List.copyOf(changed);
+  }
+
+  /** With each word changed. */
+  Command map(UnaryOperator<String> change) {
+    return new Command(
+        words.stream().map(change).toList(), shown, written.stream().map(change).toList());
   }
 
   @Override

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tideline.it.harness.Nodes;
 import java.io.IOException;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,11 +21,37 @@ class GuidesIT {
 
   private static final String LAST_DEPENDENCY = "</dependency>\n  </dependencies>";
 
+  private static final String CLOSED_NODES = "## Closed nodes\n";
+
+  /** What http.md presumes there. */
+  private static final String CLOSED_NODE =
+      """
+      ```sh long
+      tideline certs create node-1=10.0.0.1
+      ```
+      ```sh serves long
+      tideline server --set tls.directory=certs/nodes/node-1
+      ```
+      ```sh long
+      export TIDELINE_ENDPOINT=10.0.0.1:7420 TIDELINE_CERTS=certs/accounts/admin
+      tideline store create im_rooms --id name:string --timeout 1m
+      tideline account create chat 'writer:im_*' --service
+      tideline token create chat > chat.token
+      ```
+      """;
+
+  private static final Tally TALLY = new Tally();
+
   @RegisterExtension final Nodes nodes = new Nodes();
 
   @BeforeAll
   static void install() throws IOException {
     Repository.install();
+  }
+
+  @AfterAll
+  static void count() {
+    TALLY.print("blocks of commands");
   }
 
   @Test
@@ -47,20 +74,20 @@ class GuidesIT {
 
   @Test
   void httpWithCurl() throws IOException {
-    follow("../http.md", page -> page);
+    follow("../http.md", page -> changed(page, CLOSED_NODES, CLOSED_NODES + CLOSED_NODE));
   }
 
   @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs 127.0.0.2 and more")
   void threeMachinesAndTheirSecondDay() throws IOException {
-    try (Reader reader = new Reader(nodes.directory())) {
+    try (Reader reader = new Reader(nodes.directory(), TALLY)) {
       reader.follow("three-machines.md");
       reader.follow("day-2.md");
     }
   }
 
   private void follow(String guide, UnaryOperator<String> variation) throws IOException {
-    try (Reader reader = new Reader(nodes.directory())) {
+    try (Reader reader = new Reader(nodes.directory(), TALLY)) {
       reader.follow(guide, variation);
     }
   }

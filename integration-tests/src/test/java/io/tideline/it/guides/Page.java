@@ -22,7 +22,6 @@ public record Page(String name, String text) {
   private static final Pattern RUN_BY = Pattern.compile("(?m)^<!-- Run by (\\w+) -->$");
   private static final Pattern FENCED = Pattern.compile("(?ms)^```.*?^```$");
   private static final Pattern CODE = Pattern.compile("`([^`]+)`");
-  private static final String BY = "by=";
 
   /** The one with a name like {@code docs/cli.md}. */
   public static Page read(String name) {
@@ -53,14 +52,11 @@ public record Page(String name, String text) {
   /** The test that runs this block, unless it is left to {@code PagesIT} and {@code PagesTest}. */
   Optional<String> ownTest(Block block) {
     if (name.startsWith("docs/guides/")) {
-      return Optional.of(GuidesIT.class.getSimpleName());
+      return block.ownTest().or(() -> Optional.of(GuidesIT.class.getSimpleName()));
     }
-    return Stream.concat(
-            block.marks().stream()
-                .filter(mark -> mark.startsWith(BY))
-                .map(mark -> mark.substring(BY.length())),
-            RUN_BY.matcher(text).results().map(found -> found.group(1)))
-        .findFirst();
+    return block
+        .ownTest()
+        .or(() -> RUN_BY.matcher(text).results().map(by -> by.group(1)).findFirst());
   }
 
   /** Those of these kinds that have no test of their own, in the order of the page. */
@@ -71,9 +67,14 @@ public record Page(String name, String text) {
         .toList();
   }
 
+  /** All but the fenced blocks. */
+  String prose() {
+    return FENCED.matcher(text).replaceAll("");
+  }
+
   /** What stands between backticks in the prose. */
   List<String> inlineCode() {
-    return CODE.matcher(FENCED.matcher(text).replaceAll(""))
+    return CODE.matcher(prose())
         .results()
         .map(found -> found.group(1).replaceAll("\\s+", " "))
         .toList();

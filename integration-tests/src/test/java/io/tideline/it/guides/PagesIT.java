@@ -6,6 +6,7 @@ import io.tideline.it.harness.Nodes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -14,10 +15,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * The blocks of all documents but the guides are run against real nodes, in the order of their
- * page. {@link Scenes} has what a page presumes, and which of its commands are not run, and why.
+ * page. {@link Scenes} has what a page presumes, {@link Sizes} what is run smaller, and {@link
+ * Choice} says when the commands that take long are run.
  */
 @Tag("slow")
 class PagesIT {
+
+  private static final Tally TALLY = new Tally();
 
   @RegisterExtension final Nodes nodes = new Nodes();
 
@@ -25,7 +29,14 @@ class PagesIT {
   @TempDir Path directory;
 
   static Stream<Page> withCommands() throws IOException {
-    return Page.all().stream().filter(page -> !page.blocks(Kind.COMMANDS, Kind.SESSION).isEmpty());
+    return Page.all().stream()
+        .filter(page -> !page.blocks(Kind.COMMANDS, Kind.SESSION).isEmpty())
+        .filter(Choice::has);
+  }
+
+  @AfterAll
+  static void count() {
+    TALLY.print("commands");
   }
 
   static Stream<Page> withJava() throws IOException {
@@ -37,7 +48,7 @@ class PagesIT {
   void commandsSucceedAndPrintWhatIsShown(Page page) throws Exception {
     try (Terminal terminal = new Terminal(directory)) {
       new Scenes(terminal, nodes.cli()).set(page);
-      terminal.follow(page);
+      terminal.follow(page, TALLY);
     }
   }
 

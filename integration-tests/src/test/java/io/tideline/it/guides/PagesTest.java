@@ -1,6 +1,7 @@
 package io.tideline.it.guides;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.server.config.ConfigException;
 import io.tideline.server.config.NodeConfig;
@@ -10,11 +11,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What can be checked of the documents without a node. {@link PagesIT} runs their blocks. */
 class PagesTest {
@@ -23,23 +28,56 @@ class PagesTest {
   private static final Set<String> NO_COMMANDS =
       Set.of("tideline COMMAND", "tideline store rename OLD NEW", "tideline --make-cache");
 
+  /**
+   * Programs other than {@code tideline} and {@code mvn} that a page might tell its reader to run.
+   */
+  private static final String PROGRAMS =
+      "apt|apt-get|bash|cat|cd|chmod|cp|curl|docker|git|go|java|jcmd|journalctl|jq|mkdir|npm|npx|openssl|podman|python3?|rm|scp|sh|ssh|sudo|systemctl|tar|wget";
+
+  /** Such commands in prose, and what runs them. All others belong into a block. */
+  private static final Map<String, String> IN_PROSE =
+      Map.of(
+          "bash .ci/run", "continuous integration",
+          "npm ci", "NodeJsClientIT",
+          "npm test", "NodeJsClientIT",
+          "journalctl -u tideline", "PackagesIT",
+          "sudo -u tideline tideline doctor --data /var/lib/tideline", "PackagesIT",
+          "jcmd PID Thread.dump_to_file FILE", "nothing: it is the JDK's, with placeholders");
+
+  /** Of the launcher's script. */
+  private static final Set<String> OPTIONS_OF_OTHERS = Set.of("--make-cache");
+
+  private static final Pattern GUIDE_MARK = Pattern.compile("|setup|serves|long|on=[\\d,]+");
+
+  /** Other blocks would be written into a file that nothing reads. */
+  private static final Set<String> GUIDE_FILES =
+      Set.of("html", "java", "js", "json", "properties", "xml", "yaml");
+
   private final Tideline tideline = new Tideline(Map.of());
   private final List<Executable> checks = new ArrayList<>();
 
   @Test
   void everyBlockHasAKindOrATestOfItsOwn() throws IOException {
-    for (Page page : Page.all()) {
-      assertThat(page.text().lines().filter(line -> line.matches("[\\s>]*(```|~~~).*")))
-          .as("the fences of %s, each ``` at the beginning of a line", page)
-          .hasSize(2 * page.blocks().size());
-      for (Block block : page.blocks()) {
-        checks.add(
-            () ->
-                page.ownTest(block)
-                    .ifPresentOrElse(test -> isReadBy(page, test), () -> hasKind(page, block)));
-      }
-    }
+    Page.all().forEach(this::checkBlocks);
     checkAll();
+  }
+
+  private void checkBlocks(Page page) {
+    assertThat(page.text().lines().filter(line -> line.matches("[\\s>]*(```|~~~).*")))
+        .as("the fences of %s, each ``` at the beginning of a line", page)
+        .hasSize(2 * page.blocks().size());
+    assertThat(page.prose())
+        .as("code of %s that is neither fenced nor between single backticks", page)
+        .doesNotContainPattern("(?m)\\n\\n( {4}|\\t)\\s*\\S|<(pre|code)\\b|``");
+    for (Block block : page.blocks()) {
+      if (page.ownTest(block).equals(Optional.of(GuidesIT.class.getSimpleName()))) {
+        checks.add(() -> isOfAGuide(page, block));
+      }
+      checks.add(
+          () ->
+              page.ownTest(block)
+                  .ifPresentOrElse(test -> isReadBy(page, test), () -> hasKind(page, block)));
+    }
   }
 
   private static void isReadBy(Page page, String test) {
@@ -55,9 +93,35 @@ class PagesTest {
             page, block.text())
         .isPresent();
     if (Kind.of(block).orElseThrow() == Kind.TEXT) {
-      assertThat(block.text())
-          .as("text of %s, whose commands would not be run", page)
-          .doesNotContainPattern("(?m)^(\\$|(\\S*/)?tideline|mvn) ");
+      hasNoCommand(page, block);
+    }
+  }
+
+  private static void hasNoCommand(Page page, Block text) {
+    assertThat(text.text())
+        .as("text of %s, whose commands would not be run", page)
+        .doesNotContainPattern("(?m)^ *(\\$|(\\S*/)?tideline|mvn|" + PROGRAMS + ") ");
+  }
+
+  private static void isOfAGuide(Page page, Block block) {
+    String which =
+        "this block of %s (CONTRIBUTING.md, \"Guides\"):%n%s".formatted(page, block.text());
+    assertThat(block.marks()).as(which).allMatch(GUIDE_MARK.asMatchPredicate());
+    if (block.language().equals("text")) {
+      assertThat(block.text()).as(which).containsPattern("[^…\\s]");
+    } else if (!block.language().equals("sh")) {
+      assertThat(block.language()).as(which).isIn(GUIDE_FILES);
+    } else if (block.marks().contains("serves")) {
+      assertThat(Command.of(block))
+          .as("what follows the first is never run in " + which)
+          .hasSize(1);
+    } else if (block.marks().contains("setup")) {
+      for (Command command : Command.of(block)) {
+        assertThat(command.program()).as(which).isIn("mvn", "export");
+        if (command.program().equals("mvn")) {
+          Checkout.check(Sizes.smaller(command));
+        }
+      }
     }
   }
 
@@ -79,41 +143,91 @@ class PagesTest {
 
   @Test
   void everyUsageHasOnlyOptionsThatExist() throws IOException {
-    for (Page page : Page.all()) {
-      for (Block block : page.blocks(Kind.USAGE)) {
-        String lines = block.text().replaceAll("\n +", " ").replaceAll("[\\[\\]|]", " ");
-        lines.lines().forEach(line -> mention(page, line));
-      }
-    }
+    Page.all().forEach(this::checkUsages);
     checkAll();
+  }
+
+  private void checkUsages(Page page) {
+    for (Block block : page.blocks(Kind.USAGE)) {
+      String lines = block.text().replaceAll("\n +", " ").replaceAll("[\\[\\]|]", " ");
+      lines.lines().forEach(line -> mention(page, line));
+    }
   }
 
   /** Also without "tideline" before it, like {@code node drain}, and {@code meta get\|list}. */
   @Test
   void everyCommandInProseExistsWithItsOptions() throws IOException {
-    for (Page page : Page.all()) {
-      for (String code : page.inlineCode()) {
-        if (code.matches("((\\S*bin/)?tideline|mvn) .*")) {
-          mention(page, code);
-        } else if (code.contains(" ") && tideline.has(code.split(" ")[0])) {
-          int last = code.lastIndexOf(' ') + 1;
-          for (String word : code.substring(last).split("\\\\\\|")) {
-            mention(page, "tideline " + code.substring(0, last) + word);
-          }
+    Page.all().forEach(this::checkProse);
+    checkAll();
+  }
+
+  private void checkProse(Page page) {
+    for (String code : page.inlineCode()) {
+      if (code.matches("([A-Z_]+=\\S+ )*((\\S*/)?tideline|mvn) .*")) {
+        mention(page, code);
+      } else if (code.matches("(\\$|" + PROGRAMS + ") .*")) {
+        checks.add(
+            () -> assertThat(IN_PROSE).as("%s: put it into a block", page).containsKey(code));
+      } else if (code.matches("--[a-z].*")) {
+        checks.add(() -> hasOptions(page, code));
+      } else if (code.contains(" ") && tideline.has(code.split(" ")[0])) {
+        int last = code.lastIndexOf(' ') + 1;
+        for (String word : code.substring(last).split("\\\\\\|")) {
+          mention(page, "tideline " + code.substring(0, last) + word);
         }
       }
     }
-    checkAll();
+  }
+
+  /** Options without their command: some command has each. */
+  private void hasOptions(Page page, String code) {
+    assertThat(code.split("[ =]"))
+        .as("%s: %s", page, code)
+        .filteredOn(word -> word.startsWith("--") && !OPTIONS_OF_OTHERS.contains(word))
+        .allMatch(tideline::hasOption, "is an option of a command");
   }
 
   private void mention(Page page, String line) {
     for (Command command : Command.of(line, "")) {
+      checks.add(
+          () -> assertThat(command.program()).as("%s: %s", page, line).isIn("tideline", "mvn"));
       if (command.program().equals("mvn")) {
         checks.add(() -> Assertions.assertAll(page.name(), () -> Checkout.check(command)));
       } else if (!NO_COMMANDS.contains(command.toString())) {
         checks.add(() -> Assertions.assertAll(page.name(), () -> tideline.parseMention(command)));
       }
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "Run:\n\n    tideline stor list\n",
+        "<pre>tideline stor list</pre>",
+        "Run `sudo tideline stor list`.",
+        "Run `./tideline stor list`.",
+        "Run `TIDELINE_ENDPOINT=a:1 tideline stor list`.",
+        "Run `curl localhost:7422/nothing`.",
+        "| `--no-such-option` | does nothing |",
+        "```text\n  tideline stor list\n```",
+        "```text\ncurl localhost:7422/nothing\n```",
+        "```text usage\ntidelin store list\n```",
+        "<!-- Run by GuidesIT -->\n```sh setup\ntideline stor list\n```",
+        "<!-- Run by GuidesIT -->\n```sh skip\ntideline stor list\n```",
+        "<!-- Run by GuidesIT -->\n```sh serves\ntideline dev\ntideline stor list\n```",
+        "<!-- Run by GuidesIT -->\nIn `bash`:\n\n```bash\ntideline stor list\n```",
+        "<!-- Run by GuidesIT -->\n```text\n…\n```",
+      })
+  void nothingOnAPageEscapes(String text) {
+    Page page = new Page("docs/http.md", text);
+    assertThatThrownBy(
+            () -> {
+              checkBlocks(page);
+              checkUsages(page);
+              checkProse(page);
+              Assertions.assertAll(checks);
+            })
+        .isInstanceOf(AssertionError.class);
   }
 
   private void checkAll() {

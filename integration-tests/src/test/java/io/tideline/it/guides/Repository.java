@@ -1,9 +1,12 @@
 package io.tideline.it.guides;
 
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.HashMap;
 import java.util.Map;
 
 /** A local Maven repository with this build in it, as after {@code mvn install}; not the user's. */
@@ -23,6 +26,18 @@ final class Repository {
           "testing", "client/testing");
 
   private Repository() {}
+
+  /** What the script {@code mvn} in {@link Reader#SCRIPTS} needs to use it. */
+  static Map<String, String> variables() {
+    return new HashMap<>(
+        Map.of("GUIDE_REPOSITORY", DIRECTORY.toString(), "GUIDE_PATH", System.getenv("PATH")));
+  }
+
+  /** Takes this build out again. */
+  static void uninstall() throws IOException {
+    MoreFiles.deleteRecursively(
+        DIRECTORY.resolve("io/tideline"), RecursiveDeleteOption.ALLOW_INSECURE);
+  }
 
   static void install() throws IOException {
     for (Map.Entry<String, String> module : MODULES.entrySet()) {

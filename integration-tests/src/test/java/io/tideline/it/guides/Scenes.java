@@ -8,33 +8,39 @@ import io.tideline.client.Message;
 import io.tideline.client.PartitionStatus;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
+import io.tideline.it.guides.Processes.Served;
+import io.tideline.it.guides.Tally.Outcome;
 import io.tideline.it.harness.ChildProcess;
 import io.tideline.it.harness.Cli;
+import io.tideline.it.harness.Launcher;
 import io.tideline.server.FreePorts;
+import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import io.tideline.tools.cli.ExitCode;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.zip.GZIPOutputStream;
 import org.awaitility.core.ThrowingRunnable;
 
 /**
- * What each page presumes, and which of its commands are not run as they are written. A page that
- * is not named here gets one empty node.
+ * What each page presumes, and what its commands must bring about. A page that is not named here
+ * gets one empty node.
  */
 final class Scenes {
-
-  private static final String NEVER_ENDS = "it serves until it is stopped, on the usual ports";
 
   /** In the first records of a log, which later ones follow. */
   private static final int DAMAGED_OFFSET = 2056;
@@ -56,17 +62,16 @@ final class Scenes {
   void set(Page page) throws Exception {
     switch (page.name()) {
       case "README.md" -> readme();
-      case "docs/balancing.md" -> balancing();
+      case "docs/balancing.md" ->
+          terminal.instead("tideline simulate hot-range measured.json", this::compareWithRealNodes);
       case "docs/benchmarks.md" -> benchmarks();
       case "docs/cli.md" -> {
         commandsOfClusters();
         commandsOfOneNode();
       }
-      case "docs/im.md" -> terminal.parseOnly("tideline dev", NEVER_ENDS);
       case "docs/nodes.md" -> nodes();
       case "docs/partitions.md" -> partitions();
-      case "docs/replication.md" ->
-          terminal.parseOnly("tideline server", "it needs a node that has lost its log");
+      case "docs/replication.md" -> lostLogs();
       case "docs/search.md" -> chat("conversations");
       case "docs/security.md" -> security();
       case "docs/storage-types.md" ->
@@ -81,7 +86,7 @@ final class Scenes {
         "tideline demo",
         command -> {
           Path home = terminal.file("demo");
-          Command small = command.with("--messages", "200", "--dir", home.toString());
+          Command small = Sizes.smaller(command).with("--dir", home.toString());
           Cli.Result demo = cli.run(small.arguments().toArray(String[]::new));
           assertThat(demo.exitCode()).as(demo.output()).isZero();
           ProcessHandle node =
@@ -97,15 +102,19 @@ final class Scenes {
               });
           assertThat(demo.output()).contains("tideline store list", "rm -r " + home);
           terminal.use(find("goes on serving on (\\S+);", demo.output()));
+          terminal.note(Outcome.sized(command));
         });
     // Both succeed also if there is nothing to see.
     terminal.instead(
-        "tideline timeline scan", scan -> assertThat(terminal.run(scan)).contains("\"sender\""));
+        "tideline timeline scan",
+        scan -> {
+          assertThat(Path.of(terminal.environment().get("PATH").split(":", 2)[0], "tideline"))
+              .as("what the page has put on the PATH")
+              .isExecutable();
+          assertThat(terminal.run(scan)).contains("\"sender\"");
+        });
     terminal.instead("tideline search", search -> assertThat(terminal.run(search)).contains("«"));
     closedCluster();
-    terminal.parseOnly("tideline dev", NEVER_ENDS);
-    terminal.parseOnly("tideline server", NEVER_ENDS);
-    terminal.parseOnly("tideline torture", "it takes minutes; TortureIT is a short run");
   }
 
   /** Three real processes; the login is the one that they print. */
@@ -114,16 +123,7 @@ final class Scenes {
     terminal.instead(
         "tideline dev --nodes 3 --secure",
         command -> {
-          List<String> arguments = new ArrayList<>(command.arguments());
-          arguments.replaceAll(word -> word.equals("closed") ? home.toString() : word);
-          ChildProcess dev = terminal.closedAtEnd(cli.start(arguments.toArray(String[]::new)));
-          terminal.closedAtEnd(
-              () -> {
-                dev.terminate();
-                dev.awaitExit(Terminal.PATIENCE);
-              });
-          dev.awaitOutput("Ctrl-C stops", Terminal.PATIENCE);
-          terminal.use(find("tideline login ([^,]+),", dev.output()));
+          terminal.use(terminal.serve(command));
           assertThat(
                   terminal
                       .attempt(Command.of("tideline store list --timeout 1s", "").getFirst())
@@ -134,47 +134,79 @@ final class Scenes {
     terminal.instead(
         "tideline login",
         command -> {
-          List<String> words = new ArrayList<>(command.words());
-          words.replaceAll(word -> word.replace("closed/", home + "/"));
-          assertThat(terminal.run(new Command(words, ""))).contains("as admin");
+          Command here = command.map(word -> word.replace("closed/", home + "/"));
+          assertThat(terminal.run(here)).contains("as admin");
         });
   }
 
-  private void balancing() {
-    terminal.instead("tideline bench", this::stopBeforeMeasuring);
-    terminal.parseOnly(
-        "tideline simulate hot-range measured.json", "its file takes minutes to measure");
-    terminal.instead(
-        "tideline simulate hot-range", command -> terminal.run(command.with("--runs", "1")));
-    terminal.instead(
-        "tideline simulate",
-        command -> terminal.run(command.with("--nodes", "9", "--partitions", "180")));
+  /** Five seconds of cold JVMs need not agree with the simulation, which exit code 1 says. */
+  private void compareWithRealNodes(Command command) {
+    if (!terminal.isChosen(command)) {
+      terminal.leave(command);
+      return;
+    }
+    Printed printed = terminal.attempt(Sizes.smaller(command));
+    assertThat(printed.exitCode()).as("%s", printed.both()).isIn(ExitCode.OK, ExitCode.FAILED);
+    assertThat(printed.both())
+        .containsPattern("relief_seconds: measured \\d.*, simulated \\d")
+        .containsPattern("busiest_to_mean: measured \\d.*, simulated \\d");
+    terminal.note(Outcome.sized(command));
   }
 
+  /** The older build is this one. */
   private void benchmarks() throws IOException {
-    Files.createFile(terminal.file("chat.jsonl.gz"));
-    Files.createDirectories(terminal.file("../older/tools/target/dist/lib"));
-    terminal.instead(
-        "tideline bench compaction-model",
-        command -> terminal.run(command.with("--flushes", "16")));
-    terminal.instead("tideline bench", this::stopBeforeMeasuring);
+    String line = "{\"conversation\":\"c%d\",\"sender\":\"ana\",\"ts_ms\":%d,\"text\":\"hello\"}\n";
+    try (OutputStream log =
+        new GZIPOutputStream(Files.newOutputStream(terminal.file("chat.jsonl.gz")))) {
+      for (int i = 0; i < 100; i++) {
+        log.write(line.formatted(i % 7, i).getBytes(StandardCharsets.UTF_8));
+      }
+    }
+    Files.createSymbolicLink(
+        Files.createDirectories(terminal.file("../older/tools/target/dist")).resolve("lib"),
+        Launcher.distribution());
+    // Short runs must measure what the page says, too.
+    Map.of(
+            "tideline bench fanout --nodes 3", "\"write\":\"append\"[^}]*\"p50_ms\":(?!0\\.0,)",
+            "tideline bench sync --users 10000", "\"entries_per_pull\":\\d\\.",
+            "tideline bench restart --log-mib 512 --output json", "\"flushed_entries\":0,")
+        .forEach(
+            (beginning, result) ->
+                terminal.instead(beginning, command -> terminal.measure(command, result)));
   }
 
-  /**
-   * A benchmark starts processes and takes minutes. So it gets a directory that cannot be made, and
-   * ends there, after it has checked all its options and their ranges.
-   */
-  private void stopBeforeMeasuring(Command command) throws IOException {
-    terminal.parse(command);
-    Path impossible = Files.writeString(terminal.file("a-file"), "").resolve("directory");
-    boolean shortName =
-        command.begins("tideline bench engine") || command.begins("tideline bench idle");
-    Printed printed =
-        terminal.attempt(command.with(shortName ? "--dir" : "--directory", impossible.toString()));
-    assertThat(printed.exitCode())
-        .as("%s%n%s", command, printed.both())
-        .isIn(ExitCode.CANNOT_CREATE, ExitCode.IO);
-    assertThat(printed.both()).contains("a-file");
+  /** A member of a cluster, and then a node on its own, has lost its log. */
+  private void lostLogs() {
+    String server = "tideline server --config conf/tideline.yaml ";
+    terminal.instead(server + "--rejoin", command -> startWithoutLog(command, 3));
+    terminal.instead(server + "--accept-loss", command -> startWithoutLog(command, 1));
+  }
+
+  /** The last node is stopped in order, which flushes. Its settings come from the environment. */
+  private void startWithoutLog(Command command, int nodes) throws Exception {
+    if (!terminal.isChosen(command)) {
+      terminal.leave(command);
+      return;
+    }
+    TestCluster cluster = terminal.startNodes(nodes);
+    chat("chat");
+    cluster.stop(nodes - 1);
+    NodeConfig config = cluster.config(nodes - 1);
+    Files.move(config.dataDirectory().resolve("log"), terminal.file("lost-log-" + nodes));
+    for (ConfigKey key :
+        List.of(ConfigKey.NODE_ID, ConfigKey.DATA_DIRECTORY, ConfigKey.CLUSTER_MEMBERS)) {
+      terminal.environment().put(key.environmentName(), config.text(key));
+    }
+    for (ConfigKey key : List.of(ConfigKey.GRPC_PORT, ConfigKey.RAFT_PORT)) {
+      terminal.environment().put(key.environmentName(), "" + config.count(key));
+    }
+    terminal.use(terminal.serve(command));
+    untilItSucceeds(() -> terminal.given("cluster health"));
+    assertThat(
+            terminal
+                .attempt(Command.of("tideline timeline scan chat group:7", "").getFirst())
+                .out())
+        .contains("hello", "dirty");
   }
 
   /** They go to a real {@code tideline dev}, whose files are inspected at the end. */
@@ -184,10 +216,10 @@ final class Scenes {
     terminal.instead(
         "tideline dev",
         command -> {
-          dev.set(serve(command.with("--data", data.toString())));
-          dev.get().awaitOutput("Ctrl-C stops it", Terminal.PATIENCE);
-          String output = dev.get().output();
-          terminal.use(find("serves on (\\S+);", output));
+          Served node = terminal.serve(command);
+          dev.set(node.process());
+          terminal.use(node);
+          String output = node.process().output();
           terminal.compare(command, new Printed(0, "", output));
         });
     terminal.before("tideline store index add", _ -> chat("chat"));
@@ -208,30 +240,26 @@ final class Scenes {
   }
 
   private void commandsOfClusters() {
-    AtomicReference<TestCluster> cluster = new AtomicReference<>();
-    // Three more processes would cost more than the whole page; ClusterIT starts them.
+    AtomicReference<Terminal.Step> kill = new AtomicReference<>();
     terminal.instead(
         "tideline dev --nodes 3",
-        command -> {
-          terminal.parse(command);
-          cluster.set(terminal.startNodes(3));
-        });
+        command -> kill.set(terminal.isChosen(command) ? processes(command) : standIns(command)));
     terminal.instead(
         "kill -9",
-        _ -> {
+        command -> {
           // Else the split before it would wait for that node.
           try (TidelineClient client = terminal.connect()) {
             await().atMost(Terminal.PATIENCE).until(() -> client.admin().operators().isEmpty());
           }
-          cluster.get().stop(2);
+          kill.get().take(command);
         });
     terminal.instead(
         "tideline operator list",
         command -> {
           terminal.given("store create log --id name:string --replicas 1");
-          duringAMove(command, LOG, "n1", "n2");
+          duringAMove(command, LOG, 2);
         });
-    terminal.instead("tideline operator cancel", command -> duringAMove(command, LOG, "n1", "n2"));
+    terminal.instead("tideline operator cancel", command -> duringAMove(command, LOG, 2));
     terminal.before(
         "tideline top",
         _ -> {
@@ -239,6 +267,31 @@ final class Scenes {
           append("inbox", "lobby", 43);
           append("inbox", "ana", 20);
         });
+  }
+
+  /**
+   * Starts the cluster; returns how a command is run that names the page's ids of its processes.
+   */
+  private Terminal.Step processes(Command dev) throws IOException {
+    Served nodes = terminal.serve(dev);
+    String output = nodes.process().output();
+    terminal.use(nodes);
+    terminal.compare(dev, new Printed(0, "", output));
+    return kill -> {
+      String shown = kill.words().getLast();
+      String pid = find(find("(node-\\d) .* pid " + shown, dev.shown()) + " .* pid (\\d+)", output);
+      terminal.run(kill.map(word -> word.equals(shown) ? pid : word));
+    };
+  }
+
+  /** Nodes in this process, which cost less; the third is stopped in order. */
+  private Terminal.Step standIns(Command dev) throws Exception {
+    terminal.leave(dev);
+    TestCluster cluster = terminal.startNodes(3);
+    return kill -> {
+      cluster.stop(2);
+      terminal.leave(kill);
+    };
   }
 
   /** The node has the certificate that the page has made and renewed. */
@@ -271,14 +324,11 @@ final class Scenes {
         "tideline server",
         command -> {
           // Not every system has more than one address of loopback.
-          List<String> words = new ArrayList<>(terminal.here(command).words());
-          words.replaceAll(word -> word.replace("127.0.0.4", "127.0.0.1"));
           String folder = terminal.file("certs/nodes/n4").toString();
-          words.replaceAll(word -> word.replace("/etc/tideline/tls", folder));
-          ChildProcess node = serve(new Command(words, ""));
-          Path ready = terminal.file("/var/lib/tideline/tideline.ready");
-          await().atMost(Terminal.PATIENCE).until(() -> Files.exists(ready) || !node.isAlive());
-          assertThat(ready).as(node.output()).exists();
+          terminal.serve(
+              command.map(
+                  word ->
+                      word.replace("10.0.0.4", "127.0.0.1").replace("/etc/tideline/tls", folder)));
         });
   }
 
@@ -294,17 +344,14 @@ final class Scenes {
       append("chat", conversation, 20);
     }
     terminal.instead(
-        "tideline partition move 6 --cancel",
-        command -> duringAMove(command, MERGED, "n1", "n2", "n3", "n4"));
-    // Right after a split or a merge these are refused, with "try again in a moment".
-    terminal.instead("tideline partition", command -> untilItSucceeds(() -> terminal.run(command)));
+        "tideline partition move 6 --cancel", command -> duringAMove(command, MERGED, 4));
   }
 
   /**
-   * Has a copy move to the one of these nodes that has none, and runs the command at once. If the
-   * move was faster, the next one is tried.
+   * Has a copy move to the one of the first nodes that has none, and runs the command at once. If
+   * the move was faster, the next one is tried.
    */
-  private void duringAMove(Command command, long partitionId, String... nodes) throws Exception {
+  private void duringAMove(Command command, long partitionId, int nodes) throws Exception {
     try (TidelineClient client = terminal.connect()) {
       untilItSucceeds(
           () -> {
@@ -316,7 +363,10 @@ final class Scenes {
                     .flatMap(partition -> partition.replicas().stream())
                     .map(replica -> replica.nodeId())
                     .toList();
-            List<String> others = new ArrayList<>(List.of(nodes));
+            List<String> others = new ArrayList<>();
+            for (int i = 1; i <= nodes; i++) {
+              others.add(terminal.node("node-" + i));
+            }
             others.removeAll(holders);
             if (!others.isEmpty()) { // Else one is under way.
               client.admin().moveReplica(partitionId, holders.getFirst(), others.getFirst());
@@ -349,15 +399,6 @@ final class Scenes {
     try (TidelineClient client = terminal.connect()) {
       assertThat(client.appendAll(items)).hasSize(count);
     }
-  }
-
-  /** Starts a node as a process of its own, on free ports. */
-  private ChildProcess serve(Command command) {
-    List<String> arguments = new ArrayList<>(command.arguments());
-    for (String use : List.of("grpc", "raft", "http")) {
-      arguments.addAll(List.of("--set", use + ".port=" + FreePorts.take()));
-    }
-    return terminal.closedAtEnd(cli.start(arguments.toArray(String[]::new)));
   }
 
   /** Damages the log, or mends it again. */

@@ -2,11 +2,17 @@ package io.tideline.it.guides;
 
 import static io.tideline.it.guides.Reader.CHECKOUT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.TidelineClient;
+import io.tideline.it.guides.Processes.Served;
+import io.tideline.it.guides.Tally.Outcome;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.tls.TestCertificates;
+import io.tideline.tools.cli.ExitCode;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,12 +24,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.function.Executable;
 
 /**
  * Runs the commands of a page in its order. Its files are in a directory of the test, and its
  * addresses are those of the test's nodes: one in this process, unless the test has started others.
+ *
+ * <p>Ordinary commands go to the real command line in this process. Nodes, benchmarks and lines
+ * with more of the shell's language are {@link Processes}; Maven runs in the {@link CheckoutCopy}.
  */
 final class Terminal implements AutoCloseable {
 
@@ -38,11 +48,16 @@ final class Terminal implements AutoCloseable {
   private static final Pattern LOOKS =
       Pattern.compile("tideline (top|cluster (status|health)|(partition|operator) list).*");
 
+  /** They leave a node behind, or never return. */
+  private static final String NEED_A_SCENE = "tideline (demo|timeline tail) .*";
+
   private static final Pattern FILE =
       Pattern.compile(
           ".*\\.jsonl?(\\.gz)?|.*tideline-data|certs/.*|/var/lib/tideline|\\.\\./older/.*");
 
   private final Path directory;
+  private final Shell shell;
+  private final Processes processes;
   private final Map<String, Step> before = new LinkedHashMap<>();
   private final Map<String, Step> instead = new LinkedHashMap<>();
   private final Set<Step> taken = new HashSet<>();
@@ -53,10 +68,20 @@ final class Terminal implements AutoCloseable {
   /** Of node-1, node-2 and so on. */
   private final List<String> endpoints = new ArrayList<>();
 
+  /** Whether node-1 is n1, as in a {@link TestCluster}. */
+  private boolean shortNames = true;
+
+  private String page = "";
+  private int number;
   private boolean figures;
+
+  /** Of the command that is being taken; null until something has been done with it. */
+  private @Nullable Outcome outcome;
 
   Terminal(Path directory) {
     this.directory = directory;
+    this.shell = new Shell(directory, environment);
+    this.processes = new Processes(directory, shell, environment);
     environment.put("XDG_CONFIG_HOME", directory.resolve("config").toString());
   }
 
@@ -70,24 +95,15 @@ final class Terminal implements AutoCloseable {
     instead.put(beginning, step);
   }
 
-  /** Commands that begin so are only parsed. */
-  void parseOnly(String beginning, String reason) {
-    instead(
-        beginning,
-        command -> {
-          System.out.println("  only parsed: " + reason);
-          parse(command);
-        });
-  }
-
   /** Goes on after a command that fails, so that one run tells all that is wrong. */
-  void follow(Page page) {
+  void follow(Page page, Tally tally) {
+    this.page = page.name();
     List<Executable> steps = new ArrayList<>();
     for (Block block : page.blocks(Kind.COMMANDS, Kind.SESSION, Kind.FILE)) {
       if (Kind.of(block).orElseThrow() == Kind.FILE) {
         steps.add(() -> Files.writeString(directory.resolve(block.file()), block.text()));
       } else {
-        Command.of(block).forEach(command -> steps.add(() -> take(command, block)));
+        Command.of(block).forEach(command -> steps.add(() -> take(command, block, tally)));
       }
     }
     Assertions.assertAll(page.name(), steps);
@@ -98,23 +114,131 @@ final class Terminal implements AutoCloseable {
     }
   }
 
-  private void take(Command command, Block block) throws Exception {
+  private void take(Command command, Block block, Tally tally) throws Exception {
     System.out.println("$ " + command);
     figures = block.marks().contains("figures");
-    if (takeFirst(instead, command)) {
-      return;
+    outcome = null;
+    tally.add(page, ++number, command.toString(), Outcome.FAILED);
+    if (!takeFirst(instead, command)) {
+      takeAsUsual(command);
     }
-    if (!command.program().equals("tideline")) {
-      Checkout.check(command);
+    assertThat(outcome).as("Scenes has not run '%s'", command).isNotNull();
+    tally.add(page, number, command.toString(), outcome);
+  }
+
+  private void takeAsUsual(Command command) throws Exception {
+    String words = command + " ";
+    if (words.matches("(mvn|java) .*")) {
+      build(command);
+    } else if (command.begins("cd")) {
+      shell.keep(command.line(), CHECKOUT, Map.of());
+      outcome = Outcome.RUN;
+    } else if (command.begins("export")) {
+      processes.export(here(command), endpoints);
+      outcome = Outcome.RUN;
+    } else if (words.matches("tideline (bench|torture|simulate) .*")) {
+      measure(command, "\\S");
+    } else if (words.matches("tideline (dev|server) .*")) {
+      start(command);
+    } else if (!words.matches("(tideline|curl) .*") || words.matches(NEED_A_SCENE)) {
+      fail("No test runs '%s'. Say in Scenes how, or name a test with by=.", command);
     } else if (LOOKS.matcher(command.toString()).matches()) {
       await().pollInSameThread().atMost(PATIENCE).untilAsserted(() -> prepareAndRun(command));
     } else {
-      // They would never return, or take minutes.
-      assertThat(command.toString())
-          .as("PagesIT must say what is to be done instead")
-          .doesNotMatch("tideline (dev|server|demo|bench|torture|simulate|timeline tail).*");
       prepareAndRun(command);
     }
+  }
+
+  private void build(Command command) throws IOException {
+    Checkout.check(command);
+    Checkout.check(Sizes.smaller(command));
+    if (isChosen(command)) {
+      CheckoutCopy.run(command, shell);
+      outcome = Outcome.sized(command);
+    } else {
+      outcome = Outcome.TAKES_LONG;
+    }
+  }
+
+  /**
+   * Takes a benchmark or the like.
+   *
+   * @param result a pattern that is to be found in what it prints, if it is a long one and is run
+   */
+  void measure(Command command, String result) throws IOException {
+    Command small = Sizes.smaller(command);
+    parse(command);
+    if (Sizes.of(command).isQuick()) {
+      run(small);
+      outcome = Outcome.sized(command);
+      return;
+    }
+    if (command.begins("tideline bench")) {
+      stopBeforeMeasuring(command);
+    }
+    if (isChosen(command)) {
+      assertThat(processes.measure(here(small))).containsPattern(result);
+      outcome = Outcome.sized(command);
+    } else {
+      leave(small);
+    }
+  }
+
+  /**
+   * The sizes of the page must be possible, too. With a directory that cannot be made a benchmark
+   * ends after it has checked all its options and their ranges.
+   */
+  private void stopBeforeMeasuring(Command command) throws IOException {
+    Path impossible = Files.writeString(file("a-file"), "").resolve("directory");
+    boolean shortName =
+        command.begins("tideline bench engine") || command.begins("tideline bench idle");
+    Printed printed =
+        attempt(command.with(shortName ? "--dir" : "--directory", impossible.toString()));
+    assertThat(printed.exitCode())
+        .as("%s%n%s", command, printed.both())
+        .isIn(ExitCode.CANNOT_CREATE, ExitCode.IO);
+    assertThat(printed.both()).contains("a-file");
+  }
+
+  /** What is started takes a write, and is stopped again unless it is in the background. */
+  private void start(Command command) throws Exception {
+    if (!isChosen(command)) {
+      leave(command);
+      return;
+    }
+    Served nodes = serve(command);
+    use(nodes);
+    String store = "started_" + number;
+    given("store create " + store + " --id n:int64", "timeline append " + store + " 1 --field a=b");
+    if (!command.isInBackground()) {
+      nodes.close();
+      endpoints.clear();
+    }
+  }
+
+  /** Whether this run of the test has time for a command that takes long. */
+  boolean isChosen(Command command) {
+    return Choice.has(page, command.toString());
+  }
+
+  /** One that {@linkplain #isChosen is not chosen} is only parsed. */
+  void leave(Command command) {
+    if (command.program().equals("tideline")) {
+      parse(command);
+    }
+    outcome = Outcome.TAKES_LONG;
+  }
+
+  /** Says what a scene has done with the command by itself. */
+  void note(Outcome done) {
+    outcome = done;
+  }
+
+  /** Starts {@code dev} or {@code server} as a process, which is stopped at the end. */
+  Served serve(Command command) throws IOException {
+    Served nodes = closedAtEnd(processes.serve(here(command)));
+    outcome = Outcome.RUN;
+    return nodes;
   }
 
   private void prepareAndRun(Command command) throws Exception {
@@ -138,20 +262,36 @@ final class Terminal implements AutoCloseable {
   void given(String... lines) throws Exception {
     endpoint();
     for (String line : lines) {
-      Command.of("tideline " + line, "").forEach(this::run);
+      Command.of("tideline " + line, "").forEach(own -> compare(own, attempt(own)));
     }
   }
 
   /** Runs it, compares with the page, and returns all that it has printed. */
   String run(Command command) {
-    Printed printed = attempt(command);
-    compare(command, printed);
-    return printed.both();
+    try {
+      Printed printed;
+      if (command.needsShell() || !command.program().equals("tideline")) {
+        printed = processes.run(here(command), firstEndpoint());
+      } else {
+        printed = attempt(command);
+        if (command.outputFile().isPresent()) {
+          Files.writeString(file(command.outputFile().orElseThrow()), printed.out());
+        }
+      }
+      compare(command, printed);
+      outcome = Outcome.RUN;
+      return printed.both();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private String firstEndpoint() {
+    return endpoints.isEmpty() ? "nowhere.invalid" : endpoints.getFirst();
   }
 
   Printed attempt(Command command) {
-    return tideline.run(
-        here(command), endpoints.isEmpty() ? "nowhere.invalid" : endpoints.getFirst());
+    return tideline.run(here(command), firstEndpoint());
   }
 
   void parse(Command command) {
@@ -166,7 +306,7 @@ final class Terminal implements AutoCloseable {
 
   /** With the files, addresses and names of nodes that the test has. */
   Command here(Command command) {
-    return new Command(command.words().stream().map(this::here).toList(), command.shown());
+    return command.map(this::here);
   }
 
   private String here(String word) {
@@ -174,12 +314,17 @@ final class Terminal implements AutoCloseable {
       assertThat(CHECKOUT.resolve(word)).exists();
       return CHECKOUT.resolve(word).toString();
     }
-    if (FILE.matcher(word).matches()) {
+    if (FILE.matcher(word).matches() && !word.startsWith(directory.toString())) {
       return file(word).toString();
     }
-    String local = word.replace("10.0.0.", "127.0.0.").replaceAll("node-(\\d)", "n$1");
+    String local = node(word.replace("10.0.0.", "127.0.0."));
     int node = List.of(onPage(0), onPage(1), onPage(2)).indexOf(local);
     return node >= 0 && node < endpoints.size() ? endpoints.get(node) : local;
+  }
+
+  /** With the names that the test's nodes have for the page's. */
+  String node(String text) {
+    return shortNames ? text.replaceAll("node-(\\d)", "n$1") : text;
   }
 
   private String asOnPage(String output) {
@@ -224,11 +369,19 @@ final class Terminal implements AutoCloseable {
 
   private TestCluster use(TestCluster nodes, int count) {
     closedAtEnd(nodes);
+    shortNames = true;
     endpoints.clear();
     for (int i = 0; i < count; i++) {
       endpoints.add(nodes.grpcAddress(i));
     }
     return nodes;
+  }
+
+  /** Commands go to these nodes from now on. */
+  void use(Served nodes) {
+    shortNames = false;
+    endpoints.clear();
+    endpoints.addAll(nodes.endpoints());
   }
 
   /** Commands go to this node from now on. */

@@ -91,6 +91,17 @@ final class Tideline {
     return commandLine.getSubcommands().containsKey(name);
   }
 
+  /** Whether any command has an option of this name. */
+  boolean hasOption(String name) {
+    return hasOption(commandLine, name);
+  }
+
+  private static boolean hasOption(CommandLine command, String name) {
+    return command.getCommandSpec().findOption(name) != null
+        || command.getCommandSpec().negatedOptionsMap().containsKey(name)
+        || command.getSubcommands().values().stream().anyMatch(below -> hasOption(below, name));
+  }
+
   /** All options exist, values have their types, settings are valid, and nothing is missing. */
   void parse(Command command) {
     assertThat(errors(command)).as("%s", command).isEmpty();

@@ -191,7 +191,7 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /** What a node is started with, whether it runs or not. */
-  NodeConfig config(int i) {
+  public NodeConfig config(int i) {
     return configs.get(i);
   }
 

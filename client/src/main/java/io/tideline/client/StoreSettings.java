@@ -54,7 +54,10 @@ public abstract sealed class StoreSettings<B extends StoreSettings<B>>
     return set("bytes_max", bytes);
   }
 
-  /** Whether the audit log has the calls of services too, and not only those of people. */
+  /**
+   * Whether the audit log has the calls of services and end users too, and not only those of
+   * people.
+   */
   public B auditAll(boolean all) {
     return set("audit_all", all);
   }

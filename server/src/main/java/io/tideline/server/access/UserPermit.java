@@ -45,6 +45,12 @@ public final class UserPermit implements Permit {
   private final String address;
   private final boolean isTail;
 
+  /** Of a call about content, until it has a line or is answered. */
+  private volatile @Nullable Message unaudited;
+
+  /** Null unless the call is audited and not answered yet. Guarded by this. */
+  private AuditLog.@Nullable Begun audited;
+
   UserPermit(Doorkeeper door, MethodRule method, EndUser user, String address) {
     this.door = door;
     this.method = method;
@@ -152,6 +158,7 @@ public final class UserPermit implements Permit {
   public void accept(Message request, int requestBytes) {
     // Again: a caller may begin a call, and send its request after he was revoked.
     if (method.isAboutAStore()) {
+      unaudited = method.need() == Need.NEED_ANY_RIGHT ? null : request;
       requireStore(method.storeOf(request));
     } else {
       var _ = issuer();
@@ -161,6 +168,29 @@ public final class UserPermit implements Permit {
   @Override
   public void requireStore(String store) {
     var _ = ruleOn(store);
+    if (unaudited != null && door.auditsAll(store)) {
+      audit(store);
+    }
+  }
+
+  private synchronized void audit(String store) {
+    Message request = unaudited;
+    if (request != null) {
+      AuditLine line = new AuditLine(user.name(), address, method.name());
+      line.addStore(store);
+      audited = door.audit().begin(line.withTimelinesOf(request), AuditLog.Room.CONTENT);
+      unaudited = null;
+    }
+  }
+
+  @Override
+  public synchronized void answered(String code, long replyBytes) {
+    unaudited = null;
+    if (audited != null) {
+      audited.line().put("result", code);
+      door.audit().write(audited);
+      audited = null;
+    }
   }
 
   @Override
@@ -173,13 +203,10 @@ public final class UserPermit implements Permit {
     return user.usage().takeTail(issuer().getLimits());
   }
 
-  // Like those of services, his calls get no line in the audit log; and his bytes are not counted.
+  // None of his methods has anything to note, and his bytes are not counted.
 
   @Override
   public void note(String name, String value) {}
-
-  @Override
-  public void answered(String code, long replyBytes) {}
 
   @Override
   public void requireBytes() {}

@@ -26,7 +26,8 @@ import java.util.UUID;
 final class DataDirectory implements Closeable {
 
   /** What may be in a directory that no node has used. */
-  private static final Set<String> UNUSED = Set.of("LOCK", "lost+found", IdentityFile.NEW_NAME);
+  private static final Set<String> UNUSED =
+      Set.of("LOCK", "lost+found", IdentityFile.NEW_NAME, Closing.FILE);
 
   /** In place of the id of a disk that is not waited for. */
   private static final String GONE = "gone";

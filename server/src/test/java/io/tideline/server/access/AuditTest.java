@@ -194,7 +194,7 @@ final class AuditTest {
   }
 
   @Test
-  void servicesAreAuditedInStoresThatSaySo() throws Exception {
+  void servicesAndEndUsersAreAuditedInStoresThatSaySo() throws Exception {
     Path data = directory.resolve("data");
     try (Callers callers = new Callers(directory);
         TestNode node = callers.start(data, InstantSource.system())) {
@@ -212,7 +212,23 @@ final class AuditTest {
               .setMessageKey("k");
       second.getConversationBuilder().setStore("watched").setTimeline(TestNode.timeline("c"));
       var _ = timelines(chat).fanOut(second.build());
+      TestIssuer app =
+          TestIssuer.create(
+              node,
+              "app",
+              InstantSource.system(),
+              TestIssuer.own("usual"),
+              TestIssuer.own("watched"));
+      Channel user = callers.bearer(node, app.token("c"));
+      scan(user, "usual");
+      scan(user, "watched");
     }
+
+    assertThat(lines(data.resolve(AuditLog.DIRECTORY)))
+        .filteredOn(line -> line.contains("/Scan") && !line.contains("\"caller\":\"chat\""))
+        .singleElement()
+        .asString()
+        .contains("app", "\"OK\"", "[\"watched\"],\"timelines\":[[\"c\"]]");
 
     assertThat(lines(data.resolve(AuditLog.DIRECTORY)))
         .filteredOn(line -> line.contains("\"caller\":\"chat\""))

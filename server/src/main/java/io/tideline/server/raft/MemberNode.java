@@ -466,8 +466,8 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
   }
 
   @Override
-  public @Nullable Message handleTimeoutNowRequest(
-      TimeoutNowRequest request, RpcRequestClosure done) {
+  @SuppressWarnings("NullAway") // Null is how JRaft says that it has answered.
+  public Message handleTimeoutNowRequest(TimeoutNowRequest request, RpcRequestClosure done) {
     if (isEnding) {
       // A leader that ends asks for that, as when all delete the group. JRaft would stand all the
       // same.

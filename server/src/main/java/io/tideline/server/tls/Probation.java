@@ -90,6 +90,10 @@ public final class Probation extends ChannelInboundHandlerAdapter {
               http2.newPromise());
       http2.flush();
     }
-    var _ = context.executor().schedule(() -> context.close(), LATE_MILLIS, TimeUnit.MILLISECONDS);
+    Runnable close =
+        () -> {
+          var _ = context.close();
+        };
+    var _ = context.executor().schedule(close, LATE_MILLIS, TimeUnit.MILLISECONDS);
   }
 }

@@ -8,9 +8,14 @@ import io.tideline.client.access.AccountKind;
 import io.tideline.client.access.AccountLimits;
 import io.tideline.client.access.CallerInfo;
 import io.tideline.client.access.Grant;
+import io.tideline.client.access.Issuer;
+import io.tideline.client.access.IssuerChange;
 import io.tideline.client.access.NewToken;
+import io.tideline.client.access.UserRevocation;
+import io.tideline.client.access.UserTokenSigner;
 import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.AlterAccountRequest;
+import io.tideline.proto.v1.AlterIssuerRequest;
 import io.tideline.proto.v1.CheckAccessRequest;
 import io.tideline.proto.v1.CreateAccountRequest;
 import io.tideline.proto.v1.CreateTokenRequest;
@@ -18,15 +23,21 @@ import io.tideline.proto.v1.CreateTokenResponse;
 import io.tideline.proto.v1.DescribeCallerRequest;
 import io.tideline.proto.v1.DescribeCallerResponse;
 import io.tideline.proto.v1.DropAccountRequest;
+import io.tideline.proto.v1.DropIssuerRequest;
 import io.tideline.proto.v1.EnforceAccessRequest;
 import io.tideline.proto.v1.ListAccountsRequest;
+import io.tideline.proto.v1.ListIssuersRequest;
+import io.tideline.proto.v1.ListIssuersResponse;
 import io.tideline.proto.v1.RevokeTokenRequest;
+import io.tideline.proto.v1.RevokeUserRequest;
+import io.tideline.proto.v1.RevokeUserResponse;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 
 /**
- * Manages accounts, their rights and their tokens. Get it from {@link TidelineClient#access()}. All
- * methods but {@link #caller} need the right SECURE.
+ * Manages accounts, their rights and their tokens, and the issuers of end users' tokens. Get it
+ * from {@link TidelineClient#access()}. All methods but {@link #caller} need the right SECURE.
  *
  * <p>Thread-safe. Every method blocks and throws {@link TidelineException}.
  */
@@ -173,6 +184,95 @@ public final class AccessClient {
             AccessServiceGrpc.getRevokeTokenMethod(),
             RevokeTokenRequest.newBuilder().setTokenId(tokenId).build(),
             WriteKind.SINGLE));
+  }
+
+  /**
+   * Makes an issuer: an application server that signs tokens for its end users, with {@link
+   * UserTokenSigner} or any JWT library. Errors: ISSUER_ALREADY_EXISTS, QUOTA_EXCEEDED beyond 16
+   * issuers, OUT_OF_RANGE for a text that is no public key of P-256.
+   *
+   * @param name letters, digits, '_' and '-', at most 32
+   */
+  public IssuerChange createIssuer(String name, IssuerSettings issuer) {
+    return WireIssuers.fromWire(
+        call(AccessServiceGrpc.getCreateIssuerMethod(), issuer.toCreate(name), WriteKind.SINGLE));
+  }
+
+  /** All issuers, by name. */
+  public List<Issuer> issuers() {
+    return listIssuers("");
+  }
+
+  /**
+   * One issuer. Errors: ISSUER_NOT_FOUND.
+   *
+   * @throws IllegalArgumentException if the name is empty
+   */
+  public Issuer issuer(String name) {
+    if (name.isEmpty()) {
+      throw new IllegalArgumentException("the name of the issuer is empty");
+    }
+    return listIssuers(name).get(0);
+  }
+
+  private List<Issuer> listIssuers(String name) {
+    ListIssuersResponse reply =
+        call(
+            AccessServiceGrpc.getListIssuersMethod(),
+            ListIssuersRequest.newBuilder().setName(name).build(),
+            WriteKind.READ);
+    return reply.getIssuersList().stream()
+        .map(issuer -> WireIssuers.fromWire(issuer, reply.getClusterId()))
+        .toList();
+  }
+
+  /**
+   * Adds keys, and sets the policy and limits, all at once; that holds for tokens that were signed
+   * before, too. Errors: ISSUER_NOT_FOUND, QUOTA_EXCEEDED beyond 2 keys, CONDITION_FAILED if it has
+   * another key under the same id, OUT_OF_RANGE.
+   */
+  public IssuerChange alterIssuer(String name, IssuerSettings changes) {
+    return sendAlteration(changes.toAlter(name));
+  }
+
+  /**
+   * Makes all tokens worthless that were signed with a key. Does nothing if the issuer has no such
+   * key. Errors: ISSUER_NOT_FOUND.
+   *
+   * @param keyId without the issuer's name, like "1"
+   */
+  public IssuerChange removeIssuerKey(String name, String keyId) {
+    return sendAlteration(
+        AlterIssuerRequest.newBuilder().setName(name).addRemoveKeyIds(keyId).build());
+  }
+
+  private IssuerChange sendAlteration(AlterIssuerRequest request) {
+    return WireIssuers.fromWire(
+        call(AccessServiceGrpc.getAlterIssuerMethod(), request, WriteKind.REPEATABLE));
+  }
+
+  /** Deletes an issuer with its keys; tails of its users end. Errors: ISSUER_NOT_FOUND. */
+  public IssuerChange dropIssuer(String name) {
+    return WireIssuers.fromWire(
+        call(
+            AccessServiceGrpc.getDropIssuerMethod(),
+            DropIssuerRequest.newBuilder().setName(name).build(),
+            WriteKind.SINGLE));
+  }
+
+  /**
+   * Refuses all tokens of an end user that were signed until now, and ends their tails. To keep him
+   * out, also sign no more. Errors: ISSUER_NOT_FOUND, QUOTA_EXCEEDED beyond 10,000 users within the
+   * issuer's longest time of a token.
+   */
+  public UserRevocation revokeUser(String issuer, String user) {
+    RevokeUserResponse reply =
+        call(
+            AccessServiceGrpc.getRevokeUserMethod(),
+            RevokeUserRequest.newBuilder().setIssuer(issuer).setUser(user).build(),
+            WriteKind.REPEATABLE);
+    return new UserRevocation(
+        Instant.ofEpochMilli(reply.getRevokeTimeMs()), reply.getSilentNodeIdsList());
   }
 
   /** In which mode each node is, and what it has served that it would refuse if it enforced. */

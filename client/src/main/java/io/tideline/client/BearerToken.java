@@ -23,12 +23,18 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe.
  */
-final class BearerToken implements ClientInterceptor {
+final class BearerToken {
+
+  static final String NEEDS_TLS =
+      "a token needs tls(...): in plain text whoever listens could take it";
 
   private static final Logger LOG = LoggerFactory.getLogger(BearerToken.class);
 
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+  /** The token of a view of the client. */
+  private static final CallOptions.Key<BearerToken> OF_CALL = CallOptions.Key.create("token");
 
   /** What RFC 6750 allows. */
   private static final Pattern FORM = Pattern.compile("[A-Za-z0-9._~+/=-]+");
@@ -67,8 +73,29 @@ final class BearerToken implements ClientInterceptor {
     return known.header();
   }
 
-  @Override
-  public <Q, R> ClientCall<Q, R> interceptCall(
+  /** The same options, for a request that shows this token and not the client's own. */
+  CallOptions shownWith(CallOptions options) {
+    return options.withOption(OF_CALL, this);
+  }
+
+  /**
+   * Gives each request its token.
+   *
+   * @param own for those whose options name none; null if they show none
+   */
+  static ClientInterceptor interceptor(@Nullable BearerToken own) {
+    return new ClientInterceptor() {
+      @Override
+      public <Q, R> ClientCall<Q, R> interceptCall(
+          MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+        BearerToken named = options.getOption(OF_CALL);
+        BearerToken token = named == null ? own : named;
+        return token == null ? next.newCall(method, options) : token.newCall(method, options, next);
+      }
+    };
+  }
+
+  private <Q, R> ClientCall<Q, R> newCall(
       MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
     Sent sent = new Sent();
     ClientCall<Q, R> call = next.newCall(method, options.withCallCredentials(sent));

@@ -1,6 +1,7 @@
 package io.tideline.client;
 
 import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
 import io.tideline.proto.v1.ReadOptions;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -14,13 +15,15 @@ import org.jspecify.annotations.Nullable;
  * @param session told of what calls see; null for none, and not null with SESSION
  * @param patienceNanos how long the node that an attempt went to may leave it alone, see {@link
  *     Peers}; {@link #FOR_EVER} if there is no other
+ * @param token shown in place of the client's own; null for none
  */
 record CallSettings(
     long deadlineNanos,
     RetryPolicy retryPolicy,
     ReadConsistency consistency,
     @Nullable Session session,
-    long patienceNanos) {
+    long patienceNanos,
+    @Nullable BearerToken token) {
 
   /** Until the deadline. */
   static final long FOR_EVER = Long.MAX_VALUE;
@@ -33,15 +36,15 @@ record CallSettings(
 
   static CallSettings of(long deadlineNanos, RetryPolicy retryPolicy) {
     return new CallSettings(
-        deadlineNanos, retryPolicy, ReadConsistency.LINEARIZABLE, null, FOR_EVER);
+        deadlineNanos, retryPolicy, ReadConsistency.LINEARIZABLE, null, FOR_EVER, null);
   }
 
   CallSettings withDeadlineNanos(long nanos) {
-    return new CallSettings(nanos, retryPolicy, consistency, session, patienceNanos);
+    return new CallSettings(nanos, retryPolicy, consistency, session, patienceNanos, token);
   }
 
   CallSettings withRetryPolicy(RetryPolicy policy) {
-    return new CallSettings(deadlineNanos, policy, consistency, session, patienceNanos);
+    return new CallSettings(deadlineNanos, policy, consistency, session, patienceNanos, token);
   }
 
   /** With SESSION, a new session. */
@@ -51,12 +54,23 @@ record CallSettings(
         retryPolicy,
         newConsistency,
         newConsistency == ReadConsistency.SESSION ? new Session() : null,
-        patienceNanos);
+        patienceNanos,
+        token);
   }
 
   CallSettings withSession(Session newSession) {
     return new CallSettings(
-        deadlineNanos, retryPolicy, ReadConsistency.SESSION, newSession, patienceNanos);
+        deadlineNanos, retryPolicy, ReadConsistency.SESSION, newSession, patienceNanos, token);
+  }
+
+  CallSettings withToken(BearerToken newToken) {
+    return new CallSettings(
+        deadlineNanos, retryPolicy, consistency, session, patienceNanos, newToken);
+  }
+
+  /** What the options of each request begin with. */
+  CallOptions callOptions() {
+    return token == null ? CallOptions.DEFAULT : token.shownWith(CallOptions.DEFAULT);
   }
 
   /**
@@ -78,7 +92,8 @@ record CallSettings(
         retryPolicy,
         consistency,
         session,
-        isPatient ? patienceNanos : deadlineNanos / ATTEMPTS_PER_DEADLINE);
+        isPatient ? patienceNanos : deadlineNanos / ATTEMPTS_PER_DEADLINE,
+        token);
   }
 
   /** What a read is sent with. */
@@ -94,9 +109,9 @@ record CallSettings(
   }
 
   /** Notes the token of an answer. */
-  void saw(ByteString token) {
+  void saw(ByteString sessionToken) {
     if (session != null) {
-      session.saw(token);
+      session.saw(sessionToken);
     }
   }
 }

@@ -14,6 +14,7 @@ final class ClientCore {
   private final LastingDamage damage;
   private final MessageKeys messageKeys;
   private final boolean autoMessageKeys;
+  private final boolean hasTls;
   private final Set<BatchingAppender> appenders = ConcurrentHashMap.newKeySet();
   private final Set<Tail> tails = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -23,18 +24,29 @@ final class ClientCore {
    * @param callbacks runs the code of the application
    * @param messageKeys where what has no message key gets one
    * @param autoMessageKeys whether single appends get one
+   * @param hasTls whether the connections have
    */
-  ClientCore(Caller caller, Executor callbacks, MessageKeys messageKeys, boolean autoMessageKeys) {
+  ClientCore(
+      Caller caller,
+      Executor callbacks,
+      MessageKeys messageKeys,
+      boolean autoMessageKeys,
+      boolean hasTls) {
     this.caller = caller;
     this.callbacks = callbacks;
     this.damage = new LastingDamage(caller.clock());
     this.messageKeys = messageKeys;
     this.autoMessageKeys = autoMessageKeys;
+    this.hasTls = hasTls;
   }
 
   /** What to run last when the client is closed. */
   void onClose(Runnable action) {
     onClose = action;
+  }
+
+  boolean hasTls() {
+    return hasTls;
   }
 
   Caller caller() {

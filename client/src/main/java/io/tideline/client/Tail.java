@@ -1,6 +1,5 @@
 package io.tideline.client;
 
-import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -317,7 +316,8 @@ public final class Tail implements AutoCloseable {
       this.call =
           place
               .channel()
-              .newCall(TimelineServiceGrpc.getTailMethod(), CallOptions.DEFAULT.withWaitForReady());
+              .newCall(
+                  TimelineServiceGrpc.getTailMethod(), settings.callOptions().withWaitForReady());
     }
 
     void begin(TailRequest request, int room) {

@@ -11,9 +11,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * A connection to a Tideline cluster: what an application opens once and shares.
@@ -74,6 +76,21 @@ public final class TidelineClient implements AutoCloseable {
    */
   public TidelineClient withRetryPolicy(RetryPolicy policy) {
     return new TidelineClient(core, settings.withRetryPolicy(policy));
+  }
+
+  /**
+   * The same connection with another token for each call and tail made through the returned object:
+   * for a program that reads for many end users, each with his own rights and limits.
+   *
+   * @param tokens as for {@link TidelineClientBuilder#token(Supplier)}
+   * @throws IllegalStateException if the client has no TLS
+   */
+  public TidelineClient withToken(Supplier<String> tokens) {
+    if (!core.hasTls()) {
+      throw new IllegalStateException(BearerToken.NEEDS_TLS);
+    }
+    return new TidelineClient(
+        core, settings.withToken(new BearerToken(Objects.requireNonNull(tokens, "tokens"))));
   }
 
   /**

@@ -55,8 +55,8 @@ public final class TidelineClientBuilder {
   }
 
   /**
-   * Calls as the account that has this token. Needs {@link #tls}. Spaces and line ends around the
-   * token are ignored.
+   * Calls as the account or the end user that has this token. Needs {@link #tls}. Spaces and line
+   * ends around the token are ignored.
    *
    * @throws IllegalArgumentException if it is empty, or has characters that no token has
    */
@@ -143,8 +143,7 @@ public final class TidelineClientBuilder {
       throw new IllegalArgumentException("no address; add that of a node, like \"localhost:7420\"");
     }
     if (tokens != null && tls == null) {
-      throw new IllegalArgumentException(
-          "a token needs tls(...): in plain text whoever listens could take it");
+      throw new IllegalArgumentException(BearerToken.NEEDS_TLS);
     }
     ClientExecutor executor = new ClientExecutor();
     return build(new SystemClock(executor), executor, executor::close);
@@ -165,15 +164,15 @@ public final class TidelineClientBuilder {
   private TidelineClient build(ClientClock clock, ClientExecutor executor, Runnable release) {
     List<ClientInterceptor> interceptors = new ArrayList<>();
     interceptors.add(new ClusterBinding(clusterId));
-    if (tokens != null) {
-      interceptors.add(new BearerToken(tokens));
+    if (tls != null) {
+      interceptors.add(BearerToken.interceptor(tokens == null ? null : new BearerToken(tokens)));
     }
     listeners.forEach(listener -> interceptors.add(new ListenedRequests(listener, clock)));
     Connection connection =
         new Connection(addresses, tls, userAgent, interceptors, clock, executor);
     MessageKeys keys = new MessageKeys(new SecureRandom());
     ClientCore core =
-        new ClientCore(new Caller(connection, clock), executor, keys, autoMessageKeys);
+        new ClientCore(new Caller(connection, clock), executor, keys, autoMessageKeys, tls != null);
     core.onClose(
         () -> {
           connection.close();

@@ -105,7 +105,8 @@ final class UnaryAttempt<Q, R> extends ClientCall.Listener<R> {
             || SearchServiceGrpc.SERVICE_NAME.equals(method.getServiceName());
     this.outcome = outcome;
     CallOptions options =
-        CallOptions.DEFAULT
+        settings
+            .callOptions()
             .withDeadlineAfter(settings.deadlineNanos(), TimeUnit.NANOSECONDS)
             .withStreamTracerFactory(new SentTracerFactory());
     if (way.toAny()) {

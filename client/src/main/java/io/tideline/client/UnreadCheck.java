@@ -45,7 +45,10 @@ final class UnreadCheck {
     Tally(Identifier timeline, Unread ids) {
       this.ids = ids;
       this.membership = filter.membership(timeline);
-      this.position = seek(ids.lastSequenceId() - ids.count());
+      long counting = ids.lastSequenceId() - ids.count();
+      // For an end user a node leaves out the ids between his memberships, so the cursor is lower.
+      boolean mayHaveGaps = membership != null || ids.cursorSequenceId() != 0;
+      this.position = seek(mayHaveGaps ? Math.min(counting, ids.cursorSequenceId()) : counting);
     }
 
     private long seek(long after) {

@@ -74,6 +74,7 @@ class RetryMatrixTest {
 
   private static List<Operation> operations() {
     AppendItem keyed = AppendItem.of(TIMELINE, HELLO).withMessageKey("k1");
+    IssuerSettings none = IssuerSettings.builder().build();
     return List.of(
         new Operation("Append", WriteKind.SINGLE, c -> c.append(TIMELINE, HELLO)),
         new Operation("Append", WriteKind.REPEATABLE, c -> c.append(keyed)),
@@ -116,6 +117,11 @@ class RetryMatrixTest {
                     .alter("chat", StoreAlteration.builder().ttl(Duration.ofDays(1)).build())),
         new Operation("DropStore", WriteKind.REPEATABLE, c -> c.stores().drop("chat")),
         new Operation("FlushPartitions", WriteKind.REPEATABLE, c -> c.admin().flushPartitions()),
+        new Operation("CreateIssuer", WriteKind.SINGLE, c -> c.access().createIssuer("app", none)),
+        new Operation(
+            "AlterIssuer", WriteKind.REPEATABLE, c -> c.access().alterIssuer("app", none)),
+        new Operation("DropIssuer", WriteKind.SINGLE, c -> c.access().dropIssuer("app")),
+        new Operation("RevokeUser", WriteKind.REPEATABLE, c -> c.access().revokeUser("app", "ana")),
         new Operation("Scan", WriteKind.READ, c -> c.scanPage(ScanSpec.of(TIMELINE))),
         new Operation("Heads", WriteKind.READ, c -> c.head(TIMELINE)),
         new Operation(

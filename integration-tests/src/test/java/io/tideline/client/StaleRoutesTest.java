@@ -179,7 +179,7 @@ final class StaleRoutesTest {
   }
 
   private static ClientCore client(Caller caller) {
-    return new ClientCore(caller, Runnable::run, new MessageKeys(new SecureRandom()), true);
+    return new ClientCore(caller, Runnable::run, new MessageKeys(new SecureRandom()), true, false);
   }
 
   /** Whether all know the leader. The others ask again: on a busy machine a question times out. */

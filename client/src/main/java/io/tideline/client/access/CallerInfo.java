@@ -5,7 +5,8 @@ import java.util.List;
 /**
  * Who a node takes the caller for, and what every caller may know of the node.
  *
- * @param name an account's, "admin", or "anonymous" on a node that does not enforce
+ * @param name an account's, "admin", "user:ISSUER/USER" for an end user, or "anonymous" on a node
+ *     that does not enforce
  * @param grants what holds when rights are enforced
  * @param mode of the node
  * @param clusterId of the node

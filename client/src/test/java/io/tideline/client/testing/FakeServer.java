@@ -9,6 +9,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.MetaServiceGrpc;
@@ -78,6 +79,7 @@ public final class FakeServer implements AutoCloseable {
               .addService(services.scripted(MetaServiceGrpc.getServiceDescriptor()))
               .addService(services.scripted(StoreServiceGrpc.getServiceDescriptor()))
               .addService(services.scripted(SearchServiceGrpc.getServiceDescriptor()))
+              .addService(services.scripted(AccessServiceGrpc.getServiceDescriptor()))
               .addService(services.scripted(AdminServiceGrpc.getServiceDescriptor()))
               .build()
               .start();

@@ -1,0 +1,74 @@
+package io.tideline.client;
+
+import io.tideline.client.access.Issuer;
+import io.tideline.client.access.IssuerChange;
+import io.tideline.client.access.PolicyRule;
+import io.tideline.proto.v1.Policy;
+import io.tideline.proto.v1.UserTimelines;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/** Issuers and their policies, to and from the wire. */
+final class WireIssuers {
+
+  private WireIssuers() {}
+
+  static Policy toWire(List<PolicyRule> rules) {
+    Policy.Builder policy = Policy.newBuilder();
+    for (PolicyRule rule : rules) {
+      policy
+          .addRulesBuilder()
+          .setStore(rule.store())
+          .setTimelines(
+              rule.membershipStore().isPresent()
+                  ? UserTimelines.USER_TIMELINES_MEMBER
+                  : UserTimelines.USER_TIMELINES_OWN)
+          .setMembershipStore(rule.membershipStore().orElse(""))
+          .setCommitCursors(rule.commitsCursors());
+    }
+    return policy.build();
+  }
+
+  static IssuerChange fromWire(io.tideline.proto.v1.IssuerChange change) {
+    return new IssuerChange(
+        fromWire(change.getIssuer(), change.getClusterId()), change.getSilentNodeIdsList());
+  }
+
+  static Issuer fromWire(io.tideline.proto.v1.Issuer issuer, String clusterId) {
+    return new Issuer(
+        issuer.getName(),
+        clusterId,
+        issuer.getKeysList().stream()
+            .map(
+                key ->
+                    new Issuer.Key(
+                        key.getKeyId(),
+                        issuer.getName() + "." + key.getKeyId(),
+                        key.getPublicKeyPem(),
+                        Instant.ofEpochMilli(key.getCreateTimeMs())))
+            .toList(),
+        issuer.getPolicy().getRulesList().stream()
+            .flatMap(rule -> fromWire(rule).stream())
+            .toList(),
+        Duration.ofMillis(issuer.getTtlMaxMs()),
+        new Issuer.UserLimits(
+            issuer.getLimits().getCallsPerSecond(),
+            issuer.getLimits().getBurst(),
+            issuer.getLimits().getTails()),
+        issuer.getRevokedUsers(),
+        Instant.ofEpochMilli(issuer.getCreateTimeMs()));
+  }
+
+  private static Optional<PolicyRule> fromWire(io.tideline.proto.v1.PolicyRule rule) {
+    Optional<PolicyRule> known =
+        switch (rule.getTimelines()) {
+          case USER_TIMELINES_OWN -> Optional.of(PolicyRule.own(rule.getStore()));
+          case USER_TIMELINES_MEMBER ->
+              Optional.of(PolicyRule.member(rule.getStore(), rule.getMembershipStore()));
+          case USER_TIMELINES_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
+        };
+    return rule.getCommitCursors() ? known.map(PolicyRule::withCursors) : known;
+  }
+}

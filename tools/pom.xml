@@ -307,7 +307,7 @@
       <properties>
         <tideline.platform>linux-${os.arch}</tideline.platform>
         <!-- What jdeps finds that the jars use, and the tools for a node in trouble. -->
-        <tideline.runtime.modules>java.base,java.desktop,java.logging,java.management,java.naming,java.sql,java.xml,jdk.jcmd,jdk.jfr,jdk.management,jdk.net,jdk.unsupported</tideline.runtime.modules>
+        <tideline.runtime.modules>java.base,java.desktop,java.logging,java.management,java.naming,java.sql,java.xml,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.net,jdk.unsupported</tideline.runtime.modules>
       </properties>
       <build>
         <plugins>

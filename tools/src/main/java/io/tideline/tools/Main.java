@@ -2,6 +2,8 @@ package io.tideline.tools;
 
 import io.tideline.tools.access.AccessCommands;
 import io.tideline.tools.access.AccountCommands;
+import io.tideline.tools.access.IssuerCommands;
+import io.tideline.tools.access.IssuerKeyCommands;
 import io.tideline.tools.access.LoginCommands;
 import io.tideline.tools.access.TokenCommands;
 import io.tideline.tools.certs.CertsCommands;
@@ -34,6 +36,7 @@ import io.tideline.tools.data.WriteCommands;
 import io.tideline.tools.demo.DemoCommand;
 import io.tideline.tools.doctor.DoctorCommand;
 import io.tideline.tools.im.ImCommand;
+import io.tideline.tools.im.ImServeCommand;
 import io.tideline.tools.inspect.InspectCommand;
 import io.tideline.tools.node.DevCommand;
 import io.tideline.tools.node.ServerCommand;
@@ -159,7 +162,7 @@ public final class Main implements Runnable {
         List.of(
             certsCommands(context),
             new TopCommand(context),
-            new ImCommand(context),
+            CommandTree.of(new ImCommand(context), new ImServeCommand(context)),
             new ImportCommand(context),
             new ExportCommand(context)));
     commands.addAll(lab);
@@ -292,7 +295,20 @@ public final class Main implements Runnable {
             new TokenCommands.Group(),
             new TokenCommands.Create(context),
             new TokenCommands.ListTokens(context),
+            new TokenCommands.Sign(context),
             new TokenCommands.Revoke(context)),
+        CommandTree.of(
+            new IssuerCommands.Group(),
+            new IssuerCommands.Create(context),
+            new IssuerCommands.ListIssuers(context),
+            new IssuerCommands.Show(context),
+            new IssuerCommands.SetPolicy(context),
+            new IssuerCommands.Limit(context),
+            CommandTree.of(
+                new IssuerKeyCommands.Group(),
+                new IssuerKeyCommands.Add(context),
+                new IssuerKeyCommands.Remove(context)),
+            new IssuerCommands.Drop(context)),
         CommandTree.of(
             new AccessCommands.Group(),
             new AccessCommands.WhoAmI(context),

@@ -16,6 +16,7 @@ import io.tideline.client.TlsOptions;
 import io.tideline.client.access.AccountKind;
 import io.tideline.client.access.AccountLimits;
 import io.tideline.client.access.Grant;
+import io.tideline.client.access.IssuerKeyPair;
 import io.tideline.client.access.NewToken;
 import io.tideline.client.access.Role;
 import io.tideline.server.config.NodeConfig;
@@ -131,6 +132,78 @@ class AccessCommandsTest {
   }
 
   @Test
+  void issuerIsMadeItsUserReadsHisOwnAndKeysAreReplaced() throws Exception {
+    Path keys = Files.createDirectory(directory.resolve("keys"));
+    assertThat(admin(ExitCode.OK, "issuer create shop im_inbox:own --dir " + keys))
+        .contains("kid shop.1", "shop.1.pem")
+        .doesNotContain("PRIVATE");
+    Path first = keys.resolve("shop.1.pem");
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(first)))
+        .isEqualTo("rw-------");
+    admin(ExitCode.OK, "timeline append im_inbox kim --field text=yours");
+    String kim = asUser("kim", "--issuer-key " + first);
+    String commit = "cursor commit im_inbox kim 1 --reader kim";
+
+    assertThat(run("kim", ExitCode.OK, "timeline scan im_inbox kim" + kim)).contains("yours");
+    run("kim", ExitCode.FAILED, "timeline scan im_inbox ana" + kim);
+    run("kim", ExitCode.FAILED, commit + kim);
+    admin(ExitCode.OK, "issuer policy shop im_inbox:own,cursors");
+    run("kim", ExitCode.OK, commit + kim);
+    String narrow = asUser("kim", "--issuer-key " + first + " --only other");
+    run("kim", ExitCode.FAILED, "timeline scan im_inbox kim" + narrow);
+
+    assertThat(admin(ExitCode.OK, "issuer key add shop --dir " + keys)).contains("kid shop.2");
+    String next = asUser("kim", "--issuer-key " + keys.resolve("shop.2.pem"));
+    admin(ExitCode.FAILED, "issuer key add shop --dir " + keys);
+    assertThat(keys.resolve("shop.3.pem")).as("a key that was refused").doesNotExist();
+    assertThat(admin(ExitCode.FAILED, "issuer key remove shop.7")).contains("no key shop.7");
+    assertThat(admin(ExitCode.OK, "issuer key remove shop.1")).contains("shop has shop.2.");
+    run("kim", ExitCode.FAILED, "access whoami" + kim);
+    assertThat(run("kim", ExitCode.OK, "access whoami" + next)).contains("user:shop/kim");
+
+    admin(ExitCode.OK, "token revoke --issuer shop --user kim");
+    assertThat(run("kim", ExitCode.FAILED, "access whoami" + next)).contains("revoked");
+    admin(ExitCode.OK, "issuer drop shop");
+    assertThat(admin(ExitCode.FAILED, "issuer show shop")).contains("tideline issuer list");
+  }
+
+  @Test
+  void issuerIsShownAsItWasWrittenAndNoPrivateKeyIsSentOrWrittenOver() throws Exception {
+    IssuerKeyPair pair = IssuerKeyPair.generate();
+    Path secret = Files.writeString(directory.resolve("news.1.pem"), pair.privatePem());
+    Path half = Files.writeString(directory.resolve("news.pub"), pair.publicPem());
+    String create = "issuer create news --preset im feeds:own --calls 7 ";
+
+    assertThat(admin(ExitCode.DATA, create + "--public-key " + secret)).contains("private key");
+    admin(ExitCode.CANNOT_CREATE, create + "--dir " + directory);
+    admin(ExitCode.USAGE, create + "--key-id ../x --dir " + directory);
+    admin(ExitCode.OK, create + "--public-key " + half);
+    admin(ExitCode.OK, "issuer limit news --tails 9 --ttl-max 1h");
+
+    assertThat(secret).hasContent(pair.privatePem());
+    assertThat(admin(ExitCode.OK, "issuer show news"))
+        .contains(
+            "im_inboxes:own im_memberships:own im_conversations:member=im_memberships,cursors"
+                + " feeds:own");
+    assertThat(admin(ExitCode.OK, "issuer list"))
+        .containsPattern("news +news.1 +1 h 00 min +7 +100 +9 ");
+    assertThat(admin(ExitCode.OK, "issuer show news -o json")).contains("\"ttl_max_ms\":3600000");
+    assertThat(admin(ExitCode.USAGE, "issuer policy news feeds:all")).contains("STORE:own");
+    admin(ExitCode.USAGE, "issuer policy news");
+    assertThat(admin(ExitCode.OK, "issuer policy news --nothing")).contains("read nothing");
+    admin(ExitCode.USAGE, "token revoke --issuer news");
+    assertThat(run("offline", ExitCode.OK, "token sign kim --cluster-id c --issuer-key " + secret))
+        .startsWith("eyJ");
+  }
+
+  /** The options that show a new token of an end user. */
+  private static String asUser(String user, String options) throws Exception {
+    Path file = Files.createTempFile(directory, user, ".token");
+    Files.writeString(file, admin(ExitCode.OK, "token sign " + user + " " + options));
+    return " -e " + address + " --ca " + certs.resolve("ca.crt") + " --token-file " + file;
+  }
+
+  @Test
   void limitsAndGrantsAreListedAsTheyWereWritten() {
     admin(ExitCode.OK, "account create root admin --service");
     admin(ExitCode.OK, "account limit root --calls 500 --tails 3");
@@ -221,6 +294,9 @@ class AccessCommandsTest {
   void clientSendsNoTokenInPlainTextAndTellsOfASupplierThatFails() {
     assertThatThrownBy(() -> TidelineClient.builder().addresses(address).token("tl_x").build())
         .hasMessageContaining("needs tls");
+    try (TidelineClient plain = TidelineClient.connect(address)) {
+      assertThatThrownBy(() -> plain.withToken(() -> "tl_x")).hasMessageContaining("needs tls");
+    }
     try (TidelineClient client = client("").token(() -> "two words").build()) {
       assertThatThrownBy(() -> client.access().caller())
           .hasMessageContaining("the supplier gave no token")

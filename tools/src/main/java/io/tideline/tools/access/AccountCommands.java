@@ -1,5 +1,6 @@
 package io.tideline.tools.access;
 
+import io.tideline.client.AccessClient;
 import io.tideline.client.access.Account;
 import io.tideline.client.access.AccountChange;
 import io.tideline.client.access.AccountKind;
@@ -11,10 +12,8 @@ import io.tideline.tools.data.ConnectionOptions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -77,9 +76,7 @@ public final class AccountCommands {
         "  tideline account create chat 'writer:im_*' --service",
         "  tideline account create ana operator reader:im_inboxes",
       })
-  public static final class Create implements Callable<Integer> {
-    private final ToolContext context;
-
+  public static final class Create extends AccessCommand {
     @Parameters(index = "0", paramLabel = "ACCOUNT", description = "The account's name.")
     private String name;
 
@@ -95,23 +92,16 @@ public final class AccountCommands {
     @Option(names = "--service", description = "It is a program's, not a person's.")
     private boolean isService;
 
-    @Mixin private ClusterCall cluster;
-
     public Create(ToolContext context) {
-      this.context = context;
+      super(context);
     }
 
     @Override
-    public Integer call() {
-      return cluster.run(
-          context,
-          (access, output) ->
-              tellGrants(
-                  output,
-                  access.createAccount(
-                      name,
-                      isService ? AccountKind.SERVICE : AccountKind.PERSON,
-                      GrantText.all(grants))));
+    void run(AccessClient access, Output output) {
+      tellGrants(
+          output,
+          access.createAccount(
+              name, isService ? AccountKind.SERVICE : AccountKind.PERSON, GrantText.all(grants)));
     }
   }
 
@@ -126,24 +116,17 @@ public final class AccountCommands {
         "Examples:",
         "  tideline account list",
       })
-  public static final class ListAccounts implements Callable<Integer> {
-    private final ToolContext context;
-
-    @Mixin private ClusterCall cluster;
-
+  public static final class ListAccounts extends AccessCommand {
     public ListAccounts(ToolContext context) {
-      this.context = context;
+      super(context);
     }
 
     @Override
-    public Integer call() {
-      return cluster.run(
-          context,
-          (access, output) ->
-              output.list(
-                  COLUMNS,
-                  access.accounts().stream().map(AccessJson::of),
-                  "There are no accounts. 'tideline account create' makes one."));
+    void run(AccessClient access, Output output) {
+      output.list(
+          COLUMNS,
+          access.accounts().stream().map(AccessJson::of),
+          "There are no accounts. 'tideline account create' makes one.");
     }
   }
 
@@ -162,9 +145,7 @@ public final class AccountCommands {
         "  tideline account grant chat editor:im_conversations",
         "  tideline account grant prometheus monitor",
       })
-  public static final class Give implements Callable<Integer> {
-    private final ToolContext context;
-
+  public static final class Give extends AccessCommand {
     @Parameters(index = "0", paramLabel = "ACCOUNT", description = "The account's name.")
     private String name;
 
@@ -177,17 +158,13 @@ public final class AccountCommands {
             "A role or rights, and after a colon the stores: writer:im_*, operator, admin.")
     private List<GrantText> grants = new ArrayList<>();
 
-    @Mixin private ClusterCall cluster;
-
     public Give(ToolContext context) {
-      this.context = context;
+      super(context);
     }
 
     @Override
-    public Integer call() {
-      return cluster.run(
-          context,
-          (access, output) -> tellGrants(output, access.grant(name, GrantText.all(grants))));
+    void run(AccessClient access, Output output) {
+      tellGrants(output, access.grant(name, GrantText.all(grants)));
     }
   }
 
@@ -204,9 +181,7 @@ public final class AccountCommands {
         "  tideline account revoke chat edit:im_conversations",
         "  tideline account revoke chat 'writer:im_*' --keep writer:im_inboxes",
       })
-  public static final class Revoke implements Callable<Integer> {
-    private final ToolContext context;
-
+  public static final class Revoke extends AccessCommand {
     @Parameters(index = "0", paramLabel = "ACCOUNT", description = "The account's name.")
     private String name;
 
@@ -226,19 +201,13 @@ public final class AccountCommands {
         description = "Is granted in the same step; may be repeated.")
     private List<GrantText> kept = new ArrayList<>();
 
-    @Mixin private ClusterCall cluster;
-
     public Revoke(ToolContext context) {
-      this.context = context;
+      super(context);
     }
 
     @Override
-    public Integer call() {
-      return cluster.run(
-          context,
-          (access, output) ->
-              tellGrants(
-                  output, access.changeGrants(name, GrantText.all(grants), GrantText.all(kept))));
+    void run(AccessClient access, Output output) {
+      tellGrants(output, access.changeGrants(name, GrantText.all(grants), GrantText.all(kept)));
     }
   }
 
@@ -255,9 +224,7 @@ public final class AccountCommands {
         "  tideline account limit importer --calls 500 --bytes 10MiB",
         "  tideline account limit importer --bytes 0",
       })
-  public static final class Limit implements Callable<Integer> {
-    private final ToolContext context;
-
+  public static final class Limit extends AccessCommand {
     @Parameters(index = "0", paramLabel = "ACCOUNT", description = "The account's name.")
     private String name;
 
@@ -274,28 +241,22 @@ public final class AccountCommands {
     @Option(names = "--tails", paramLabel = "N", description = "Tails that are open at once.")
     private @Nullable Integer tails;
 
-    @Mixin private ClusterCall cluster;
-
     public Limit(ToolContext context) {
-      this.context = context;
+      super(context);
     }
 
     @Override
-    public Integer call() {
-      return cluster.run(
-          context,
-          (access, output) -> {
-            AccountLimits present = access.account(name).limits();
-            AccountChange change =
-                access.limit(
-                    name,
-                    new AccountLimits(
-                        Objects.requireNonNullElse(calls, present.callsPerSecond()),
-                        Objects.requireNonNullElse(bytes, present.bytesPerSecond()),
-                        Objects.requireNonNullElse(tails, present.tails())));
-            output.record(COLUMNS, AccessJson.of(change.account()));
-            AccessJson.warnOfSilent(output, change.silentNodeIds());
-          });
+    void run(AccessClient access, Output output) {
+      AccountLimits present = access.account(name).limits();
+      AccountChange change =
+          access.limit(
+              name,
+              new AccountLimits(
+                  Objects.requireNonNullElse(calls, present.callsPerSecond()),
+                  Objects.requireNonNullElse(bytes, present.bytesPerSecond()),
+                  Objects.requireNonNullElse(tails, present.tails())));
+      output.record(COLUMNS, AccessJson.of(change.account()));
+      AccessJson.warnOfSilent(output, change.silentNodeIds());
     }
   }
 
@@ -310,24 +271,17 @@ public final class AccountCommands {
         "Examples:",
         "  tideline account drop ana",
       })
-  public static final class Drop implements Callable<Integer> {
-    private final ToolContext context;
-
+  public static final class Drop extends AccessCommand {
     @Parameters(index = "0", paramLabel = "ACCOUNT", description = "The account's name.")
     private String name;
 
-    @Mixin private ClusterCall cluster;
-
     public Drop(ToolContext context) {
-      this.context = context;
+      super(context);
     }
 
     @Override
-    public Integer call() {
-      return cluster.run(
-          context,
-          (access, output) ->
-              AccessJson.done(output, "Dropped account " + name + ".", access.dropAccount(name)));
+    void run(AccessClient access, Output output) {
+      AccessJson.done(output, "Dropped account " + name + ".", access.dropAccount(name));
     }
   }
 }

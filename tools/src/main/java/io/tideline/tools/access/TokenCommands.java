@@ -1,14 +1,26 @@
 package io.tideline.tools.access;
 
+import io.tideline.client.AccessClient;
+import io.tideline.client.TidelineClient;
 import io.tideline.client.access.Account;
 import io.tideline.client.access.AccountChange;
 import io.tideline.client.access.NewToken;
+import io.tideline.client.access.UserRevocation;
+import io.tideline.client.access.UserTokenSigner;
 import io.tideline.tools.cli.Column;
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.Json;
+import io.tideline.tools.cli.Output;
+import io.tideline.tools.cli.OutputOptions;
 import io.tideline.tools.cli.ToolContext;
+import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.data.ConnectionOptions;
+import io.tideline.tools.data.IssuerKeyFlags;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -30,7 +42,8 @@ public final class TokenCommands {
   /** The group itself. */
   @Command(
       name = "token",
-      description = "Make, list and revoke the tokens of accounts.",
+      description =
+          "Make, list and revoke the tokens of accounts; sign and revoke those of end users.",
       footer = {
         "",
         "An account may have five, so that one can be replaced without a pause.",
@@ -38,6 +51,7 @@ public final class TokenCommands {
         "Examples:",
         "  tideline token create chat > chat.token",
         "  tideline token list",
+        "  tideline token sign ana --issuer-key app.1.pem",
       })
   public static final class Group {}
 
@@ -53,9 +67,7 @@ public final class TokenCommands {
         "  tideline token create chat > chat.token",
         "  tideline token create ana --ttl 30d --note laptop",
       })
-  public static final class Create implements Callable<Integer> {
-    private final ToolContext context;
-
+  public static final class Create extends AccessCommand {
     @Parameters(index = "0", paramLabel = "ACCOUNT", description = "The account's name.")
     private String name;
 
@@ -69,22 +81,16 @@ public final class TokenCommands {
     @Option(names = "--note", paramLabel = "TEXT", description = "What uses it.")
     private String note = "";
 
-    @Mixin private ClusterCall cluster;
-
     public Create(ToolContext context) {
-      this.context = context;
+      super(context);
     }
 
     @Override
-    public Integer call() {
-      return cluster.run(
-          context,
-          (access, output) -> {
-            NewToken made = access.createToken(name, note, ttl);
-            output.done(made.token(), AccessJson.of(name, made.info()).put("token", made.token()));
-            output.note("This is token " + made.info().id() + " of " + name + ". Keep it secret.");
-            AccessJson.warnOfSilent(output, made.silentNodeIds());
-          });
+    void run(AccessClient access, Output output) {
+      NewToken made = access.createToken(name, note, ttl);
+      output.done(made.token(), AccessJson.of(name, made.info()).put("token", made.token()));
+      output.note("This is token " + made.info().id() + " of " + name + ". Keep it secret.");
+      AccessJson.warnOfSilent(output, made.silentNodeIds());
     }
   }
 
@@ -100,66 +106,141 @@ public final class TokenCommands {
         "  tideline token list",
         "  tideline token list chat",
       })
-  public static final class ListTokens implements Callable<Integer> {
-    private final ToolContext context;
-
+  public static final class ListTokens extends AccessCommand {
     @Parameters(arity = "0..1", paramLabel = "ACCOUNT", description = "Only those of this one.")
     private String name = "";
 
-    @Mixin private ClusterCall cluster;
-
     public ListTokens(ToolContext context) {
-      this.context = context;
+      super(context);
     }
 
     @Override
-    public Integer call() {
-      return cluster.run(
-          context,
-          (access, output) -> {
-            List<Account> accounts =
-                name.isEmpty() ? access.accounts() : List.of(access.account(name));
-            output.list(
-                COLUMNS,
-                accounts.stream()
-                    .flatMap(
-                        one ->
-                            one.tokens().stream().map(token -> AccessJson.of(one.name(), token))),
-                "There are no tokens. 'tideline token create' makes one.");
-          });
+    void run(AccessClient access, Output output) {
+      List<Account> accounts = name.isEmpty() ? access.accounts() : List.of(access.account(name));
+      output.list(
+          COLUMNS,
+          accounts.stream()
+              .flatMap(one -> one.tokens().stream().map(token -> AccessJson.of(one.name(), token))),
+          "There are no tokens. 'tideline token create' makes one.");
     }
   }
 
-  /** Deletes one. */
+  /** Signs one of an end user. */
   @Command(
-      name = "revoke",
-      description = "Make a token worthless. Tails that were opened with it end.",
+      name = "sign",
+      description = "Sign a token for an end user, as an application server does, and print it.",
       footer = {
         "",
+        "Standard output gets the token alone. With --cluster-id no node is called.",
+        "",
         "Examples:",
-        "  tideline token revoke 3f9a0c71be42",
+        "  tideline token sign ana --issuer-key app.1.pem > ana.token",
+        "  tideline token sign ana --issuer-key app.1.pem --ttl 1h --only im_inboxes",
       })
-  public static final class Revoke implements Callable<Integer> {
+  public static final class Sign implements Callable<Integer> {
     private final ToolContext context;
 
-    @Parameters(paramLabel = "TOKEN", description = "Its id: the 12 characters after tl_.")
-    private String id;
+    @Parameters(paramLabel = "USER", description = "As the identifiers of timelines have him.")
+    private String user;
 
-    @Mixin private ClusterCall cluster;
+    @Mixin private IssuerKeyFlags key;
 
-    public Revoke(ToolContext context) {
+    @Option(
+        names = "--only",
+        paramLabel = "STORE",
+        split = ",",
+        description = "It is good for these stores of the policy, and no others.")
+    private List<String> only = new ArrayList<>();
+
+    @Option(
+        names = "--cluster-id",
+        paramLabel = "ID",
+        description = "Of the cluster that is to take it (default: a node is asked).")
+    private @Nullable String clusterId;
+
+    @Mixin private ConnectionOptions connection;
+    @Mixin private OutputOptions outputOptions;
+
+    public Sign(ToolContext context) {
       this.context = context;
     }
 
     @Override
     public Integer call() {
-      return cluster.run(
-          context,
-          (access, output) -> {
-            AccountChange change = access.revokeToken(id);
-            AccessJson.done(
-                output, "Revoked token " + id + " of " + change.account().name() + ".", change);
-          });
+      UserTokenSigner signer = key.signer(context, this::clusterId);
+      String token;
+      try {
+        token = signer.sign(user, key.ttl(), only);
+      } catch (IllegalArgumentException wrong) {
+        throw new ToolException(
+            ExitCode.USAGE, String.valueOf(wrong.getMessage()), "Correct it.", wrong);
+      }
+      outputOptions
+          .output(context)
+          .done(token, Json.object().put("user", user).put("token", token));
+      return ExitCode.OK;
+    }
+
+    private String clusterId() {
+      if (clusterId != null) {
+        return clusterId;
+      }
+      try (TidelineClient client = connection.connect()) {
+        return client.access().caller().clusterId();
+      }
+    }
+  }
+
+  /** Deletes one, or refuses those of an end user. */
+  @Command(
+      name = "revoke",
+      description = "Make a token worthless, or all of an end user. Tails that have them end.",
+      footer = {
+        "",
+        "Of an end user, those that were signed until now. To keep him out, also sign no more.",
+        "",
+        "Examples:",
+        "  tideline token revoke 3f9a0c71be42",
+        "  tideline token revoke --issuer app --user ana",
+      })
+  public static final class Revoke extends AccessCommand {
+    @Parameters(
+        arity = "0..1",
+        paramLabel = "TOKEN",
+        description = "The id of an account's token: the 12 characters after tl_.")
+    private @Nullable String id;
+
+    @Option(names = "--issuer", paramLabel = "ISSUER", description = "Who signs the user's tokens.")
+    private @Nullable String issuer;
+
+    @Option(names = "--user", paramLabel = "USER", description = "As his tokens name him.")
+    private @Nullable String user;
+
+    public Revoke(ToolContext context) {
+      super(context);
+    }
+
+    @Override
+    void run(AccessClient access, Output output) {
+      if (id != null && issuer == null && user == null) {
+        AccountChange change = access.revokeToken(id);
+        AccessJson.done(
+            output, "Revoked token " + id + " of " + change.account().name() + ".", change);
+      } else if (id == null && issuer != null && user != null) {
+        UserRevocation revoked = access.revokeUser(issuer, user);
+        output.done(
+            "Revoked the tokens of " + user + " that " + issuer + " has signed until now.",
+            Json.object()
+                .put("issuer", issuer)
+                .put("user", user)
+                .put("revoke_time_ms", revoked.time().toEpochMilli()));
+        AccessJson.warnOfSilent(output, revoked.silentNodeIds());
+      } else {
+        throw new ToolException(
+            ExitCode.USAGE,
+            "name either a token's id, or both --issuer and --user",
+            "'tideline token list' shows the ids, 'tideline issuer list' the issuers.");
+      }
     }
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The commands {@code account}, {@code token}, {@code access}, {@code login} and {@code logout}.
- * They use the Java client alone. Start reading at {@link
+ * The commands {@code account}, {@code token}, {@code issuer}, {@code access}, {@code login} and
+ * {@code logout}. They use the Java client alone. Start reading at {@link
  * io.tideline.tools.access.AccountCommands}.
  */
 @NullMarked

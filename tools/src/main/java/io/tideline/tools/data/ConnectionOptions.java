@@ -56,6 +56,11 @@ public final class ConnectionOptions {
     return !login().hasTls();
   }
 
+  /** The nodes that are called, as HOST:PORT. */
+  public List<String> endpoints() {
+    return login().endpoints();
+  }
+
   /** A client; the caller closes it. */
   public TidelineClient connect() {
     Login login = resolve();
@@ -109,6 +114,18 @@ public final class ConnectionOptions {
         throw new TypeConversionException("'" + text + "' leaves no time for a call");
       }
       return timeout;
+    }
+  }
+
+  /** Reads durations that are not zero, of other things than calls. */
+  public static final class PositiveDurationConverter implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      Duration duration = new DurationConverter().convert(text);
+      if (duration.isZero()) {
+        throw new TypeConversionException("'" + text + "' is no time at all");
+      }
+      return duration;
     }
   }
 

@@ -23,7 +23,8 @@ public final class CredentialFlags {
   @Option(
       names = "--token-file",
       paramLabel = "FILE",
-      description = "Has an account's token; or put the token itself into TIDELINE_TOKEN.")
+      description =
+          "Has an account's or user's token; or put the token itself into TIDELINE_TOKEN.")
   private @Nullable Path tokenFile;
 
   /**

@@ -1,24 +1,16 @@
 package io.tideline.tools.im;
 
 import io.tideline.client.AppendItem;
-import io.tideline.client.ConversationRange;
-import io.tideline.client.Cursor;
-import io.tideline.client.Entry;
 import io.tideline.client.EntryKind;
 import io.tideline.client.EntryUpdate;
 import io.tideline.client.ErrorCode;
-import io.tideline.client.HeadResult;
 import io.tideline.client.Identifier;
-import io.tideline.client.InboxState;
 import io.tideline.client.Membership;
 import io.tideline.client.Message;
-import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineHead;
-import io.tideline.client.Unread;
-import io.tideline.client.UnreadFilter;
-import io.tideline.client.UnreadResult;
+import io.tideline.client.access.PolicyRule;
 import io.tideline.client.search.MessageHit;
 import io.tideline.client.search.Query;
 import io.tideline.client.search.SearchScope;
@@ -26,8 +18,6 @@ import io.tideline.client.search.SearchSpec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -36,7 +26,7 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * An instant messenger: what its servers, or its clients if they may, do with Tideline.
+ * An instant messenger: what its servers do with Tideline. {@link ImReader} has what devices do.
  *
  * <p>Nothing is kept here; all is in the stores, so any number of these work side by side. Failures
  * are {@link TidelineException}s. A send that failed is repeated with its key: each member gets it
@@ -46,11 +36,15 @@ import java.util.regex.Pattern;
  */
 public final class Im {
 
+  /** What the token of a user must allow, so that an {@link ImReader} can work with it. */
+  public static final List<PolicyRule> POLICY =
+      List.of(
+          PolicyRule.own(ImStores.INBOXES),
+          PolicyRule.own(ImStores.MEMBERSHIPS),
+          PolicyRule.member(ImStores.CONVERSATIONS, ImStores.MEMBERSHIPS).withCursors());
+
   /** What names users and groups: leaves room for both ends of a conversation in a message key. */
   private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9_.-]{1,40}");
-
-  /** Timelines of one call. */
-  private static final int TIMELINES_MAX = 1_000;
 
   /** Some screens of hits, since not all of them may be the user's. */
   private static final int SEARCH_PAGE_HITS = 100;
@@ -133,6 +127,17 @@ public final class Im {
     }
   }
 
+  /**
+   * Makes a user a member of the group with this name, and the group if there is none.
+   *
+   * @return its id
+   */
+  public String enter(String name, String user) {
+    String conversation = group(name, List.of(user));
+    join(conversation, user); // Somebody else may have made it, just now too.
+    return conversation;
+  }
+
   private boolean exists(String conversation) {
     return client.meta().get(ImStores.conversation(conversation)).isPresent();
   }
@@ -140,6 +145,11 @@ public final class Im {
   /** The members now, by name. */
   public List<String> members(String conversation) {
     return members.inboxes(conversation).stream().map(user -> ImStores.text(user, 0)).toList();
+  }
+
+  /** Whether a user is a member now. {@link #send} does not ask. */
+  public boolean isMember(String conversation, String user) {
+    return members.member(conversation, user).isPresent();
   }
 
   /**
@@ -241,46 +251,6 @@ public final class Im {
   }
 
   /**
-   * The messages before an id, newest first, as they are now.
-   *
-   * @param before exclusive; {@link Long#MAX_VALUE} for the newest
-   */
-  public List<ImMessage> history(String conversation, String user, long before, int limit) {
-    List<ConversationRange> ranges =
-        Optional.ofNullable(members.memberships(user).get(conversation))
-            .map(Membership::ranges)
-            .orElse(List.of());
-    List<ImMessage> messages = new ArrayList<>();
-    for (int i = ranges.size() - 1; i >= 0 && messages.size() < limit; i--) {
-      addHistory(conversation, ranges.get(i), before, limit, messages);
-    }
-    return messages;
-  }
-
-  /** Adds what a user may see of one time in the conversation until there are {@code limit}. */
-  private void addHistory(
-      String conversation,
-      ConversationRange range,
-      long before,
-      int limit,
-      List<ImMessage> messages) {
-    ScanSpec.Builder spec =
-        ScanSpec.builder(ImStores.conversation(conversation)).backward().from(range.after() + 1);
-    long last = Math.min(before - 1, range.through());
-    if (last < Long.MAX_VALUE - 1) {
-      spec.to(Math.max(last, range.after()) + 1);
-    }
-    for (Entry entry : client.scan(spec.build())) {
-      if (entry.kind() == EntryKind.MESSAGE) {
-        messages.add(ImMessage.of(entry));
-      }
-      if (messages.size() >= limit) {
-        return;
-      }
-    }
-  }
-
-  /**
    * Finds the newest messages that have all these words, in all conversations that a user is or was
    * in: at most 10,000 (TOO_MANY). Gives up after 1,000 hits that he may not read.
    *
@@ -314,98 +284,11 @@ public final class Im {
     return new ImHits(found, false);
   }
 
-  // --- What a user sees of his conversations. ---
-
-  /** A user's conversations, those with the latest activity first, with what is unread. */
-  public List<ConversationSummary> conversations(String user) {
-    Map<String, Membership> memberships = members.memberships(user);
-    Map<String, Unread> unread = unread(memberships, user);
-    List<ConversationSummary> summaries = new ArrayList<>();
-    heads(memberships.keySet())
-        .forEach(
-            (conversation, head) ->
-                summaries.add(
-                    summary(
-                        conversation,
-                        head,
-                        Objects.requireNonNull(memberships.get(conversation)),
-                        Objects.requireNonNull(unread.get(conversation)))));
-    summaries.sort(
-        Comparator.comparing(ConversationSummary::lastActivity)
-            .reversed()
-            .thenComparing(ConversationSummary::conversation));
-    return summaries;
-  }
-
-  private static ConversationSummary summary(
-      String conversation, TimelineHead head, Membership membership, Unread unread) {
-    long last = head.lastSequenceId();
-    return new ConversationSummary(
-        conversation, membership.lastThrough(last), unread.count(), head.lastAppendTime());
-  }
-
-  private Map<String, Unread> unread(Map<String, Membership> memberships, String user) {
-    Map<Identifier, Membership> his = new HashMap<>();
-    memberships.forEach((conversation, ids) -> his.put(Identifier.of(conversation), ids));
-    UnreadFilter filter = UnreadFilter.messages().notFrom(ImMessage.SENDER, user).within(his);
-    Map<String, Unread> unread = new HashMap<>();
-    for (List<Identifier> part : parts(memberships.keySet())) {
-      for (UnreadResult result :
-          client.cursors().unread(ImStores.CONVERSATIONS, user, part, filter)) {
-        unread.put(ImStores.text(result.timeline().identifier(), 0), result.orThrow());
-      }
-    }
-    return unread;
-  }
-
-  private Map<String, TimelineHead> heads(Collection<String> conversations) {
-    Map<String, TimelineHead> heads = new HashMap<>();
-    for (List<Identifier> part : parts(conversations)) {
-      for (HeadResult result : client.heads(ImStores.CONVERSATIONS, part)) {
-        heads.put(ImStores.text(result.timeline().identifier(), 0), result.orThrow());
-      }
-    }
-    return heads;
-  }
-
-  private static List<List<Identifier>> parts(Collection<String> conversations) {
-    List<Identifier> all = conversations.stream().map(Identifier::of).toList();
-    List<List<Identifier>> parts = new ArrayList<>();
-    for (int from = 0; from < all.size(); from += TIMELINES_MAX) {
-      parts.add(all.subList(from, Math.min(all.size(), from + TIMELINES_MAX)));
-    }
-    return parts;
-  }
-
   private TimelineHead head(String conversation) {
     return client.head(ImStores.conversation(conversation));
   }
 
-  /** Says that a user has read a conversation up to an id; cursors only move forward. */
-  public void markRead(String conversation, String user, long id) {
-    Cursor unused = client.cursors().commit(ImStores.conversation(conversation), user, id);
-  }
-
-  // --- Devices. ---
-
-  /** A device of a user that stands where the state says. */
-  public ImDevice device(String user, InboxState state) {
-    return new ImDevice(client, members, requireName(user), state);
-  }
-
-  /** Where a device stands that begins with what comes from now on. */
-  public InboxState stateNow(String user) {
-    // The inbox first: what comes between the two is in both and is dropped there.
-    long inbox = client.head(ImStores.inbox(user)).lastSequenceId();
-    Map<Identifier, Long> positions = new HashMap<>();
-    heads(members.memberships(user).keySet())
-        .forEach(
-            (conversation, head) ->
-                positions.put(Identifier.of(conversation), head.lastSequenceId()));
-    return InboxState.of(inbox, positions);
-  }
-
-  private static String requireName(String name) {
+  static String requireName(String name) {
     if (!NAME.matcher(name).matches()) {
       throw new IllegalArgumentException(
           "the name '" + name + "' is not 1 to 40 letters, digits, '_', '.' or '-'");

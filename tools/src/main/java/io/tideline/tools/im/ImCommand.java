@@ -2,10 +2,12 @@ package io.tideline.tools.im;
 
 import io.tideline.client.InboxState;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.access.UserTokenSigner;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.data.ConnectionOptions;
+import io.tideline.tools.data.IssuerKeyFlags;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,7 +16,10 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /** {@code tideline im}: a chat in the terminal. */
 @Command(
@@ -25,6 +30,9 @@ import picocli.CommandLine.Option;
       "Start one in each of two terminals, as two users, and talk. It keeps all it needs in the"
           + " stores im_conversations, im_inboxes, im_members and im_memberships, which it makes if"
           + " they are absent; docs/im.md says what is in them. Type /help for the commands.",
+      "",
+      "With --issuer-key it plays two parts on a closed cluster: the application server writes and"
+          + " searches with your account, and the device reads with a token of the user.",
     },
     footer = {
       "",
@@ -32,18 +40,20 @@ import picocli.CommandLine.Option;
       "  tideline im --user alice --to bob",
       "  tideline im --user bob",
       "  tideline im --user alice --group team --state alice-phone.state",
+      "  tideline im --user alice --token-file chat.token --issuer-key app.1.pem",
+      "  tideline im serve",
     })
 public final class ImCommand implements Callable<Integer> {
   private final ToolContext context;
 
+  @Spec private CommandSpec spec;
   @Mixin private ConnectionOptions connection;
 
   @Option(
       names = {"-u", "--user"},
-      required = true,
       paramLabel = "NAME",
       description = "Your name, 1 to 40 letters, digits, '_', '.' or '-'. There is no password.")
-  private String user;
+  private @Nullable String user;
 
   @Option(names = "--to", paramLabel = "USER", description = "Open the conversation with them.")
   private @Nullable String to;
@@ -62,17 +72,30 @@ public final class ImCommand implements Callable<Integer> {
               + " new messages are shown.")
   private @Nullable Path stateFile;
 
+  @Mixin private IssuerKeyFlags issuerKey;
+
   public ImCommand(ToolContext context) {
     this.context = context;
   }
 
   @Override
   public Integer call() throws IOException {
+    // Not 'required', or 'im serve' would need it too.
+    if (user == null) {
+      throw new ParameterException(spec.commandLine(), "Missing required option: '--user=NAME'");
+    }
     try (TidelineClient client = connection.connect()) {
       Im im = new Im(client);
       im.createStores();
+      Optional<UserTokenSigner> signer = issuerKey.signerIfGiven(context, connection, client);
+      ImReader reader =
+          new ImReader(
+              signer.isEmpty()
+                  ? client
+                  : client.withToken(signer.get().renewing(user, issuerKey.ttl())),
+              user);
       ImTerminal terminal =
-          new ImTerminal(context, im, user, state(im), Optional.ofNullable(stateFile));
+          new ImTerminal(context, im, reader, state(reader), Optional.ofNullable(stateFile));
       if (to != null) {
         terminal.open(im.single(user, to));
       }
@@ -87,9 +110,9 @@ public final class ImCommand implements Callable<Integer> {
     }
   }
 
-  private InboxState state(Im im) throws IOException {
+  private InboxState state(ImReader reader) throws IOException {
     return stateFile == null || !Files.exists(stateFile)
-        ? im.stateNow(user)
+        ? reader.stateNow()
         : InboxState.fromBytes(Files.readAllBytes(stateFile));
   }
 }

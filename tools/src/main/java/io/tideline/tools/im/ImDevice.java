@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 public final class ImDevice implements AutoCloseable {
 
   private final TidelineClient client;
-  private final Identifier user;
+  private final Members members;
+  private final String user;
   private final InboxSync inbox;
 
   /** What was pulled and not handed out yet, because a message it names could not be read. */
@@ -43,7 +44,8 @@ public final class ImDevice implements AutoCloseable {
 
   ImDevice(TidelineClient client, Members members, String user, InboxState state) {
     this.client = client;
-    this.user = Identifier.of(user);
+    this.members = members;
+    this.user = user;
     this.inbox =
         client.inboxSync(
             InboxSyncSpec.builder(ImStores.inbox(user), ImStores.CONVERSATIONS)
@@ -107,7 +109,7 @@ public final class ImDevice implements AutoCloseable {
       tail =
           client.tail(
               TailSpec.builder(ImStores.INBOXES)
-                  .after(user, inbox.state().inboxPosition())
+                  .after(Identifier.of(user), inbox.state().inboxPosition())
                   .projection(Projection.noFields())
                   .build());
       news = tail;
@@ -139,6 +141,7 @@ public final class ImDevice implements AutoCloseable {
 
   private Optional<ImUpdate> update(InboxEvent event) {
     return switch (event) {
+      case InboxEvent.Delivered delivered when changesWhatIsNotHis(delivered) -> Optional.empty();
       case InboxEvent.Delivered delivered ->
           Optional.of(update(ImStores.text(delivered.conversation(), 0), delivered.entry()));
       case InboxEvent.Lost lost ->
@@ -162,6 +165,14 @@ public final class ImDevice implements AutoCloseable {
       case InboxEvent.Unreadable _ -> Optional.empty();
       case InboxEvent.Unplaced _ -> Optional.empty();
     };
+  }
+
+  /** With his own token he gets no such entry; with an account's he must not be shown it. */
+  private boolean changesWhatIsNotHis(InboxEvent.Delivered delivered) {
+    Entry entry = delivered.entry();
+    return entry.kind() == EntryKind.CHANGE
+        && !members.includes(
+            user, ImStores.text(delivered.conversation(), 0), entry.targetSequenceId());
   }
 
   private ImUpdate update(String conversation, Entry entry) {

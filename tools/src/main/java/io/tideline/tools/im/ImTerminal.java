@@ -61,6 +61,7 @@ final class ImTerminal {
 
   private final ToolContext context;
   private final Im im;
+  private final ImReader reader;
   private final String user;
   private final ImDevice device;
   private final Optional<Path> stateFile;
@@ -81,11 +82,13 @@ final class ImTerminal {
   /** A message that may or may not have been sent; with its key it can be sent again. */
   private record Unsent(String conversation, String text, String messageKey) {}
 
-  ImTerminal(ToolContext context, Im im, String user, InboxState state, Optional<Path> stateFile) {
+  ImTerminal(
+      ToolContext context, Im im, ImReader reader, InboxState state, Optional<Path> stateFile) {
     this.context = context;
     this.im = im;
-    this.user = user;
-    this.device = im.device(user, state);
+    this.reader = reader;
+    this.user = reader.user();
+    this.device = reader.device(state);
     this.stateFile = stateFile;
   }
 
@@ -137,9 +140,7 @@ final class ImTerminal {
   }
 
   void openGroup(String name) {
-    String conversation = im.group(name, List.of(user));
-    im.join(conversation, user); // Somebody else may have made it, just now too.
-    open(conversation);
+    open(im.enter(name, user));
   }
 
   // --- What is typed. ---
@@ -251,7 +252,7 @@ final class ImTerminal {
   }
 
   private void openKnown(String conversation) {
-    if (im.members(conversation).contains(user)) {
+    if (im.isMember(conversation, user)) {
       open(conversation);
     } else {
       say("! you are not in " + conversation + "; /list shows where you are");
@@ -278,7 +279,8 @@ final class ImTerminal {
   }
 
   private void list() {
-    im.conversations(user)
+    reader
+        .conversations()
         .forEach(
             summary ->
                 say(
@@ -289,10 +291,10 @@ final class ImTerminal {
 
   private void history(String conversation, String count) {
     int limit = count.isEmpty() ? HISTORY_DEFAULT : Math.toIntExact(id(count));
-    List<ImMessage> messages = im.history(conversation, user, Long.MAX_VALUE, limit);
+    List<ImMessage> messages = reader.history(conversation, Long.MAX_VALUE, limit);
     messages.reversed().forEach(message -> say(line(conversation, message)));
     if (!messages.isEmpty()) {
-      im.markRead(conversation, user, messages.getFirst().id());
+      reader.markRead(conversation, messages.getFirst().id());
     }
   }
 
@@ -411,7 +413,7 @@ final class ImTerminal {
   private void markRead(List<ImUpdate> updates) {
     for (ImUpdate update : updates.reversed()) {
       if (update instanceof ImUpdate.Received received && received.conversation().equals(open)) {
-        im.markRead(received.conversation(), user, received.message().id());
+        reader.markRead(received.conversation(), received.message().id());
         return;
       }
     }

@@ -69,6 +69,15 @@ final class Members {
     return memberships;
   }
 
+  /** Whether an id of a conversation is one that the user may read. */
+  boolean includes(String user, String conversation, long id) {
+    return client
+        .meta()
+        .get(ImStores.membership(user, conversation))
+        .filter(meta -> membershipOf(meta.fields()).includes(id))
+        .isPresent();
+  }
+
   /** As {@link #memberships}, for a device. */
   Map<Identifier, Membership> membershipsById(String user) {
     Map<Identifier, Membership> memberships = new HashMap<>();

@@ -1,11 +1,13 @@
 /**
- * A small instant messenger on the Java client, and {@code tideline im}, a chat in the terminal.
- * The messenger is an example of how an application stores conversations, members, inboxes and
- * cursors.
+ * A small instant messenger on the Java client, and {@code tideline im}, a chat in the terminal and
+ * in the browser. The messenger is an example of how an application stores conversations, members,
+ * inboxes and cursors.
  *
- * <p>Start reading at {@link io.tideline.tools.im.Im} (the operations), then {@code Members} (who
- * is in which conversation) and {@link io.tideline.tools.im.ImDevice} (how a device synchronises).
- * {@code docs/im.md} describes the stores. The messenger calls nodes only through the client.
+ * <p>Start reading at {@link io.tideline.tools.im.Im} (what an application server does) and {@link
+ * io.tideline.tools.im.ImReader} (what a user's own token allows), then {@code Members} (who is in
+ * which conversation) and {@link io.tideline.tools.im.ImDevice} (how a device synchronises). {@code
+ * ImServer} is the application server of the page {@code chat.html}. {@code docs/im.md} describes
+ * the stores. The messenger calls nodes only through the client.
  */
 @NullMarked
 package io.tideline.tools.im;

@@ -1,14 +1,24 @@
 package io.tideline.tools.im;
 
 import io.tideline.client.InboxState;
+import io.tideline.client.IssuerSettings;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineClientBuilder;
+import io.tideline.client.TlsOptions;
+import io.tideline.client.access.IssuerKeyPair;
+import io.tideline.client.access.UserTokenSigner;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.TidelineServer;
+import io.tideline.tools.certs.Issuing;
+import io.tideline.tools.cli.ToolContext;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** A node in this process with the messenger's stores, and devices that keep what they saw. */
 final class ImNode implements AutoCloseable {
@@ -17,20 +27,58 @@ final class ImNode implements AutoCloseable {
   final Im im;
   private final TidelineServer server;
 
+  /** Null if the node is open. */
+  private final @Nullable UserTokenSigner signer;
+
+  /** An open one. */
   ImNode(Path directory, Duration inboxTtl) throws Exception {
-    server =
-        TidelineServer.start(
-            NodeConfig.defaults()
-                .with(
-                    "node.data_directory=" + directory.resolve("data"),
-                    "grpc.port=0",
-                    "raft.port=0",
-                    "http.port=0",
-                    "log.segment_bytes=1048576",
-                    "memory.off_heap_bytes=134217728"));
-    client = TidelineClient.connect(endpoint());
+    this(directory, inboxTtl, false);
+  }
+
+  /**
+   * One on which every reader has a token of his own; {@code directory} gets certs and app.1.pem.
+   */
+  static ImNode closed(Path directory, Duration inboxTtl) throws Exception {
+    return new ImNode(directory, inboxTtl, true);
+  }
+
+  private ImNode(Path directory, Duration inboxTtl, boolean isClosed) throws Exception {
+    NodeConfig config =
+        NodeConfig.defaults()
+            .with(
+                "node.data_directory=" + directory.resolve("data"),
+                "grpc.port=0",
+                "raft.port=0",
+                "http.port=0",
+                "log.segment_bytes=1048576",
+                "memory.off_heap_bytes=134217728");
+    TidelineClientBuilder builder = TidelineClient.builder();
+    if (isClosed) {
+      Path certs = directory.resolve("certs");
+      Issuing.forLoopback(List.of("node-1"), certs, ToolContext.ofProcess());
+      config = config.with("tls.directory=" + certs.resolve("nodes/node-1"));
+      builder.tls(TlsOptions.folder(certs.resolve("accounts/admin")));
+    }
+    server = TidelineServer.start(config);
+    client = builder.addresses(endpoint()).build();
     im = new Im(client);
     im.createStores(inboxTtl);
+    signer = isClosed ? createIssuer(directory.resolve("app.1.pem")) : null;
+  }
+
+  private UserTokenSigner createIssuer(Path keyFile) throws IOException {
+    IssuerKeyPair key = IssuerKeyPair.generate();
+    Files.writeString(keyFile, key.privatePem());
+    IssuerSettings app =
+        IssuerSettings.builder().addKey("1", key.publicPem()).policy(Im.POLICY).build();
+    String clusterId = client.access().createIssuer("app", app).issuer().clusterId();
+    return UserTokenSigner.of(clusterId, "app.1", key.privatePem());
+  }
+
+  ImReader reader(String user) {
+    return new ImReader(
+        signer == null ? client : client.withToken(signer.renewing(user, Duration.ofMinutes(15))),
+        user);
   }
 
   String endpoint() {
@@ -59,7 +107,7 @@ final class ImNode implements AutoCloseable {
 
     /** As {@link #pull()}, looking into every conversation. */
     Phone pull(boolean conversationsToo) {
-      ImDevice device = im.device(user, InboxState.fromBytes(state));
+      ImDevice device = reader(user).device(InboxState.fromBytes(state));
       if (conversationsToo) {
         device.readConversations();
       }

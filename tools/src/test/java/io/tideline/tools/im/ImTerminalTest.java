@@ -2,8 +2,12 @@ package io.tideline.tools.im;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.client.AccessClient;
 import io.tideline.client.BatchingAppender;
 import io.tideline.client.TimelineKey;
+import io.tideline.client.access.AccountKind;
+import io.tideline.client.access.Grant;
+import io.tideline.client.access.Role;
 import io.tideline.tools.cli.ToolContext;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -12,6 +16,7 @@ import java.io.PipedOutputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -52,6 +57,10 @@ class ImTerminalTest {
     private final CompletableFuture<Integer> ended;
 
     Screen(String... options) throws IOException {
+      this(node, options);
+    }
+
+    Screen(ImNode at, String... options) throws IOException {
       PipedInputStream in = new PipedInputStream(keyboard);
       ToolContext context =
           new ToolContext(
@@ -68,7 +77,7 @@ class ImTerminalTest {
       String[] all = new String[options.length + 2];
       System.arraycopy(options, 0, all, 0, options.length);
       all[options.length] = "--endpoint";
-      all[options.length + 1] = node.endpoint();
+      all[options.length + 1] = at.endpoint();
       ended = CompletableFuture.supplyAsync(() -> command.execute(all), r -> new Thread(r).start());
     }
 
@@ -126,6 +135,36 @@ class ImTerminalTest {
     bob.awaitShown("! no conversation is open");
     assertThat(bob.quit()).contains("You left group:team.");
     alice.quit();
+  }
+
+  @Test
+  void onAClosedNodeTheDeviceReadsWithItsUsersTokenAndTheRestIsTheAccounts(@TempDir Path home)
+      throws Exception {
+    try (ImNode closed = ImNode.closed(home, Duration.ofDays(1))) {
+      AccessClient access = closed.client.access();
+      access.createAccount("chat", AccountKind.SERVICE, List.of(Grant.on("im_*", Role.EDITOR)));
+      String token = access.createToken("chat", "", Duration.ZERO).token();
+      Screen ana =
+          new Screen(
+              closed,
+              "--user=ana",
+              "--to=bob",
+              "--ca=" + home.resolve("certs/ca.crt"),
+              "--token-file=" + Files.writeString(home.resolve("chat.token"), token),
+              "--issuer-key=" + home.resolve("app.1.pem"));
+      ana.type("hello");
+      ana.awaitShown("#1 ana: hello");
+      assertThat(closed.phone("bob").pull().shown("single:ana:bob")).containsExactly("ana: hello");
+      closed.im.send("single:ana:bob", "bob", "hi", Im.newKey());
+      ana.awaitShown("#2 bob: hi");
+
+      access.removeIssuerKey("app", "1");
+
+      ana.awaitShown("! nothing can be received");
+      ana.type("still sent");
+      assertThat(ana.quit()).doesNotContain("ana: still sent", "perhaps not sent");
+      assertThat(closed.im.message("single:ana:bob", 3)).isPresent();
+    }
   }
 
   @Test

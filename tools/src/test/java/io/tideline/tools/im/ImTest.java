@@ -31,7 +31,7 @@ class ImTest {
 
   @BeforeAll
   static void start() throws Exception {
-    node = new ImNode(directory, Duration.ofDays(14));
+    node = ImNode.closed(directory, Duration.ofDays(14));
     im = node.im;
   }
 
@@ -113,30 +113,63 @@ class ImTest {
     List<String> now = List.of("e1: first (edited)", "(recalled)");
     assertThat(phone.pull().shown(group)).isEqualTo(now);
     assertThat(node.phone("e2").pull().shown(group)).isEqualTo(now);
-    assertThat(im.history(group, "e1", Long.MAX_VALUE, 10))
+    assertThat(node.reader("e1").history(group, Long.MAX_VALUE, 10))
         .extracting(ImMessage::text)
         .containsExactly("", "first");
   }
 
   @Test
-  void aPullAfterOneThatFailedDoesNotSayThatThereIsNoMore() throws Exception {
-    String chat = im.single("f1", "f2");
-    long id = im.send(chat, "f1", "frist", Im.newKey());
-    try (Relay relay = new Relay(node.endpoint());
+  void aPullAfterOneThatFailedDoesNotSayThatThereIsNoMore(@TempDir Path own) throws Exception {
+    // A relay takes only plain text.
+    try (ImNode open = new ImNode(own, Duration.ofDays(1));
+        Relay relay = new Relay(open.endpoint());
         TidelineClient client = TidelineClient.connect(relay.endpoint())) {
-      Im own = new Im(client.withDeadline(Duration.ofSeconds(1)));
-      ImDevice device = own.device("f2", InboxState.ofNewDevice());
+      String chat = open.im.single("f1", "f2");
+      long id = open.im.send(chat, "f1", "frist", Im.newKey());
+      ImDevice device =
+          new ImReader(client.withDeadline(Duration.ofSeconds(1)), "f2")
+              .device(InboxState.ofNewDevice());
       assertThat(device.pull().updates()).hasSize(1);
-      im.edit(chat, id, "first");
+      open.im.edit(chat, id, "first");
       relay.fail("tideline.v1.TimelineService/Get");
       assertThatThrownBy(device::pull).isInstanceOf(TidelineException.class);
       relay.fail("");
-      im.send(chat, "f1", "second", Im.newKey());
+      open.im.send(chat, "f1", "second", Im.newKey());
 
       ImDevice.Pulled repeated = device.pull();
       assertThat(repeated.updates()).hasOnlyElementsOfType(ImUpdate.Changed.class).hasSize(1);
       assertThat(repeated.hasMore()).isTrue();
       assertThat(device.pull().updates()).hasOnlyElementsOfType(ImUpdate.Received.class).hasSize(1);
+    }
+  }
+
+  @Test
+  void whoHasLeftMayMarkAsReadWhatStillReachedHim() {
+    String group = im.group("gone", List.of("m1", "m2"));
+    im.send(group, "m1", "unread", Im.newKey());
+    im.leave(group, "m2");
+    long late = im.send(group, "m1", "on its way", Im.newKey());
+
+    node.reader("m2").markRead(group, late);
+
+    assertThat(node.reader("m2").conversations())
+        .extracting(ConversationSummary::unread)
+        .containsExactly(0L);
+  }
+
+  @Test
+  void aChangeOfWhatWasSaidBeforeHeJoinedShowsHimNothing() {
+    String group = im.group("before", List.of("b1"));
+    long id = im.send(group, "b1", "secret", Im.newKey());
+    im.join(group, "b2");
+    im.edit(group, id, "top secret");
+
+    im.send(group, "b1", "welcome", Im.newKey());
+
+    for (ImReader reader : List.of(node.reader("b2"), new ImReader(node.client, "b2"))) {
+      assertThat(reader.device(InboxState.ofNewDevice()).pull().updates())
+          .hasSize(2)
+          .hasOnlyElementsOfType(ImUpdate.Received.class);
     }
   }
 
@@ -154,8 +187,8 @@ class ImTest {
     List<String> his = List.of("* d2 joined", "d1: welcome", "* d2 left");
     assertThat(guest.pull().shown(group)).isEqualTo(his);
     assertThat(node.phone("d2").pull(true).shown(group)).isEqualTo(his);
-    assertThat(im.history(group, "d2", Long.MAX_VALUE, 10)).hasSize(3);
-    assertThat(im.history(group, "stranger", Long.MAX_VALUE, 10)).isEmpty();
+    assertThat(node.reader("d2").history(group, Long.MAX_VALUE, 10)).hasSize(3);
+    assertThat(node.reader("stranger").history(group, Long.MAX_VALUE, 10)).isEmpty();
     assertThat(node.phone("d1").pull().shown(group)).hasSize(5);
   }
 
@@ -173,12 +206,13 @@ class ImTest {
     List<String> his = List.of("v1: first", "v1: unread", "* v2 left", "* v2 joined", "v1: again");
     assertThat(node.phone("v2").pull(true).shown(group)).isEqualTo(his);
     assertThat(phone.pull(true).shown(group)).isEqualTo(his);
-    assertThat(im.history(group, "v2", Long.MAX_VALUE, 10)).hasSize(5);
-    assertThat(im.history(group, "v2", Long.MAX_VALUE, 3)).hasSize(3);
-    im.markRead(group, "v2", 1);
-    assertThat(im.conversations("v2"))
+    assertThat(node.reader("v2").history(group, Long.MAX_VALUE, 10)).hasSize(5);
+    assertThat(node.reader("v2").history(group, Long.MAX_VALUE, 3)).hasSize(3);
+    node.reader("v2").markRead(group, 1);
+    assertThat(node.reader("v2").conversations())
         .containsExactly(
-            new ConversationSummary(group, 6, 2, im.conversations("v2").get(0).lastActivity()));
+            new ConversationSummary(
+                group, 6, 2, node.reader("v2").conversations().get(0).lastActivity()));
   }
 
   @Test
@@ -189,8 +223,12 @@ class ImTest {
     im.recall(chat, im.send(chat, "u2", "two", Im.newKey()));
     im.send(chat, "u2", "three", Im.newKey());
 
-    assertThat(im.conversations("u1")).extracting(ConversationSummary::unread).containsExactly(2L);
-    assertThat(im.conversations("u2")).extracting(ConversationSummary::unread).containsExactly(1L);
+    assertThat(node.reader("u1").conversations())
+        .extracting(ConversationSummary::unread)
+        .containsExactly(2L);
+    assertThat(node.reader("u2").conversations())
+        .extracting(ConversationSummary::unread)
+        .containsExactly(1L);
   }
 
   @Test
@@ -201,16 +239,16 @@ class ImTest {
     for (int i = 0; i < 5; i++) {
       im.send(busy, "l2", "m" + i, Im.newKey());
     }
-    im.markRead(busy, "l1", 3);
-    im.markRead(busy, "l1", 2); // Another device, later than the first.
+    node.reader("l1").markRead(busy, 3);
+    node.reader("l1").markRead(busy, 2); // Another device, later than the first.
 
-    assertThat(im.conversations("l1"))
+    assertThat(node.reader("l1").conversations())
         .extracting(ConversationSummary::conversation, ConversationSummary::unread)
         .containsExactly(
             org.assertj.core.groups.Tuple.tuple(busy, 2L),
             org.assertj.core.groups.Tuple.tuple(quiet, 1L));
     im.send(quiet, "l1", "two", Im.newKey());
-    assertThat(im.conversations("l1"))
+    assertThat(node.reader("l1").conversations())
         .extracting(ConversationSummary::conversation)
         .containsExactly(quiet, busy);
   }
@@ -266,7 +304,7 @@ class ImTest {
   void aDeviceThatBeginsNowSeesNothingOld() {
     String chat = im.single("n1", "n2");
     im.send(chat, "n1", "old", Im.newKey());
-    ImDevice device = im.device("n2", im.stateNow("n2"));
+    ImDevice device = node.reader("n2").device(node.reader("n2").stateNow());
     im.send(chat, "n1", "new", Im.newKey());
 
     assertThat(device.pull().updates())

@@ -1,0 +1,45 @@
+package io.tideline.tools.access;
+
+import io.tideline.client.access.PolicyRule;
+import io.tideline.tools.im.Im;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** An issuer's name, and a policy after it. */
+final class PolicyOptions {
+
+  /** Policies that have a name. */
+  enum Preset {
+    IM
+  }
+
+  @Parameters(index = "0", paramLabel = "ISSUER", description = "The issuer's name.")
+  private String issuer;
+
+  @Parameters(
+      index = "1..*",
+      arity = "0..*",
+      paramLabel = "RULE",
+      converter = RuleText.class,
+      description = "What users may read, like inbox:own,cursors.")
+  private List<PolicyRule> written = new ArrayList<>();
+
+  @Option(
+      names = "--preset",
+      paramLabel = "NAME",
+      description = "im: also the rules for the stores of 'tideline im'.")
+  private @Nullable Preset preset;
+
+  String issuer() {
+    return issuer;
+  }
+
+  List<PolicyRule> rules() {
+    List<PolicyRule> rules = new ArrayList<>(preset == Preset.IM ? Im.POLICY : List.of());
+    rules.addAll(written);
+    return rules;
+  }
+}

@@ -1,0 +1,49 @@
+package io.tideline.tools.access;
+
+import io.tideline.client.access.PolicyRule;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
+
+/** Rules of a policy as people write them: {@code rooms:member=memberships,cursors}. */
+final class RuleText implements ITypeConverter<PolicyRule> {
+
+  /** For the help of commands that take rules. */
+  static final String HELP =
+      """
+      A RULE names a store, and which of its timelines a user may read:
+        STORE:own             those whose first identifier field is the user
+        STORE:member=OTHER    each (x) for which the timeline (user, x) of the store OTHER has meta
+      With ,cursors after it he may also move his cursors there. Nothing else is allowed.""";
+
+  private static final Pattern RULE =
+      Pattern.compile("([^:,=]+):(?:own|member=([^:,=]+))(,cursors)?");
+
+  @Override
+  public PolicyRule convert(String text) {
+    Matcher parts = RULE.matcher(text);
+    if (!parts.matches()) {
+      throw new TypeConversionException(
+          "'"
+              + text
+              + "' is neither STORE:own nor STORE:member=OTHER, with or without ,cursors after it");
+    }
+    return new PolicyRule(
+        parts.group(1), Optional.ofNullable(parts.group(2)), parts.group(3) != null);
+  }
+
+  /** As they are read, with blanks between them. */
+  static String write(List<PolicyRule> rules) {
+    return rules.stream().map(RuleText::write).collect(Collectors.joining(" "));
+  }
+
+  private static String write(PolicyRule rule) {
+    return rule.store()
+        + rule.membershipStore().map(other -> ":member=" + other).orElse(":own")
+        + (rule.commitsCursors() ? ",cursors" : "");
+  }
+}

@@ -1,0 +1,69 @@
+package io.tideline.tools.im;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.access.UserTokenSigner;
+import io.tideline.tools.cli.Json;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * What a page cannot do at a node, and asks its application server for: a token, and all writing.
+ * Each call may be repeated. Thread-safe.
+ *
+ * @param node where the page reads, by HTTP
+ * @param signer empty if the node is open, and the page needs no token
+ * @param ttl of each token
+ */
+record ImCalls(Im im, URI node, Optional<UserTokenSigner> signer, Duration ttl) {
+
+  static final List<String> PATHS = List.of("/token", "/open", "/send");
+
+  /**
+   * @param path one of {@link #PATHS}
+   * @throws IllegalArgumentException if the request is wrong, or not the user's to make
+   */
+  ObjectNode answer(String path, ObjectNode request) {
+    // A real server takes the user from its login, and never from the request.
+    String user = Im.requireName(text(request, "user"));
+    return switch (path) {
+      case "/token" -> token(user);
+      case "/open" -> open(user, request);
+      case "/send" -> send(user, request);
+      default -> throw new IllegalStateException(path + " is none of " + PATHS);
+    };
+  }
+
+  private ObjectNode token(String user) {
+    ObjectNode reply = Json.object().put("node", node.toString()).put("ttlMs", ttl.toMillis());
+    signer.ifPresent(key -> reply.put("token", key.sign(user, ttl)));
+    return reply;
+  }
+
+  private ObjectNode open(String user, ObjectNode request) {
+    String conversation =
+        request.has("group")
+            ? im.enter(text(request, "group"), user)
+            : im.single(user, text(request, "to"));
+    return Json.object().put("conversation", conversation);
+  }
+
+  /** The key gets his name, so that nobody can use up the key of another. */
+  private ObjectNode send(String user, ObjectNode request) {
+    String conversation = text(request, "conversation");
+    if (!im.isMember(conversation, user)) {
+      throw new IllegalArgumentException(user + " is no member of " + conversation);
+    }
+    String key = user + ":" + UUID.fromString(text(request, "key"));
+    return Json.object().put("id", im.send(conversation, user, text(request, "text"), key));
+  }
+
+  private static String text(ObjectNode request, String field) {
+    if (!request.path(field).isTextual() || request.path(field).asText().isEmpty()) {
+      throw new IllegalArgumentException("'" + field + "' must be a text that is not empty");
+    }
+    return request.path(field).asText();
+  }
+}

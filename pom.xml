@@ -98,6 +98,7 @@
     <jazzer.version>0.30.0</jazzer.version>
     <jmh.version>1.37</jmh.version>
     <junit.version>6.1.3</junit.version>
+    <nimbus.version>10.11.1</nimbus.version>
 
     <!-- javac's own JVM ends before the second compiler has paid for itself: so it takes half the CPU. -->
     <javac.jit>-J-XX:TieredStopAtLevel=1</javac.jit>
@@ -457,6 +458,11 @@
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit</artifactId>
         <version>${archunit.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>nimbus-jose-jwt</artifactId>
+        <version>${nimbus.version}</version>
       </dependency>
       <dependency>
         <groupId>org.awaitility</groupId>

@@ -11,6 +11,7 @@ import io.tideline.it.imday.DayPlan;
 import io.tideline.it.imday.DaySize;
 import io.tideline.it.imday.ImDay;
 import io.tideline.it.imday.Step;
+import io.tideline.server.tls.TestCertificates;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -22,8 +23,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * Real chat logs replayed through the messenger as a day of many users with two devices each:
  * messages, repeats, edits, recalls, people who come late and leave, while the node is killed again
- * and again. At the end every conversation, inbox, unread count and device has exactly what was
- * acknowledged.
+ * and again. The node enforces rights, and each device reads with tokens of its own. At the end
+ * every conversation, inbox, unread count and device has exactly what was acknowledged.
  */
 @Tag("slow")
 class ImDayIT {
@@ -48,9 +49,12 @@ class ImDayIT {
             .map(source -> ChatLog.slice(source, size.linesPerLog(), nodes.directory()))
             .toList();
     DayPlan plan = DayPlan.of(logs, size.senders(), random.split());
-    ServerProcess node = nodes.start(NodeConfig.shortLived());
+    TestCertificates certificates = new TestCertificates(nodes.directory().resolve("certs"));
+    ServerProcess node =
+        nodes.start(
+            NodeConfig.shortLived().with("tls.directory", certificates.node("node-1").toString()));
 
-    ImDay day = new ImDay(node, size, plan, random.split());
+    ImDay day = new ImDay(node, certificates, size, plan, random.split());
     day.run();
 
     // Else the day has proved less than it says.

@@ -1,5 +1,6 @@
 package io.tideline.it.guides;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -20,8 +21,11 @@ import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import io.tideline.tools.cli.ExitCode;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.RandomAccessFile;
+import java.net.URI;
+import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,6 +33,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
@@ -69,6 +74,11 @@ final class Scenes {
         commandsOfClusters();
         commandsOfOneNode();
       }
+      case "docs/end-users.md" -> {
+        terminal.startClosedNodes(1);
+        keysAreInTheirFolder("tideline issuer create", "tideline issuer key add");
+      }
+      case "docs/im.md" -> messenger();
       case "docs/nodes.md" -> nodes();
       case "docs/partitions.md" -> partitions();
       case "docs/replication.md" -> lostLogs();
@@ -309,6 +319,55 @@ final class Scenes {
           words.replaceAll(word -> word.equals("10.0.0.1") ? word + ":7420" : word);
           assertThat(terminal.run(new Command(words, ""))).contains("as admin");
         });
+  }
+
+  private void keysAreInTheirFolder(String... commands) {
+    for (String beginning : commands) {
+      terminal.instead(
+          beginning, command -> terminal.run(command.with("--dir", terminal.file("").toString())));
+    }
+  }
+
+  private void messenger() {
+    AtomicReference<String> certificates = new AtomicReference<>("certs");
+    terminal.instead(
+        "tideline dev --secure",
+        command -> {
+          if (terminal.isChosen(command)) {
+            terminal.use(terminal.serve(command));
+            certificates.set(terminal.file("closed/certs").toString());
+          } else {
+            terminal.startClosedNodes(1);
+            terminal.leave(command);
+          }
+        });
+    terminal.instead(
+        "tideline login",
+        login -> terminal.run(login.map(word -> word.replace("closed/certs", certificates.get()))));
+    keysAreInTheirFolder("tideline issuer create");
+    terminal.instead("tideline im serve", this::serveThePage);
+  }
+
+  /** Until it has handed out the page; BrowserChatIT does the rest. */
+  private void serveThePage(Command command) throws Exception {
+    int port = FreePorts.take();
+    URL page = URI.create("http://localhost:" + port).toURL();
+    FutureTask<String> serving =
+        new FutureTask<>(() -> terminal.run(command.with("--port", Integer.toString(port))));
+    Thread thread = Thread.ofPlatform().name("im-serve").start(serving);
+    try {
+      untilItSucceeds(
+          () -> {
+            if (!serving.isDone()) {
+              try (InputStream html = page.openStream()) {
+                assertThat(html.readAllBytes()).asString(UTF_8).contains("<title>Tideline chat");
+              }
+            }
+          });
+    } finally {
+      thread.interrupt();
+    }
+    assertThat(serving.get()).contains("The chat is at " + page);
   }
 
   private void certificatesAreInTheirFolder() {

@@ -53,7 +53,7 @@ final class Terminal implements AutoCloseable {
 
   private static final Pattern FILE =
       Pattern.compile(
-          ".*\\.jsonl?(\\.gz)?|.*tideline-data|certs/.*|/var/lib/tideline|\\.\\./older/.*");
+          ".*\\.jsonl?(\\.gz)?|.*\\.(pem|token)|.*tideline-data|certs/.*|/var/lib/tideline|\\.\\./older/.*");
 
   private final Path directory;
   private final Shell shell;

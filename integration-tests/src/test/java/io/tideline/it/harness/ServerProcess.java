@@ -7,6 +7,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.tideline.server.FreePorts;
+import io.tideline.server.tls.TestCertificates;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -60,7 +61,12 @@ public final class ServerProcess implements AutoCloseable {
     // The members of a cluster are told of before they start.
     this.grpcPort =
         config.settings().get("grpc.port") instanceof Integer port ? port : FreePorts.take();
-    this.wire = new Wire(HOST, grpcPort);
+    this.wire =
+        config.settings().get("tls.directory") instanceof String folder
+            ? new Wire(
+                TestCertificates.channelBuilder(
+                    HOST + ":" + grpcPort, Path.of(folder, "ca.crt"), null))
+            : new Wire(HOST, grpcPort);
     this.process = launch(options);
   }
 

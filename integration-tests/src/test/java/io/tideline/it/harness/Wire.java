@@ -68,11 +68,11 @@ public final class Wire implements AutoCloseable {
   private final ManagedChannel channel;
 
   public Wire(String host, int port) {
-    channel =
-        ManagedChannelBuilder.forAddress(host, port)
-            .usePlaintext()
-            .maxInboundMessageSize(REPLY_BYTES_MAX)
-            .build();
+    this(ManagedChannelBuilder.forAddress(host, port).usePlaintext());
+  }
+
+  Wire(ManagedChannelBuilder<?> builder) {
+    channel = builder.maxInboundMessageSize(REPLY_BYTES_MAX).build();
   }
 
   public StoreServiceGrpc.StoreServiceBlockingStub stores() {

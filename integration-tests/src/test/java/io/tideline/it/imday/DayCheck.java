@@ -9,6 +9,7 @@ import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
 import io.tideline.tools.im.ConversationSummary;
 import io.tideline.tools.im.Im;
+import io.tideline.tools.im.ImReader;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.LongStream;
 
 /**
@@ -32,15 +34,18 @@ final class DayCheck {
 
   private final TidelineClient client;
   private final Im im;
+  private final Function<String, ImReader> readers;
   private final DayPlan plan;
   private final DayRecord record;
   private final List<String> differences = new ArrayList<>();
   private final Map<String, Timeline> timelines = new LinkedHashMap<>();
   private final Map<String, Map<String, Membership>> memberships = new LinkedHashMap<>();
 
-  DayCheck(TidelineClient client, DayPlan plan, DayRecord record) {
+  DayCheck(
+      TidelineClient client, Function<String, ImReader> readers, DayPlan plan, DayRecord record) {
     this.client = client;
     this.im = new Im(client);
+    this.readers = readers;
     this.plan = plan;
     this.record = record;
   }
@@ -210,7 +215,7 @@ final class DayCheck {
           expected.put(conversation, badge(unread) + " unread of " + last);
         });
     Map<String, String> found = new HashMap<>();
-    for (ConversationSummary summary : im.conversations(user)) {
+    for (ConversationSummary summary : readers.apply(user).conversations()) {
       found.put(
           summary.conversation(),
           badge(summary.unread()) + " unread of " + summary.lastSequenceId());

@@ -1,9 +1,9 @@
 package io.tideline.it.imday;
 
 import io.tideline.client.InboxState;
-import io.tideline.tools.im.Im;
 import io.tideline.tools.im.ImDevice;
 import io.tideline.tools.im.ImMessage;
+import io.tideline.tools.im.ImReader;
 import io.tideline.tools.im.ImUpdate;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -20,7 +20,7 @@ final class Device {
   /** Pulls until all is read; a device that never comes to an end has a defect. */
   private static final int PULLS_MAX = 10_000;
 
-  private final Im im;
+  private final ImReader reader;
   private final String user;
   private final String name;
   private final Map<String, List<Long>> shown = new HashMap<>();
@@ -31,11 +31,11 @@ final class Device {
   private int restarts;
   private int fallBacks;
 
-  Device(Im im, String user, String kind) {
-    this.im = im;
-    this.user = user;
+  Device(ImReader reader, String kind) {
+    this.reader = reader;
+    this.user = reader.user();
     this.name = kind + " device of " + user;
-    this.running = im.device(user, InboxState.fromBytes(state));
+    this.running = reader.device(InboxState.fromBytes(state));
   }
 
   /** One pull, kept; whether there is more. */
@@ -66,7 +66,7 @@ final class Device {
   void restart() {
     restarts++;
     running.close();
-    running = im.device(user, InboxState.fromBytes(state));
+    running = reader.device(InboxState.fromBytes(state));
   }
 
   /** A new start that looks into all conversations. */
@@ -106,6 +106,10 @@ final class Device {
 
   private TreeMap<Long, ImMessage> view(String conversation) {
     return views.computeIfAbsent(conversation, c -> new TreeMap<>());
+  }
+
+  void markRead(String conversation, long id) {
+    reader.markRead(conversation, id);
   }
 
   String user() {

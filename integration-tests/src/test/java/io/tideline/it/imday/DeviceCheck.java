@@ -22,7 +22,10 @@ final class DeviceCheck {
   void check(Membership membership) {
     String conversation = membership.timeline().conversation().id();
     List<Long> shown = device.shown().getOrDefault(conversation, List.of());
-    List<Long> expected = DayCheck.ids(membership.after(), membership.through());
+    List<Long> expected =
+        DayCheck.ids(membership.after(), membership.through()).stream()
+            .filter(id -> !isHidden(membership, id))
+            .toList();
     boolean isComplete =
         shown.size() >= expected.size()
             && shown.subList(0, expected.size()).equals(expected)
@@ -50,6 +53,12 @@ final class DeviceCheck {
     messages.forEach(id -> compare(membership.timeline(), id, shown.getLast()));
   }
 
+  /** A change of what was said before he joined is not his to learn of. */
+  private static boolean isHidden(Membership membership, long id) {
+    Entry entry = membership.timeline().entry(id);
+    return entry.kind() == EntryKind.CHANGE && entry.targetSequenceId() <= membership.after();
+  }
+
   /** Like {@code 1..7 9..9}. */
   private static String ranges(List<Long> ids) {
     StringBuilder text = new StringBuilder();
@@ -65,7 +74,9 @@ final class DeviceCheck {
   private boolean mayFollow(Membership membership, List<Long> rest) {
     long id = membership.through();
     for (long next : rest) {
-      id++;
+      do {
+        id++;
+      } while (id < next && isHidden(membership, id));
       boolean mayBe =
           next == id
               && membership.leave().isPresent()

@@ -3,7 +3,7 @@ package io.tideline.it.imday;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.client.TidelineException;
-import io.tideline.tools.im.Im;
+import io.tideline.tools.im.ImReader;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -14,6 +14,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /**
  * Two devices for each user: a fast one, which is on all day, pulls whatever there is and marks
@@ -37,20 +38,25 @@ final class Devices {
   private static final double THOROUGH_SHARE = 0.25;
   private static final double RESTART_SHARE = 0.4;
 
-  private final Im im;
   private final DayRecord record;
   private final Persistence persistence;
   private final List<Device> fast = new ArrayList<>();
   private final List<Device> slow = new ArrayList<>();
   private final List<Future<?>> rounds = new ArrayList<>();
 
-  Devices(Im im, Collection<String> users, DayRecord record, Persistence persistence) {
-    this.im = im;
+  /**
+   * @param readers makes one with a token of its own, of a user
+   */
+  Devices(
+      Function<String, ImReader> readers,
+      Collection<String> users,
+      DayRecord record,
+      Persistence persistence) {
     this.record = record;
     this.persistence = persistence;
     for (String user : users) {
-      fast.add(new Device(im, user, "fast"));
-      slow.add(new Device(im, user, "slow"));
+      fast.add(new Device(readers.apply(user), "fast"));
+      slow.add(new Device(readers.apply(user), "slow"));
     }
   }
 
@@ -85,7 +91,7 @@ final class Devices {
     for (Map.Entry<String, List<Long>> now : device.shown().entrySet()) {
       boolean isNews = now.getValue().size() > before.getOrDefault(now.getKey(), 0);
       if (isNews && random.nextDouble() < READS_SHARE) {
-        markRead(device.user(), now.getKey(), now.getValue().getLast());
+        markRead(device, now.getKey(), now.getValue().getLast());
       }
     }
   }
@@ -96,10 +102,10 @@ final class Devices {
     return counts;
   }
 
-  private void markRead(String user, String conversation, long id) {
+  private void markRead(Device device, String conversation, long id) {
+    String user = device.user();
     persistence.run(
-        user + " has read " + conversation + " to " + id,
-        () -> im.markRead(conversation, user, id));
+        user + " has read " + conversation + " to " + id, () -> device.markRead(conversation, id));
     record.read(conversation, user, id);
   }
 

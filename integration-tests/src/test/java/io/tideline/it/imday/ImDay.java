@@ -2,8 +2,8 @@ package io.tideline.it.imday;
 
 import static org.awaitility.Awaitility.await;
 
-import io.tideline.client.TidelineClient;
 import io.tideline.it.harness.ServerProcess;
+import io.tideline.server.tls.TestCertificates;
 import io.tideline.tools.im.Im;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,6 +38,7 @@ public final class ImDay {
   private static final int DEVICE_THREADS = 3;
 
   private final ServerProcess node;
+  private final TestCertificates certificates;
   private final DaySize size;
   private final DayPlan plan;
   private final SplittableRandom random;
@@ -46,8 +47,17 @@ public final class ImDay {
   private final Persistence reading = new Persistence();
   private final List<Future<Void>> senders = new ArrayList<>();
 
-  public ImDay(ServerProcess node, DaySize size, DayPlan plan, SplittableRandom random) {
+  /**
+   * @param node a closed one, with these certificates
+   */
+  public ImDay(
+      ServerProcess node,
+      TestCertificates certificates,
+      DaySize size,
+      DayPlan plan,
+      SplittableRandom random) {
     this.node = node;
+    this.certificates = certificates;
     this.size = size;
     this.plan = plan;
     this.random = random;
@@ -56,12 +66,10 @@ public final class ImDay {
   /** Runs the day and compares everything at its end; prints what there was of it. */
   public void run() throws Exception {
     long start = System.nanoTime();
-    try (TidelineClient sendersClient = TidelineClient.connect(node.endpoint());
-        TidelineClient devicesClient = TidelineClient.connect(node.endpoint())) {
-      Im im = new Im(sendersClient.withDeadline(DEADLINE));
-      new Im(sendersClient.withDeadline(PATIENT)).createStores(size.inboxTtl());
+    try (Parties parties = new Parties(node.endpoint(), certificates, size.inboxTtl(), PATIENT)) {
+      Im im = new Im(parties.application().withDeadline(DEADLINE));
       Devices devices =
-          new Devices(new Im(devicesClient.withDeadline(DEADLINE)), plan.users(), record, reading);
+          new Devices(user -> parties.reader(user, DEADLINE), plan.users(), record, reading);
       work(im, devices);
       double daySeconds = seconds(start);
       // What is compared below comes from disk and log, not from the memory of the node.
@@ -70,8 +78,9 @@ public final class ImDay {
       sayGoodNight(im);
       devices.finish();
       long inboxEntries =
-          new DayCheck(devicesClient.withDeadline(PATIENT), plan, record)
+          new DayCheck(parties.application(), user -> parties.reader(user, PATIENT), plan, record)
               .check(devices.all(), size.keepsInboxes());
+      parties.requireTokensCounted();
       print(devices, inboxEntries, daySeconds, seconds(checkStart));
     }
   }

@@ -3,7 +3,6 @@ package io.tideline.it.imday;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.tools.im.Im;
-import io.tideline.tools.im.ImMessage;
 import java.util.List;
 import java.util.concurrent.Callable;
 
@@ -80,10 +79,6 @@ final class Sender implements Callable<Void> {
   }
 
   private String textOf(Step.Post post) {
-    long id = record.id(post);
-    List<ImMessage> newest = im.history(post.conversation().id(), post.user(), id + 1, 1);
-    assertThat(newest).as("history to %s", post).hasSize(1);
-    assertThat(newest.getFirst().id()).isEqualTo(id);
-    return newest.getFirst().text();
+    return im.message(post.conversation().id(), record.id(post)).orElseThrow().text();
   }
 }

@@ -1,0 +1,180 @@
+// Ana chats in a browser. BrowserChatIT has started a closed node and 'tideline im serve', and plays bob, who does what
+// she tells him. The tests are one story, in their order.
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import http from "node:http";
+import net from "node:net";
+import { after, before, test } from "node:test";
+import { chromium } from "playwright-core";
+
+const { CHROMIUM, NODE_KEY_SHA256, NODE_PORT, RELAY_PORT, SITE, SCREENSHOTS } = process.env;
+const CHAT = "single:ana:bob";
+
+// The page reaches the node through this, so that the network can break.
+const sockets = new Set();
+let isCut = false;
+const relay = net.createServer((near) => {
+  if (isCut) return near.destroy();
+  const far = net.connect(NODE_PORT, "127.0.0.1");
+  for (const [from, to] of [[near, far], [far, near]]) {
+    sockets.add(from);
+    from.on("error", () => to.destroy()).on("close", () => to.destroy()).pipe(to);
+  }
+});
+function cut() {
+  isCut = true;
+  sockets.forEach((socket) => socket.destroy());
+}
+
+let browser, page;
+const scriptErrors = [], tokensShown = new Set();
+
+before(async () => {
+  await once(relay.listen(RELAY_PORT, "127.0.0.1"), "listening");
+  browser = await chromium.launch({
+    executablePath: CHROMIUM,
+    args: ["--disable-gpu", "--disable-quic", `--ignore-certificate-errors-spki-list=${NODE_KEY_SHA256}`],
+  });
+  page = await browser.newPage({ viewport: { width: 1000, height: 640 } });
+  page.setDefaultTimeout(60_000);
+  page.on("pageerror", (error) => scriptErrors.push(error.stack));
+  page.on("console", (line) => /Content Security Policy/.test(line.text()) && scriptErrors.push(line.text()));
+  page.on("request", (request) => request.headers().authorization && tokensShown.add(request.headers().authorization));
+});
+
+after(async () => {
+  await browser?.close();
+  cut();
+  relay.close();
+});
+
+const post = (path, body) => fetch(SITE + path, { method: "POST", body: JSON.stringify(body) });
+async function sendAs(user, conversation, text) {
+  assert.equal((await post("/send", { user, conversation, text, key: randomUUID() })).status, 200);
+}
+async function type(text) {
+  await page.keyboard.insertText(text);
+  await page.keyboard.press("Enter");
+}
+const texts = () => page.locator("#messages .text");
+const shown = (text) => texts().getByText(text, { exact: true }).waitFor();
+const state = (text) => page.getByRole("status").getByText(text).waitFor();
+
+/** All that the conversation must show by now. */
+const story = [];
+async function goesOn(...more) {
+  story.push(...more);
+  await shown(more.at(-1));
+  assert.deepEqual(await texts().allTextContents(), story);
+}
+
+test("by keyboard alone she chats with a user of the Java client, and her cursor follows", async () => {
+  await page.goto(SITE);
+  await type("ana");
+  await state("live");
+  await type("bob");
+  await page.getByRole("heading", { name: "bob" }).waitFor();
+  await type("say 你好");
+  await goesOn("say 你好", "你好");
+  await type("wait until I have read this");
+  await goesOn("wait until I have read this", "you have");
+});
+
+test("a message is text, whatever it has", async () => {
+  const html = `<img src=x onerror="document.title='broken'"><b>bold</b>`;
+  await type(`say ${html}`);
+  await goesOn(`say ${html}`, html);
+  assert.equal(await page.locator("#messages img, #messages b").count(), 0);
+});
+
+test("an edit and a recall change what is shown", async () => {
+  await type("edit");
+  await shown("second thoughts");
+  await type("recall");
+  story.splice(-1, 1, "(recalled)");
+  await shown("(recalled)");
+  await goesOn("edit", "recall");
+});
+
+test("H3: a cut stream loses nothing and doubles nothing", async () => {
+  cut();
+  await state("connecting");
+  await sendAs("bob", CHAT, "while you were away");
+  await sendAs("bob", CHAT, "and once more");
+  isCut = false;
+  await goesOn("while you were away", "and once more");
+});
+
+test("a message whose answer was lost is sent again, and is there once", async () => {
+  await page.route("**/send", async (route) => {
+    await route.fetch();
+    await route.abort();
+  }, { times: 1 });
+  await type("only once");
+  await type("and in order");
+  await goesOn("only once", "and in order");
+});
+
+test("S16: when her token has ended she gets another, and misses nothing", async () => {
+  assert.equal(tokensShown.size, 1);
+  await type("let an hour pass");
+  await goesOn("let an hour pass", "it is late");
+  await sendAs("bob", CHAT, "still there?");
+  await goesOn("still there?");
+  assert.ok(tokensShown.size > 1);
+});
+
+test("S13: her token opens her inbox, not his, and writes nothing", async () => {
+  const status = (method, user) => page.evaluate(async ([url, token, user]) => {
+    const message = url.endsWith("Append") ? { fields: { text: { stringValue: "forged" } } } : undefined;
+    const reply = await fetch(url, {
+      method: "POST", headers: { "Content-Type": "application/json", Authorization: token },
+      body: JSON.stringify({ store: "im_inboxes", timeline: { fields: [{ stringValue: user }] }, message }),
+    });
+    return reply.status;
+  }, [`https://localhost:${RELAY_PORT}/tideline.v1.TimelineService/${method}`, [...tokensShown].at(-1), user]);
+  assert.deepEqual([await status("Scan", "ana"), await status("Scan", "bob"), await status("Append", "ana")], [200, 403, 403]);
+});
+
+test("of a group she sees what came after she joined, and counts what is unread", async () => {
+  await post("/open", { user: "carl", group: "team" });
+  await sendAs("carl", "group:team", "before her time");
+  await post("/open", { user: "ana", group: "team" });
+  const news = Array.from({ length: 52 }, (_, i) => `news ${i}`);
+  for (const text of news) await sendAs("carl", "group:team", text);
+  await page.getByText("53 new").waitFor();
+  await pictures();
+
+  await page.getByRole("button", { name: "#team" }).press("Enter");
+  await page.getByRole("button", { name: "Earlier messages" }).press("Enter");
+  await shown("ana joined");
+  assert.deepEqual(await texts().allTextContents(), ["ana joined", ...news]);
+  assert.ok(await page.locator("#earlier").isHidden());
+});
+
+test("the server takes no calls of other sites, and no message of who is no member", async () => {
+  const status = async (headers) => {
+    const request = http.request(`${SITE}/token`, { method: "POST", headers }).end(`{"user": "ana"}`);
+    return (await once(request, "response"))[0].resume().statusCode;
+  };
+  assert.equal(await status({ Origin: SITE }), 200);
+  assert.equal(await status({ Origin: "https://evil.example" }), 403);
+  assert.equal(await status({ Host: "evil.example", Origin: "http://evil.example" }), 403);
+  assert.equal((await post("/send", { user: "eve", conversation: CHAT, text: "boo", key: randomUUID() })).status, 400);
+});
+
+test("no script has failed, and no problem is shown", async () => {
+  assert.deepEqual(scriptErrors, []);
+  assert.equal(await page.locator("#problem").textContent(), "");
+});
+
+/** For people to look at, if SCREENSHOTS names a directory. */
+async function pictures() {
+  if (!SCREENSHOTS) return;
+  for (const [colorScheme, width] of [["dark", 360], ["light", 1000]]) {
+    await page.emulateMedia({ colorScheme });
+    await page.setViewportSize({ width, height: 640 });
+    await page.screenshot({ path: `${SCREENSHOTS}/chat-${colorScheme}.png` });
+  }
+}

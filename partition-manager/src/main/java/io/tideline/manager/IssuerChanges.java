@@ -1,13 +1,11 @@
 package io.tideline.manager;
 
 import io.tideline.proto.internal.v1.AccessOutcome;
+import io.tideline.proto.internal.v1.AlterIssuer;
 import io.tideline.proto.internal.v1.IssuerRecord;
 import io.tideline.proto.internal.v1.RevocationRecord;
-import io.tideline.proto.v1.AlterIssuerRequest;
-import io.tideline.proto.v1.CreateIssuerRequest;
 import io.tideline.proto.v1.Issuer;
 import io.tideline.proto.v1.IssuerKey;
-import io.tideline.proto.v1.RevokeUserRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,29 +22,24 @@ final class IssuerChanges {
     this.timeMillis = timeMillis;
   }
 
-  AccessOutcome.Builder create(CreateIssuerRequest asked) {
+  AccessOutcome.Builder create(Issuer asked) {
     if (edit.access().issuer(asked.getName()).isPresent()) {
       return outcome().setIssuerExists(asked.getName());
     }
     if (edit.access().issuers().size() >= IssuerImage.ISSUERS_MAX) {
       return outcome().setTooManyIssuers(IssuerImage.ISSUERS_MAX);
     }
-    IssuerRecord.Builder stored = IssuerRecord.newBuilder();
-    stored
-        .getIssuerBuilder()
-        .setName(asked.getName())
-        .setTtlMaxMs(asked.getTtlMaxMs())
-        .setPolicy(asked.getPolicy())
-        .setLimits(asked.getLimits())
-        .setCreateTimeMs(timeMillis);
+    IssuerRecord.Builder stored =
+        IssuerRecord.newBuilder()
+            .setIssuer(asked.toBuilder().clearKeys().setCreateTimeMs(timeMillis));
     return addKeys(stored, asked.getKeysList());
   }
 
-  AccessOutcome.Builder alter(AlterIssuerRequest asked) {
+  AccessOutcome.Builder alter(AlterIssuer asked) {
     return ofIssuer(asked.getName(), image -> alter(image.stored().toBuilder(), asked));
   }
 
-  private AccessOutcome.Builder alter(IssuerRecord.Builder stored, AlterIssuerRequest asked) {
+  private AccessOutcome.Builder alter(IssuerRecord.Builder stored, AlterIssuer asked) {
     Issuer.Builder issuer = stored.getIssuerBuilder();
     List<IssuerKey> kept =
         issuer.getKeysList().stream()
@@ -90,7 +83,7 @@ final class IssuerChanges {
         });
   }
 
-  AccessOutcome.Builder revoke(RevokeUserRequest asked) {
+  AccessOutcome.Builder revoke(RevocationRecord asked) {
     return ofIssuer(asked.getIssuer(), image -> revoke(image, asked.getUser()));
   }
 

@@ -106,9 +106,44 @@ final class AccessChangesTest {
     assertThat(apply(grant.formatted(-1)).hasTooManyGrants()).isTrue();
   }
 
+  @Test
+  void revocationIsForgottenWhenItsTokensHaveEndedAndTheyStayRefused() throws Exception {
+    apply("create_issuer { name: 'app' ttl_max_ms: 60000 }");
+    String revoke = "revoke_user { issuer: 'app' user: '%s' }";
+    apply(revoke.formatted("ana"), 10_000);
+    apply(revoke.formatted("bob"), 100_000);
+    assertThat(issuer().issuer().getRevokedUsers()).isEqualTo(2);
+    assertThat(issuer().isRevoked("cy", 10_000)).isFalse();
+
+    apply(revoke.formatted("bob"), 100_001);
+    apply("alter_issuer { name: 'app' ttl_max_ms: 9000000 }");
+
+    assertThat(issuer().revocations()).containsOnlyKeys("bob");
+    assertThat(issuer().isRevoked("ana", 10_000)).isTrue();
+    assertThat(issuer().isRevoked("ana", 10_001)).isFalse();
+    assertThat(issuer().isRevoked("bob", 100_001)).isTrue();
+  }
+
+  @Test
+  void issuersAreBounded() throws Exception {
+    for (int i = 0; i < IssuerImage.ISSUERS_MAX; i++) {
+      assertThat(apply("create_issuer { name: 'i" + i + "' }").hasIssuer()).isTrue();
+    }
+
+    assertThat(apply("create_issuer { name: 'more' }").hasTooManyIssuers()).isTrue();
+  }
+
+  private IssuerImage issuer() {
+    return image.access().issuer("app").orElseThrow();
+  }
+
   private AccessOutcome apply(String change) throws TextFormat.ParseException {
+    return apply(change, 1_000);
+  }
+
+  private AccessOutcome apply(String change, long timeMillis) throws TextFormat.ParseException {
     CatalogTransition step =
-        image.apply(TextFormat.parse("access { " + change + " }", CatalogChange.class), 1_000);
+        image.apply(TextFormat.parse("access { " + change + " }", CatalogChange.class), timeMillis);
     image = step.image();
     step.delta().access().accounts().forEach(one -> records.put(one.getAccount().getName(), one));
     step.delta().access().dropped().forEach(records::remove);

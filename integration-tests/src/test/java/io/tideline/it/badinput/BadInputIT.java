@@ -92,6 +92,7 @@ class BadInputIT {
             BadIndexSchemas.all(),
             BadQueries.all(),
             BadSearches.all(),
+            BadIssuers.all(),
             BadBytes.all())
         .flatMap(rows -> rows);
   }

@@ -15,10 +15,11 @@ import org.jspecify.annotations.Nullable;
  * the issuer as it is then.
  *
  * @param name in messages and in the audit log
+ * @param shareName the same for all users of his issuer
  * @param keyPem the key that has signed: another one may get its id
  * @param usage shared by all tokens of the user
  */
-record EndUser(String name, UserToken token, String keyPem, UserUsage usage) {
+record EndUser(String name, String shareName, UserToken token, String keyPem, UserUsage usage) {
 
   /**
    * Tails that were opened together end over so long, or over a tenth of their token's life. With

@@ -29,7 +29,7 @@ final class KnownUsers {
   private static final String KEPT = KnownUsers.class.getName();
 
   /** Heap of a known token with its user's usage, but for the user's name and the lists. */
-  private static final int TOKEN_BYTES = 700;
+  private static final int TOKEN_BYTES = 800;
 
   /** Heap of a string in a list, but for its characters. */
   private static final int STRING_BYTES = 48;
@@ -145,7 +145,11 @@ final class KnownUsers {
     }
     String name = "user:" + token.issuer() + "/" + token.user();
     return new EndUser(
-        name, token, key, usages.get(name, _ -> new UserUsage(monotonicNanos, limited)));
+        name,
+        "the users of " + token.issuer(),
+        token,
+        key,
+        usages.get(name, _ -> new UserUsage(monotonicNanos, limited)));
   }
 
   private void requireTurn(SSLSession session, String address) {

@@ -18,6 +18,11 @@ public interface Permit {
   /** As {@link Caller#name}. */
   String callerName();
 
+  /** Whose share of the node's memory the call counts against. */
+  default String shareName() {
+    return callerName();
+  }
+
   /** What holds for the caller when rights are enforced. */
   List<Grant> grants();
 

@@ -106,6 +106,11 @@ public final class UserPermit implements Permit {
     }
   }
 
+  /** The call has caused the work of one more. */
+  public void chargeCall() {
+    user.usage().chargeCall(issuer().getLimits());
+  }
+
   /** The refusal of the whole method, counted; to be thrown. */
   public AccessRefusal notForUsers() {
     return deny("", "an account", "it is not for end users, but for the application's server");
@@ -142,6 +147,12 @@ public final class UserPermit implements Permit {
   @Override
   public String callerName() {
     return user.name();
+  }
+
+  /** Else two users could take all from the application's server. */
+  @Override
+  public String shareName() {
+    return user.shareName();
   }
 
   @Override

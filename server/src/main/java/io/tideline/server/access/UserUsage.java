@@ -33,6 +33,11 @@ final class UserUsage {
     }
   }
 
+  /** Counts what is done already, also beyond the limit: his next call waits for longer. */
+  void chargeCall(UserLimits limits) {
+    calls.take(1, limits.getCallsPerSecond(), limits.getBurst());
+  }
+
   /** Counts a tail, or refuses it; what is returned gives it back. */
   synchronized Runnable takeTail(UserLimits limits) {
     if (tails >= limits.getTails()) {

@@ -49,7 +49,7 @@ public record MemoryPlan(
   private static final int POOL_SHARE = 4;
 
   /**
-   * With 2 GiB, room for 35,000 tokens and 90,000 memberships. What does not fit costs time only.
+   * With 2 GiB, room for 30,000 tokens and 90,000 memberships. What does not fit costs time only.
    */
   private static final int USERS_SHARE = 32;
 

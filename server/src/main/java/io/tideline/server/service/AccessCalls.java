@@ -21,8 +21,10 @@ import io.tideline.proto.internal.v1.AccessOutcome;
 import io.tideline.proto.internal.v1.AccountRecord;
 import io.tideline.proto.internal.v1.AddToken;
 import io.tideline.proto.internal.v1.AlterAccount;
+import io.tideline.proto.internal.v1.AlterIssuer;
 import io.tideline.proto.internal.v1.CatchUpResponse;
 import io.tideline.proto.internal.v1.NodeAccessServiceGrpc;
+import io.tideline.proto.internal.v1.RevocationRecord;
 import io.tideline.proto.v1.AccessMode;
 import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.Account;
@@ -283,7 +285,7 @@ final class AccessCalls {
   }
 
   private Reply createIssuer(CreateIssuerRequest request, CallContext context) throws Exception {
-    CreateIssuerRequest settled = IssuerValidator.settled(request);
+    Issuer settled = IssuerValidator.settled(request);
     return issuerChanged(AccessChange.newBuilder().setCreateIssuer(settled), context);
   }
 
@@ -307,7 +309,7 @@ final class AccessCalls {
   }
 
   private Reply alterIssuer(AlterIssuerRequest request, CallContext context) throws Exception {
-    AlterIssuerRequest settled = IssuerValidator.settled(request);
+    AlterIssuer settled = IssuerValidator.settled(request);
     return issuerChanged(AccessChange.newBuilder().setAlterIssuer(settled), context);
   }
 
@@ -318,7 +320,9 @@ final class AccessCalls {
 
   private Reply revokeUser(RevokeUserRequest request, CallContext context) throws Exception {
     IssuerValidator.validate(request);
-    AccessOutcome outcome = change(AccessChange.newBuilder().setRevokeUser(request), context);
+    RevocationRecord.Builder revoke =
+        RevocationRecord.newBuilder().setIssuer(request.getIssuer()).setUser(request.getUser());
+    AccessOutcome outcome = change(AccessChange.newBuilder().setRevokeUser(revoke), context);
     return Reply.of(
         RevokeUserResponse.newBuilder()
             .setRevokeTimeMs(outcome.getRevoked().getTimeMs())

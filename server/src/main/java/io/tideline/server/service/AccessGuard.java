@@ -75,7 +75,7 @@ public final class AccessGuard implements ServerInterceptor {
     }
     InboundBudget.Arriving arriving = InboundBudget.current();
     if (arriving != null && !permit.isOfANode()) {
-      arriving.isOf(permit.callerName());
+      arriving.isOf(permit.shareName());
     }
     return permit;
   }

@@ -124,7 +124,7 @@ final class CallContext {
       boolean forwarded,
       int entryBytesMax) {
     this.permit = permit;
-    this.account = permit.isOfANode() ? null : permit.callerName();
+    this.account = permit.isOfANode() ? null : permit.shareName();
     this.forwarded = forwarded;
     this.entryBytesMax = entryBytesMax;
     this.callerDeadline = callerDeadline;

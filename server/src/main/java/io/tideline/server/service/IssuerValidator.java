@@ -5,8 +5,10 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
 
 import com.google.common.base.Utf8;
 import io.tideline.manager.IssuerImage;
+import io.tideline.proto.internal.v1.AlterIssuer;
 import io.tideline.proto.v1.AlterIssuerRequest;
 import io.tideline.proto.v1.CreateIssuerRequest;
+import io.tideline.proto.v1.Issuer;
 import io.tideline.proto.v1.IssuerKey;
 import io.tideline.proto.v1.Policy;
 import io.tideline.proto.v1.PolicyRule;
@@ -54,11 +56,12 @@ final class IssuerValidator {
   private IssuerValidator() {}
 
   /** The request as the catalog takes it: with defaults, and its keys in one form. */
-  static CreateIssuerRequest settled(CreateIssuerRequest request) {
+  static Issuer settled(CreateIssuerRequest request) {
     validateName(FieldPath.of("name"), request.getName());
     validate(request.getTtlMaxMs(), request.getPolicy(), request.getLimits());
-    return request.toBuilder()
-        .clearKeys()
+    return Issuer.newBuilder()
+        .setName(request.getName())
+        .setPolicy(request.getPolicy())
         .addAllKeys(settled(FieldPath.of("keys"), request.getKeysList()))
         .setTtlMaxMs(request.getTtlMaxMs() == 0 ? TTL_MILLIS_DEFAULT : request.getTtlMaxMs())
         .setLimits(LIMITS_DEFAULT.toBuilder().mergeFrom(request.getLimits()))
@@ -66,7 +69,7 @@ final class IssuerValidator {
   }
 
   /** The request as the catalog takes it: with its keys in one form. */
-  static AlterIssuerRequest settled(AlterIssuerRequest request) {
+  static AlterIssuer settled(AlterIssuerRequest request) {
     validateName(FieldPath.of("name"), request.getName());
     validate(request.getTtlMaxMs(), request.getPolicy(), request.getLimits());
     FieldPath removed = FieldPath.of("remove_key_ids");
@@ -75,10 +78,14 @@ final class IssuerValidator {
     for (int i = 0; i < request.getRemoveKeyIdsCount(); i++) {
       validateKeyId(removed.index(i), request.getRemoveKeyIds(i));
     }
-    return request.toBuilder()
-        .clearAddKeys()
-        .addAllAddKeys(settled(FieldPath.of("add_keys"), request.getAddKeysList()))
-        .build();
+    AlterIssuer.Builder alter =
+        AlterIssuer.newBuilder()
+            .setName(request.getName())
+            .addAllRemoveKeyIds(request.getRemoveKeyIdsList())
+            .addAllAddKeys(settled(FieldPath.of("add_keys"), request.getAddKeysList()))
+            .setTtlMaxMs(request.getTtlMaxMs())
+            .setLimits(request.getLimits());
+    return (request.hasPolicy() ? alter.setPolicy(request.getPolicy()) : alter).build();
   }
 
   static void validate(RevokeUserRequest request) {

@@ -32,11 +32,15 @@ import org.jspecify.annotations.Nullable;
 final class SightedPages {
   private static final Projection IDS = Projection.newBuilder().setIdsOnly(true).build();
 
+  /** So many reads count as a call: one about a thousand timelines may need one for each. */
+  private static final int READS_PER_CALL = 10;
+
   private final TimelineReads reads;
   private final StoreDescriptor store;
   private final long firstId;
   private final CallContext context;
   private ReadOptions options;
+  private int readCount;
 
   SightedPages(
       TimelineReads reads, StoreDescriptor store, ReadOptions options, CallContext context) {
@@ -175,6 +179,9 @@ final class SightedPages {
 
   private ScanResponse read(ScanRequest.Builder ask) throws Exception {
     context.refuseIfOver();
+    if (++readCount % READS_PER_CALL == 0) {
+      UserGate.permit(context).chargeCall();
+    }
     Reply reply = reads.scan(ask.setStore(store.name()).setRead(options).build(), context);
     ScanResponse page = UserReplies.parse(reply, ScanResponse.getDefaultInstance(), context);
     options = following(page.getSessionToken());

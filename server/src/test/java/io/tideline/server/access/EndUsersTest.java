@@ -33,6 +33,7 @@ import io.tideline.proto.v1.ErrorDetail;
 import io.tideline.proto.v1.GetCursorsRequest;
 import io.tideline.proto.v1.GetMetaRequest;
 import io.tideline.proto.v1.GetRequest;
+import io.tideline.proto.v1.HeadResult;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.IdentifierType;
@@ -60,12 +61,14 @@ import io.tideline.proto.v1.TailRequest;
 import io.tideline.proto.v1.TailResponse;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.proto.v1.UserLimits;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.node.TestNode;
 import java.net.http.HttpRequest;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -518,6 +521,32 @@ final class EndUsersTest {
     assertThat(timelines(ana).scan(stale).hasCoverage()).isTrue();
     assertThat(access(ana).describeCaller(DescribeCallerRequest.getDefaultInstance()).getName())
         .isEqualTo("user:app/ana");
+  }
+
+  @Test
+  void s18CallThatTakesManyReadsCountsAsSeveral() {
+    TestIssuer slow = TestIssuer.create(node, "slow", CLOCK, member(TALKS));
+    var _ =
+        access(node.channel())
+            .alterIssuer(
+                slow.alter()
+                    .setLimits(UserLimits.newBuilder().setCallsPerSecond(1).setBurst(5))
+                    .build());
+    say("former", 2);
+    join(node, "ana", "former", 0, 1L);
+    Channel user = callers.bearer(node, slow.token("ana"));
+    HeadsRequest heads =
+        HeadsRequest.newBuilder()
+            .setStore(TALKS)
+            .addAllTimelines(Collections.nCopies(1_000, timeline("former")))
+            .build();
+
+    assertThat(timelines(user).heads(heads).getResultsList()).allMatch(HeadResult::hasHead);
+
+    assertThat(
+            assertRefused(ERROR_REASON_RATE_LIMITED, () -> timelines(user).heads(heads))
+                .getRetryAfterMs())
+        .isGreaterThan(60_000);
   }
 
   @Test

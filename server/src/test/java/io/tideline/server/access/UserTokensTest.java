@@ -37,9 +37,11 @@ import io.tideline.proto.v1.ListIssuersRequest;
 import io.tideline.proto.v1.ListIssuersResponse;
 import io.tideline.proto.v1.Policy;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TailResponse;
 import io.tideline.proto.v1.UserLimits;
 import io.tideline.server.node.TestNode;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Base64;
@@ -198,6 +200,35 @@ final class UserTokensTest {
     alter(app.alter().setPolicy(policy(own(INBOXES), own("more"))));
     assertThat(scan(narrow, "more")).isZero();
     assertRefused(ERROR_REASON_PERMISSION_DENIED, () -> scan(narrow, INBOXES));
+  }
+
+  @Test
+  void storeThatAuditsAllHasLinesOfUsers() {
+    node.createStore("watched", StoreOptions.newBuilder().setAuditAll(true).build());
+    alter(app.alter().setPolicy(policy(own(INBOXES), own("watched"))));
+
+    assertThat(read(app.token("c"))).isOne();
+    assertThat(scan(callers.bearer(node, app.token("c")), "watched")).isZero();
+
+    await()
+        .untilAsserted(
+            () -> {
+              StringBuilder lines = new StringBuilder();
+              try (Stream<Path> files =
+                  Files.list(directory.resolve("data").resolve(AuditLog.DIRECTORY))) {
+                for (Path file : files.toList()) {
+                  lines.append(Files.readString(file));
+                }
+              }
+              assertThat(
+                      lines
+                          .toString()
+                          .lines()
+                          .filter(line -> line.contains("user:app/c") && line.contains("\"OK\"")))
+                  .singleElement()
+                  .asString()
+                  .contains("[\"watched\"]", "[[\"c\"]]");
+            });
   }
 
   @Test

@@ -1,0 +1,172 @@
+package io.tideline.server.access;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_UNAUTHENTICATED;
+import static io.tideline.server.access.Callers.access;
+import static io.tideline.server.access.Callers.assertRefused;
+import static io.tideline.server.access.Callers.tail;
+import static io.tideline.server.access.Callers.timelines;
+import static io.tideline.server.access.TestIssuer.member;
+import static io.tideline.server.access.TestIssuer.own;
+import static io.tideline.server.node.TestNode.timeline;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertTimeout;
+
+import io.grpc.Channel;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
+import io.tideline.lsm.testing.Seeds;
+import io.tideline.proto.v1.CommitCursorsRequest;
+import io.tideline.proto.v1.Cursor;
+import io.tideline.proto.v1.CursorServiceGrpc;
+import io.tideline.proto.v1.DescribeStoreRequest;
+import io.tideline.proto.v1.HeadsRequest;
+import io.tideline.proto.v1.RevokeUserResponse;
+import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.StoreOptions;
+import io.tideline.proto.v1.TailResponse;
+import io.tideline.server.node.TestCluster;
+import io.tideline.server.node.TestNode;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** End users on three nodes. Each partition has one copy, so most reads are passed on. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+final class UserClusterTest {
+  private static final String INBOXES = "inboxes";
+  private static final StoreOptions ONE_COPY = StoreOptions.newBuilder().setReplicas(1).build();
+
+  @TempDir private static Path directory;
+  private static Callers callers;
+  private static TestCluster cluster;
+  private static TestIssuer app;
+
+  @BeforeAll
+  static void start() throws Exception {
+    callers = new Callers(directory);
+    cluster = TestCluster.startSecure(directory, 3, callers.certificates());
+    TestNode node = cluster.node(0);
+    node.createStore(INBOXES, ONE_COPY, "bound", "next-bound");
+    TestIssuer.createPairs(node, TestIssuer.MEMBERSHIPS, ONE_COPY);
+    app =
+        TestIssuer.create(
+            node, "app", InstantSource.system(), own(INBOXES), member("dense"), member("manual"));
+  }
+
+  @AfterAll
+  static void stop() {
+    callers.close();
+    cluster.close();
+  }
+
+  private static List<Channel> everywhere(String user) {
+    String token = app.token(user);
+    return cluster.nodes().stream().map(node -> callers.bearer(node, token)).toList();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"dense, SEQUENCE_MODE_DENSE", "manual, SEQUENCE_MODE_MANUAL"})
+  void everyReadOfAUserIsTheAdministratorsCutToHisRanges(String store, SequenceMode mode) {
+    long seed = Seeds.seedOr(18);
+    cluster
+        .node(0)
+        .createStore(
+            store, ONE_COPY.toBuilder().setSequenceMode(mode).build(), store + "3", store + "6");
+    UserModel model = new UserModel(cluster.node(0), store, mode, new SplittableRandom(seed));
+    List<Channel> users = everywhere(UserModel.USER);
+
+    for (int round = 0;
+        round < Integer.getInteger("rounds", Seeds.isFullScale() ? 1_000 : 20);
+        round++) {
+      try {
+        model.check(users.get(round % users.size()));
+      } catch (AssertionError | RuntimeException e) {
+        throw new AssertionError(Seeds.describe(seed) + ", round " + round + ": " + e, e);
+      }
+    }
+  }
+
+  @Test
+  void s9RevokedUserIsRefusedOnAllNodesWhenThatIsAnsweredAndHisTailsEnd() {
+    List<Channel> lost = everywhere("c");
+    List<Iterator<TailResponse>> tails = lost.stream().map(to -> tail(to, INBOXES, "c")).toList();
+
+    RevokeUserResponse revoked = access(cluster.node(1).channel()).revokeUser(app.revoking("c"));
+
+    assertThat(revoked.getSilentNodeIdsList()).isEmpty();
+    lost.forEach(
+        to -> assertRefused(ERROR_REASON_UNAUTHENTICATED, () -> Callers.scan(to, INBOXES)));
+    // Well before the 10 s after which every tail is looked at.
+    assertTimeout(
+        Duration.ofSeconds(3),
+        () -> tails.forEach(tail -> assertRefused(ERROR_REASON_UNAUTHENTICATED, tail::next)));
+    var _ = tail(everywhere("d").getFirst(), INBOXES, "d");
+    String later = app.sign(app.header(), app.claims("c", 2, 60, ""));
+    assertThat(Callers.scan(callers.bearer(cluster.node(2), later), INBOXES)).isZero();
+  }
+
+  @Test
+  void cursorThatIsPassedOnTellsHimNoRoute() {
+    CommitCursorsRequest commit =
+        CommitCursorsRequest.newBuilder()
+            .setStore(INBOXES)
+            .addCursors(Cursor.newBuilder().setTimeline(timeline("e")).setReader("e"))
+            .build();
+    cluster.node(0).append(INBOXES, "e", "hello");
+
+    assertThat(cluster.nodes())
+        .anyMatch(node -> trailers(node.channel(), commit).contains("tideline-route-bin"));
+    assertThat(everywhere("e")).allMatch(user -> trailers(user, commit).isEmpty());
+  }
+
+  private static Set<String> trailers(Channel channel, CommitCursorsRequest commit) {
+    AtomicReference<Metadata> trailers = new AtomicReference<>();
+    var _ =
+        CursorServiceGrpc.newBlockingStub(channel)
+            .withInterceptors(
+                MetadataUtils.newCaptureMetadataInterceptor(new AtomicReference<>(), trailers))
+            .commitCursors(commit);
+    return trailers.get().keys().stream()
+        .filter(key -> key.startsWith("tideline"))
+        .collect(Collectors.toSet());
+  }
+
+  @Test
+  @Order(Order.DEFAULT + 1)
+  void errorsTellHimNothingOfPartitions() {
+    HeadsRequest heads =
+        HeadsRequest.newBuilder().setStore(INBOXES).addTimelines(timeline("f")).build();
+    String holder =
+        cluster
+            .node(0)
+            .stores()
+            .describeStore(DescribeStoreRequest.newBuilder().setName(INBOXES).build())
+            .getPartitions(1)
+            .getReplicas(0)
+            .getNodeId();
+    int stopped = Integer.parseInt(holder.substring(1)) - 1;
+    TestNode node = cluster.node((stopped + 1) % 3);
+    cluster.stop(stopped);
+
+    assertThatThrownBy(() -> timelines(node.channel()).heads(heads)).hasMessageContaining(holder);
+    assertThatThrownBy(() -> timelines(callers.bearer(node, app.token("f"))).heads(heads))
+        .hasMessageStartingWith("UNAVAILABLE")
+        .hasMessageNotContainingAny(holder, "partition");
+  }
+}

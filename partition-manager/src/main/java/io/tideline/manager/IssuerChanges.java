@@ -110,8 +110,14 @@ final class IssuerChanges {
     String name = image.issuer().getName();
     IssuerRecord.Builder stored = image.stored().toBuilder().setForgottenTimeMs(forgottenMillis);
     stored.getIssuerBuilder().setRevokedUsers(kept);
+    // The issuer's clock may be ahead by so much.
+    long throughMillis = timeMillis + IssuerImage.SKEW_MILLIS;
     RevocationRecord revoked =
-        RevocationRecord.newBuilder().setIssuer(name).setUser(user).setTimeMs(timeMillis).build();
+        RevocationRecord.newBuilder()
+            .setIssuer(name)
+            .setUser(user)
+            .setTimeMs(throughMillis)
+            .build();
     edit.changeIssuer(new IssuerDelta(name, stored.build(), List.of(revoked), forgotten));
     return outcome().setRevoked(revoked);
   }

@@ -111,17 +111,17 @@ final class AccessChangesTest {
     apply("create_issuer { name: 'app' ttl_max_ms: 60000 }");
     String revoke = "revoke_user { issuer: 'app' user: '%s' }";
     apply(revoke.formatted("ana"), 10_000);
-    apply(revoke.formatted("bob"), 100_000);
+    apply(revoke.formatted("bob"), 130_000);
     assertThat(issuer().issuer().getRevokedUsers()).isEqualTo(2);
-    assertThat(issuer().isRevoked("cy", 10_000)).isFalse();
+    assertThat(issuer().isRevoked("cy", 40_000)).isFalse();
 
-    apply(revoke.formatted("bob"), 100_001);
+    apply(revoke.formatted("bob"), 130_001);
     apply("alter_issuer { name: 'app' ttl_max_ms: 9000000 }");
 
     assertThat(issuer().revocations()).containsOnlyKeys("bob");
-    assertThat(issuer().isRevoked("ana", 10_000)).isTrue();
-    assertThat(issuer().isRevoked("ana", 10_001)).isFalse();
-    assertThat(issuer().isRevoked("bob", 100_001)).isTrue();
+    assertThat(issuer().isRevoked("ana", 40_000)).isTrue();
+    assertThat(issuer().isRevoked("ana", 40_001)).isFalse();
+    assertThat(issuer().isRevoked("bob", 160_001)).isTrue();
   }
 
   @Test

@@ -156,9 +156,10 @@ record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
     return null;
   }
 
-  /** The last id as he is told it. */
+  /** The last id as he is told it: the real one if it is his, else the bound of a range. */
   long last(long lastSequenceId) {
-    return Math.min(lastSequenceId, top());
+    Range range = atOrAfter(lastSequenceId);
+    return range == null ? top() : Math.max(lastSequenceId, range.after());
   }
 
   /** His first id at or after one; the id after his {@link #last} if there is none so far. */

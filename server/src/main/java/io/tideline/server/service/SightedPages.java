@@ -30,10 +30,7 @@ import org.jspecify.annotations.Nullable;
  * session.
  */
 final class SightedPages {
-  private static final Projection IDS = Projection.newBuilder().setIdsOnly(true).build();
-
-  /** So many reads count as a call: one about a thousand timelines may need one for each. */
-  private static final int READS_PER_CALL = 10;
+  static final Projection IDS = Projection.newBuilder().setIdsOnly(true).build();
 
   private final TimelineReads reads;
   private final StoreDescriptor store;
@@ -57,7 +54,7 @@ final class SightedPages {
     return new SightedPages(reads, store, following(token), context);
   }
 
-  private static ReadOptions following(ByteString token) {
+  static ReadOptions following(ByteString token) {
     return ReadOptions.newBuilder()
         .setConsistency(ReadConsistency.READ_CONSISTENCY_SESSION)
         .setSessionToken(token)
@@ -179,9 +176,7 @@ final class SightedPages {
 
   private ScanResponse read(ScanRequest.Builder ask) throws Exception {
     context.refuseIfOver();
-    if (++readCount % READS_PER_CALL == 0) {
-      UserGate.permit(context).chargeCall();
-    }
+    UserGate.chargeRead(++readCount, context);
     Reply reply = reads.scan(ask.setStore(store.name()).setRead(options).build(), context);
     ScanResponse page = UserReplies.parse(reply, ScanResponse.getDefaultInstance(), context);
     options = following(page.getSessionToken());

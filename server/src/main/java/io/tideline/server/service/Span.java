@@ -38,7 +38,8 @@ record Span(long from, boolean isFromGiven, long to) {
   Coverage backward(Coverage read, Sight sight) {
     Coverage.Builder cut = sight.cut(read);
     if (read.getHasMore()) {
-      return covering(cut, false, true, read.getNextSequenceId());
+      return covering(
+          cut, passesHidden(sight, read.getNextSequenceId(), cut), true, read.getNextSequenceId());
     }
     long first = cut.getFirstRetainedSequenceId();
     long bottom = Math.min(isFromGiven ? from : first, to) - 1;
@@ -48,11 +49,17 @@ record Span(long from, boolean isFromGiven, long to) {
     Sight.Range range = sight.before(to);
     Sight.Range earlier = range == null ? null : sight.before(range.start());
     if (earlier != null && earlier.through() >= Math.max(from, first)) {
-      return covering(cut, isFromGiven && isTrimmed(read), true, earlier.through());
+      return covering(cut, passesHidden(sight, earlier.through(), cut), true, earlier.through());
     }
-    boolean hasHidden = range == null || from < range.start() || from > range.through();
-    boolean isMissed = isFromGiven || to <= first;
-    return covering(cut, isMissed && (hasHidden || isTrimmed(read)), false, bottom);
+    boolean beganBelow = to <= first && (range == null || from < range.start());
+    boolean isGone = (isFromGiven || to <= first) && isTrimmed(read);
+    return covering(cut, beganBelow || isGone || passesHidden(sight, bottom, cut), false, bottom);
+  }
+
+  /** Whether he misses some of the ids that a backward read has covered, down to {@code next}. */
+  private boolean passesHidden(Sight sight, long next, Coverage.Builder cut) {
+    long highest = Math.min(to - 1, cut.getLastSequenceId());
+    return isFromGiven && sight.count(next, highest) < Saturated.minus(highest, next);
   }
 
   private static boolean isTrimmed(Coverage read) {

@@ -65,6 +65,11 @@ final class TailStream implements TimelineWatchers.Watcher {
   /** Reads as {@link SyncReads#readOn}. */
   interface Source {
     Reply readOn(SyncRequest request, long storeId, CallContext context) throws Exception;
+
+    /** After how long without news the tail is read all the same. */
+    default long checkMillis() {
+      return CHECK_MILLIS;
+    }
   }
 
   /**
@@ -470,7 +475,7 @@ final class TailStream implements TimelineWatchers.Watcher {
       }
       sentSinceTick = false;
       uncheckedMillis += heartbeatMillis;
-      check = uncheckedMillis >= CHECK_MILLIS;
+      check = uncheckedMillis >= node.source().checkMillis();
       if (check) {
         uncheckedMillis = 0;
       }

@@ -132,7 +132,7 @@ public final class Tails {
       UserSyncs users, TailRequest request, CallContext context, Outbound out) throws Exception {
     validator.validate(request);
     users.require(request, context);
-    return open(request, users::readOn, context, out);
+    return open(request, users.newSource(), context, out);
   }
 
   private CallRunner.OpenStream open(

@@ -32,10 +32,12 @@ final class UserCursors {
 
   private final UserGate gate;
   private final CursorCalls cursors;
+  private final UserDevices devices;
 
   UserCursors(UserGate gate, CursorCalls cursors) {
     this.gate = gate;
     this.cursors = cursors;
+    this.devices = new UserDevices(cursors);
   }
 
   private static boolean isHis(String reader, CallContext context) {
@@ -82,7 +84,7 @@ final class UserCursors {
         within.getCursorsBuilder(place).setSequenceId(Sight.OPEN);
       }
     }
-    Reply reply = cursors.commit(within.build(), context);
+    Reply reply = devices.commit(within.build(), context);
     // Not by UserReplies: no want of memory may hide what was written.
     CommitCursorsResponse.Builder told =
         CommitCursorsResponse.newBuilder().mergeFrom(reply.bytes(), 0, reply.size());
@@ -153,7 +155,7 @@ final class UserCursors {
         .setUnread(
             unread.toBuilder()
                 .setCount(sight.count(Saturated.minus(last, unread.getCount()), last))
-                .setLastSequenceId(sight.last(last)))
+                .setLastSequenceId(last == 0 ? 0 : sight.last(last)))
         .build();
   }
 

@@ -40,6 +40,9 @@ import org.jspecify.annotations.Nullable;
 final class UserGate {
   private static final long RETRY_AFTER_MILLIS = 100;
 
+  /** So many reads count as a call: one about a thousand timelines may need one for each. */
+  private static final int READS_PER_CALL = 10;
+
   /** Reads with the sights of the timelines, in their order. */
   interface Read {
     Reply with(List<Sight> sights) throws Exception;
@@ -65,6 +68,13 @@ final class UserGate {
   /** Of a call by an end user. */
   static UserPermit permit(CallContext context) {
     return (UserPermit) context.permit();
+  }
+
+  /** Counts a read beside those that the call is for; {@code count} includes it. */
+  static void chargeRead(int count, CallContext context) {
+    if (count % READS_PER_CALL == 0) {
+      permit(context).chargeCall();
+    }
   }
 
   StoreDescriptor store(String name, CallContext context) {

@@ -25,6 +25,7 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineHead;
 import io.tideline.server.service.Marshallers.Reply;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -195,11 +196,19 @@ final class UserReads {
 
   private Reply latest(LatestRequest request, List<Sight> sights, CallContext context)
       throws Exception {
-    Reply reply = many.latest(request, context);
+    // First without content: the size of hidden entries must not decide what else fits the reply.
+    boolean areWhole = Sight.areWhole(sights);
+    Reply reply =
+        many.latest(
+            areWhole ? request : request.toBuilder().setProjection(SightedPages.IDS).build(),
+            context);
     if (UserReplies.needsNoCut(sights, reply, LatestResult.ERROR_FIELD_NUMBER)) {
       return reply;
     }
     LatestResponse whole = UserReplies.parse(reply, LatestResponse.getDefaultInstance(), context);
+    if (!areWhole) {
+      whole = withContent(request, whole, sights, context);
+    }
     SightedPages pages = pagesAfter(request.getStore(), whole.getSessionToken(), context);
     LatestResponse.Builder cut = LatestResponse.newBuilder();
     long bytesLeft = ManyTimelineReads.roomForEntries(sights.size());
@@ -215,6 +224,35 @@ final class UserReads {
           place > 0 && bytesLeft < 0 && result.hasEntry() ? leftOut(result.getCoverage()) : result);
     }
     return Reply.of(cut.setSessionToken(pages.token()).build(), context);
+  }
+
+  /** Has the newest entries that are his and can only be followed by his, and no others. */
+  private LatestResponse withContent(
+      LatestRequest request, LatestResponse ids, List<Sight> sights, CallContext context)
+      throws Exception {
+    LatestResponse.Builder all = ids.toBuilder();
+    LatestRequest.Builder ask =
+        request.toBuilder().clearTimelines().setRead(SightedPages.following(ids.getSessionToken()));
+    List<Integer> places = new ArrayList<>();
+    for (int place = 0; place < sights.size(); place++) {
+      Sight sight = sights.get(place);
+      LatestResult result = ids.getResults(place);
+      if (result.hasEntry() && sight.top() == Sight.OPEN && sight.shows(result.getEntry())) {
+        places.add(place);
+        ask.addTimelines(request.getTimelines(place));
+      }
+      all.getResultsBuilder(place).clearEntry();
+    }
+    if (!places.isEmpty()) {
+      LatestResponse his =
+          UserReplies.parse(
+              many.latest(ask.build(), context), LatestResponse.getDefaultInstance(), context);
+      for (int i = 0; i < places.size(); i++) {
+        all.setResults(places.get(i), his.getResults(i));
+      }
+      all.setSessionToken(his.getSessionToken());
+    }
+    return all.build();
   }
 
   /**

@@ -18,6 +18,7 @@ import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.service.Marshallers.Reply;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,12 +45,35 @@ final class UserSyncs {
 
   Reply sync(SyncRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    return read(request, context, syncs::sync);
+    return read(request, context, syncs::sync, _ -> {});
   }
 
-  /** As {@link SyncReads#readOn}. */
-  Reply readOn(SyncRequest request, long storeId, CallContext context) throws Exception {
-    return read(request, context, (narrowed, _) -> syncs.readOn(narrowed, storeId, context));
+  /** What one tail reads from. */
+  TailStream.Source newSource() {
+    return new TailStream.Source() {
+      /** A membership that has ended may be widened again, of which no news tells. */
+      private volatile boolean hasMetEnded;
+
+      @Override
+      public Reply readOn(SyncRequest request, long storeId, CallContext context) throws Exception {
+        return read(
+            request,
+            context,
+            (narrowed, _) -> syncs.readOn(narrowed, storeId, context),
+            this::note);
+      }
+
+      private void note(List<Sight> sights) {
+        if (!sights.stream().allMatch(Sight::isMember)) {
+          hasMetEnded = true;
+        }
+      }
+
+      @Override
+      public long checkMillis() {
+        return hasMetEnded ? Memberships.BELIEVED_MILLIS : TailStream.Source.super.checkMillis();
+      }
+    };
   }
 
   /** Refuses a valid tail unless all its timelines are the user's. */
@@ -74,13 +98,17 @@ final class UserSyncs {
   }
 
   private Reply read(
-      SyncRequest request, CallContext context, CallRunner.Handler<SyncRequest> whole)
+      SyncRequest request,
+      CallContext context,
+      CallRunner.Handler<SyncRequest> whole,
+      Consumer<List<Sight>> seen)
       throws Exception {
     return through(
         request.getStore(),
         request.getPositionsList(),
         context,
         sights -> {
+          seen.accept(sights);
           Reply reply = whole.handle(narrowed(request, sights, context), context);
           return UserReplies.needsNoCut(sights, reply, SyncResult.ERROR_FIELD_NUMBER)
               ? reply

@@ -3,6 +3,8 @@ package io.tideline.server.access;
 import static io.tideline.proto.v1.CoverageStatus.COVERAGE_STATUS_TRIMMED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_TOKEN;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PERMISSION_DENIED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_QUOTA_EXCEEDED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_RATE_LIMITED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STALE_EPOCH;
 import static io.tideline.server.access.Callers.access;
 import static io.tideline.server.access.Callers.assertRefused;
@@ -14,6 +16,7 @@ import static io.tideline.server.access.TestIssuer.own;
 import static io.tideline.server.access.TestIssuer.pair;
 import static io.tideline.server.node.TestNode.timeline;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.util.JsonFormat;
@@ -75,8 +78,10 @@ import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -547,6 +552,75 @@ final class EndUsersTest {
             assertRefused(ERROR_REASON_RATE_LIMITED, () -> timelines(user).heads(heads))
                 .getRetryAfterMs())
         .isGreaterThan(60_000);
+  }
+
+  @Test
+  void sheHasFewDevicesAlsoIfTheyComeAtOnce() {
+    say("devices", 1);
+    join(node, "ana", "devices", 0, null);
+    IntFunction<CommitCursorsRequest> commit =
+        device -> {
+          CommitCursorsRequest.Builder request = moving(TALKS, "ana/" + device, 1).toBuilder();
+          request.getCursorsBuilder(0).setTimeline(timeline("devices"));
+          return request.build();
+        };
+    var hers = CursorServiceGrpc.newBlockingStub(ana);
+    var _ = hers.commitCursors(commit.apply(0));
+
+    var calls =
+        IntStream.range(1, 50)
+            .mapToObj(i -> CursorServiceGrpc.newFutureStub(ana).commitCursors(commit.apply(i)))
+            .toList();
+    await().until(() -> calls.stream().allMatch(Future::isDone));
+
+    assertThat(
+            hers.listCursors(
+                    ListCursorsRequest.newBuilder()
+                        .setStore(TALKS)
+                        .setTimeline(timeline("devices"))
+                        .build())
+                .getCursorsCount())
+        .isEqualTo(32);
+    assertRefused(ERROR_REASON_QUOTA_EXCEEDED, () -> hers.commitCursors(commit.apply(99)));
+    assertThat(hers.commitCursors(commit.apply(0)).getResults(0).hasCursor()).isTrue();
+  }
+
+  @Test
+  void sizeOfHiddenEntriesDoesNotShowInLatest() {
+    say("large", 1);
+    node.append(TALKS, "large", "x".repeat(500_000));
+    say("small", 1);
+    join(node, "ana", "large", 0, 1L);
+    join(node, "ana", "small", 0, null);
+    LatestRequest.Builder latest =
+        LatestRequest.newBuilder()
+            .setStore(TALKS)
+            .addAllTimelines(Collections.nCopies(10, timeline("large")));
+
+    assertThat(
+            timelines(ana).latest(latest.addTimelines(timeline("small")).build()).getResultsList())
+        .allMatch(result -> result.getEntry().getMessage().equals(TestNode.message("words")));
+  }
+
+  @Test
+  void lastIdBeforeHerRangeIsNotTold() {
+    say("quiet", 2);
+    join(node, "ana", "quiet", 50, null);
+
+    assertThat(scan(ana, TALKS, "quiet").getCoverage().getLastSequenceId()).isEqualTo(50);
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void tailFindsOutWithoutNewsThatHerMembershipWasWidened() {
+    say("widened", 2);
+    join(node, "ana", "widened", 0, 1L);
+    Iterator<TailResponse> tail = timelines(ana).tail(tailing("widened"));
+    assertThat(ids(nextEntries(tail).getEntriesList())).containsExactly(1L);
+
+    join(node, "ana", "widened", 0, null);
+
+    assertThat(ids(nextEntries(tail).getEntriesList())).containsExactly(2L);
   }
 
   @Test

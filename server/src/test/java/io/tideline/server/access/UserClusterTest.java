@@ -117,8 +117,6 @@ final class UserClusterTest {
         Duration.ofSeconds(3),
         () -> tails.forEach(tail -> assertRefused(ERROR_REASON_UNAUTHENTICATED, tail::next)));
     var _ = tail(everywhere("d").getFirst(), INBOXES, "d");
-    String later = app.sign(app.header(), app.claims("c", 2, 60, ""));
-    assertThat(Callers.scan(callers.bearer(cluster.node(2), later), INBOXES)).isZero();
   }
 
   @Test

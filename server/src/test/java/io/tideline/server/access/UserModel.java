@@ -67,7 +67,12 @@ final class UserModel {
    * @param visible by the administrator's scan
    */
   private record Talk(
-      String name, List<Long> bounds, List<Entry> visible, long last, boolean hasTwin) {
+      String name,
+      List<Long> bounds,
+      List<Entry> visible,
+      long last,
+      boolean hasTwin,
+      boolean hasChanges) {
     TimelineId id() {
       return timeline(name);
     }
@@ -114,8 +119,9 @@ final class UserModel {
     }
     long through = bounds.getLast();
     boolean hasTwin = ranges == 1 && bounds.getFirst() > 0;
+    boolean hasChanges = !hasTwin && !isManual && random.nextBoolean();
     for (long id = 1; id <= IDS; id++) {
-      if (!hasTwin && !isManual && id > 2 && random.nextInt(3) == 0) {
+      if (hasChanges && id > 2 && random.nextInt(3) == 0) {
         announce(name, id);
       } else {
         write(name, id);
@@ -142,7 +148,7 @@ final class UserModel {
                 entry ->
                     entry.getTargetSequenceId() == 0 || has(bounds, entry.getTargetSequenceId()))
             .toList();
-    return new Talk(name, bounds, visible, Math.min(IDS, through), hasTwin);
+    return new Talk(name, bounds, visible, Math.min(IDS, through), hasTwin, hasChanges);
   }
 
   private void write(String name, long id) {
@@ -258,6 +264,17 @@ final class UserModel {
             .as("%s %s", talk.bounds(), ask)
             .isEqualTo(twin.getCoverage());
       }
+      if (ask.hasFromSequenceId()) {
+        assertToldOfHidden(talk, ask.build(), page.getCoverage());
+      }
+      if (ask.hasFromTimeMs() && !talk.hasChanges()) {
+        // Times between his entries, where hidden ones lie, are all the same to him.
+        long his =
+            talk.where(entry -> entry.getAppendTimeMs() >= since).getFirst().getAppendTimeMs();
+        assertThat(page.getCoverage())
+            .as(what)
+            .isEqualTo(timelines(user).scan(ask.clone().setFromTimeMs(his).build()).getCoverage());
+      }
       if (!page.getCoverage().getHasMore()) {
         break;
       }
@@ -277,6 +294,19 @@ final class UserModel {
                         && entry.getAppendTimeMs() >= since
                         && (!isFiltered
                             || odd.equals(entry.getMessage().getFieldsMap().get("text")))));
+  }
+
+  private static void assertToldOfHidden(Talk talk, ScanRequest ask, Coverage coverage) {
+    long end = Math.min(ask.hasToSequenceId() ? ask.getToSequenceId() : OPEN, talk.last() + 1);
+    LongStream covered =
+        ask.getDirection() == SCAN_DIRECTION_BACKWARD
+            ? LongStream.range(coverage.getNextSequenceId() + 1, end)
+            : LongStream.range(ask.getFromSequenceId(), coverage.getNextSequenceId());
+    if (!covered.allMatch(talk::has)) {
+      assertThat(coverage.getStatus())
+          .as("%s %s", talk.bounds(), ask)
+          .isEqualTo(COVERAGE_STATUS_TRIMMED);
+    }
   }
 
   private static void assertWithin(Talk talk, Coverage coverage) {

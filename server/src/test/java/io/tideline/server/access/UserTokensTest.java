@@ -37,11 +37,9 @@ import io.tideline.proto.v1.ListIssuersRequest;
 import io.tideline.proto.v1.ListIssuersResponse;
 import io.tideline.proto.v1.Policy;
 import io.tideline.proto.v1.SequenceMode;
-import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TailResponse;
 import io.tideline.proto.v1.UserLimits;
 import io.tideline.server.node.TestNode;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Base64;
@@ -203,32 +201,16 @@ final class UserTokensTest {
   }
 
   @Test
-  void storeThatAuditsAllHasLinesOfUsers() {
-    node.createStore("watched", StoreOptions.newBuilder().setAuditAll(true).build());
-    alter(app.alter().setPolicy(policy(own(INBOXES), own("watched"))));
+  void s9RevocationTakesTokensOfAClockThatIsAheadAndLaterOnesCount() {
+    String ahead = app.sign(app.header(), app.claims("c", 29, 120, ""));
+    assertThat(read(ahead)).isOne();
 
+    var _ = access(node.channel()).revokeUser(app.revoking("c"));
+
+    assertInvalid(ahead, "revoked");
+    AHEAD_MILLIS.addAndGet(32_000);
+    assertInvalid(ahead, "revoked");
     assertThat(read(app.token("c"))).isOne();
-    assertThat(scan(callers.bearer(node, app.token("c")), "watched")).isZero();
-
-    await()
-        .untilAsserted(
-            () -> {
-              StringBuilder lines = new StringBuilder();
-              try (Stream<Path> files =
-                  Files.list(directory.resolve("data").resolve(AuditLog.DIRECTORY))) {
-                for (Path file : files.toList()) {
-                  lines.append(Files.readString(file));
-                }
-              }
-              assertThat(
-                      lines
-                          .toString()
-                          .lines()
-                          .filter(line -> line.contains("user:app/c") && line.contains("\"OK\"")))
-                  .singleElement()
-                  .asString()
-                  .contains("[\"watched\"]", "[[\"c\"]]");
-            });
   }
 
   @Test

@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * An end user's tokens were revoked.
  *
- * @param time those that were signed until then are refused; one of the next second counts
+ * @param time those signed until then are refused: 30 s from now, as clocks may differ
  * @param silentNodeIds as in {@link AccountChange}
  */
 public record UserRevocation(Instant time, List<String> silentNodeIds) {

@@ -261,7 +261,7 @@ public final class AccessClient {
   }
 
   /**
-   * Refuses all tokens of an end user that were signed until now, and ends their tails. To keep him
+   * Refuses all tokens of an end user signed until 30 s from now, and ends their tails. To keep him
    * out, also sign no more. Errors: ISSUER_NOT_FOUND, QUOTA_EXCEEDED beyond 10,000 users within the
    * issuer's longest time of a token.
    */

@@ -197,7 +197,7 @@ public final class TokenCommands {
       description = "Make a token worthless, or all of an end user. Tails that have them end.",
       footer = {
         "",
-        "Of an end user, those that were signed until now. To keep him out, also sign no more.",
+        "Of an end user, those signed until 30 s from now. To keep him out, also sign no more.",
         "",
         "Examples:",
         "  tideline token revoke 3f9a0c71be42",

@@ -241,6 +241,8 @@
             <configuration>
               <!-- The long classes first, so that none runs alone at the end. -->
               <runOrder>reversealphabetical</runOrder>
+              <!-- The slow ones mostly wait for timers. -->
+              <forkCount>5</forkCount>
             </configuration>
           </plugin>
         </plugins>

@@ -100,8 +100,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- Pure computation without ports or other processes: two at a time. -->
-          <forkCount>2</forkCount>
+          <!-- Computation for two processors, and a third fork for those who wait. -->
+          <forkCount>3</forkCount>
           <systemPropertyVariables>
             <jazzer.hooks>${jazzer.hooks}</jazzer.hooks>
             <jazzer.instrument>io.tideline.lsm.**</jazzer.instrument>

@@ -94,6 +94,15 @@ public final class IssuerSettings {
       return this;
     }
 
+    /**
+     * Of requests and replies, of each user on each node; 1 KiB to 1 TiB, 1 MiB by default. A
+     * larger call is served, and the next one waits for longer.
+     */
+    public Builder bytesPerSecond(long bytes) {
+      wire.getLimitsBuilder().setBytesPerSecond(bytes);
+      return this;
+    }
+
     /** What was set so far. */
     public IssuerSettings build() {
       return new IssuerSettings(wire.build());

@@ -56,7 +56,8 @@ final class WireIssuers {
         new Issuer.UserLimits(
             issuer.getLimits().getCallsPerSecond(),
             issuer.getLimits().getBurst(),
-            issuer.getLimits().getTails()),
+            issuer.getLimits().getTails(),
+            issuer.getLimits().getBytesPerSecond()),
         issuer.getRevokedUsers(),
         Instant.ofEpochMilli(issuer.getCreateTimeMs()));
   }

@@ -178,7 +178,7 @@ class AccessCommandsTest {
     admin(ExitCode.CANNOT_CREATE, create + "--dir " + directory);
     admin(ExitCode.USAGE, create + "--key-id ../x --dir " + directory);
     admin(ExitCode.OK, create + "--public-key " + half);
-    admin(ExitCode.OK, "issuer limit news --tails 9 --ttl-max 1h");
+    admin(ExitCode.OK, "issuer limit news --tails 9 --bytes 2MiB --ttl-max 1h");
 
     assertThat(secret).hasContent(pair.privatePem());
     assertThat(admin(ExitCode.OK, "issuer show news"))
@@ -187,7 +187,8 @@ class AccessCommandsTest {
                 + " feeds:own");
     assertThat(admin(ExitCode.OK, "issuer list"))
         .containsPattern("news +news.1 +1 h 00 min +7 +100 +9 ");
-    assertThat(admin(ExitCode.OK, "issuer show news -o json")).contains("\"ttl_max_ms\":3600000");
+    assertThat(admin(ExitCode.OK, "issuer show news -o json"))
+        .contains("\"ttl_max_ms\":3600000", "\"bytes_per_second\":2097152");
     assertThat(admin(ExitCode.USAGE, "issuer policy news feeds:all")).contains("STORE:own");
     admin(ExitCode.USAGE, "issuer policy news");
     assertThat(admin(ExitCode.OK, "issuer policy news --nothing")).contains("read nothing");

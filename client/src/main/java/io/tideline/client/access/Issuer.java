@@ -48,6 +48,7 @@ public record Issuer(
    * @param callsPerSecond in the long run
    * @param burst calls that may come at once
    * @param tails open at the same time
+   * @param bytesPerSecond of requests and replies
    */
-  public record UserLimits(int callsPerSecond, int burst, int tails) {}
+  public record UserLimits(int callsPerSecond, int burst, int tails, long bytesPerSecond) {}
 }

@@ -59,6 +59,7 @@ final class AuditLine {
   private final Set<String> stores = new LinkedHashSet<>();
   private final List<List<String>> timelines = new ArrayList<>();
   private int timelinesChars;
+  private int timelinesCharsMax = TIMELINES_CHARS_MAX;
   private long moreTimelines;
   private long count;
 
@@ -98,6 +99,13 @@ final class AuditLine {
     return this;
   }
 
+  /** As {@link #withTimelinesOf}, with less room; how many characters they have taken. */
+  synchronized int addTimelinesOf(Message request, int charsMax) {
+    timelinesCharsMax = charsMax;
+    collect(request);
+    return timelinesChars;
+  }
+
   private void collect(Object value) {
     switch (value) {
       case TimelineId timeline -> add(timeline.getFieldsList());
@@ -114,7 +122,7 @@ final class AuditLine {
       List<String> timeline =
           identifier.stream().limit(IdentifierCodec.FIELDS_MAX).map(AuditLine::text).toList();
       int chars = writtenChars(timeline);
-      if (timelinesChars + chars <= TIMELINES_CHARS_MAX) {
+      if (timelinesChars + chars <= timelinesCharsMax) {
         timelines.add(timeline);
         timelinesChars += chars;
         return;

@@ -57,6 +57,7 @@ public final class AuditLog implements AutoCloseable {
   /** Where lines wait. Who fills one keeps nobody with another right from his work. */
   enum Room {
     CONTENT(CONTENT_CHARS_MAX),
+    USERS(CONTENT_CHARS_MAX),
     MANAGE(OTHER_CHARS_MAX),
     OPERATE(OTHER_CHARS_MAX),
     SECURE(OTHER_CHARS_MAX),
@@ -115,7 +116,7 @@ public final class AuditLog implements AutoCloseable {
     Begun begun = new Begun(line, room, line.charsMax());
     synchronized (this) {
       boolean isFailing = failure != null;
-      if (isFull(room) || (isFailing && room == Room.CONTENT)) {
+      if (isFull(room) || (isFailing && (room == Room.CONTENT || room == Room.USERS))) {
         throw new AccessRefusal(
             ERROR_REASON_IN_FLIGHT_BYTES,
             "this node's audit log "

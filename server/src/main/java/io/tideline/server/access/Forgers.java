@@ -3,7 +3,6 @@ package io.tideline.server.access;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import java.util.function.LongSupplier;
-import javax.net.ssl.SSLSession;
 
 /**
  * Keeps wrong signatures from taking the processors: each costs as much as some twenty calls.
@@ -23,9 +22,6 @@ final class Forgers {
   /** More than can fail in the second that an address is remembered for. */
   private static final int ADDRESSES_MAX = 1_024;
 
-  /** Under which a TLS session is marked. */
-  private static final String HAS_FORGED = Forgers.class.getName();
-
   private final LongSupplier monotonicNanos;
   private final Allowance node;
   private final Cache<String, Allowance> addresses =
@@ -37,8 +33,8 @@ final class Forgers {
   }
 
   /** How long until a signature of this caller is checked, in milliseconds; 0 for now. */
-  long waitMillis(SSLSession session, String address) {
-    return session.getValue(HAS_FORGED) == null
+  long waitMillis(UserConnection connection, String address) {
+    return !connection.hasForged()
         ? 0
         : Math.max(
             of(address).millisUntil(1, ADDRESS_PER_SECOND, ADDRESS_PER_SECOND),
@@ -46,8 +42,8 @@ final class Forgers {
   }
 
   /** A signature was wrong. */
-  void note(SSLSession session, String address) {
-    session.putValue(HAS_FORGED, true);
+  void note(UserConnection connection, String address) {
+    connection.noteForgery();
     var _ = of(address).takeOne(ADDRESS_PER_SECOND, ADDRESS_PER_SECOND);
     var _ = node.takeOne(NODE_PER_SECOND, NODE_PER_SECOND);
   }

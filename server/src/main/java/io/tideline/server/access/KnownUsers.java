@@ -8,8 +8,6 @@ import com.github.benmanes.caffeine.cache.Expiry;
 import com.google.common.hash.HashCode;
 import io.tideline.manager.AccessImage;
 import io.tideline.manager.IssuerImage;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -25,16 +23,11 @@ import javax.net.ssl.SSLSession;
  * <p>Threading: safe for many threads.
  */
 final class KnownUsers {
-  /** Under which a TLS session keeps its last token. */
-  private static final String KEPT = KnownUsers.class.getName();
-
   /** Heap of a known token with its user's usage, but for the user's name and the lists. */
   private static final int TOKEN_BYTES = 800;
 
   /** Heap of a string in a list, but for its characters. */
   private static final int STRING_BYTES = 48;
-
-  private record Kept(String text, EndUser user) {}
 
   private final String clusterId;
   private final LongSupplier monotonicNanos;
@@ -99,23 +92,19 @@ final class KnownUsers {
    * @throws AccessRefusal if none has
    */
   EndUser identify(String text, SSLSession session, String address, AccessImage accounts) {
-    if (session.getValue(KEPT) instanceof Kept kept && isEqual(text, kept.text())) {
-      return kept.user();
+    UserConnection connection = UserConnection.of(session);
+    EndUser kept = connection.userOf(text);
+    if (kept != null) {
+      return kept;
     }
     HashCode hash = HashCode.fromBytes(Tokens.hash(text));
     EndUser user = tokens.getIfPresent(hash);
     if (user == null) {
-      user = check(read(text), session, address, accounts);
+      user = check(read(text), connection, address, accounts);
       tokens.put(hash, user);
     }
-    session.putValue(KEPT, new Kept(text, user));
+    connection.keep(text, user);
     return user;
-  }
-
-  /** In a time that does not tell where they differ: through a proxy, users share connections. */
-  private static boolean isEqual(String given, String kept) {
-    return MessageDigest.isEqual(
-        given.getBytes(StandardCharsets.ISO_8859_1), kept.getBytes(StandardCharsets.ISO_8859_1));
   }
 
   private static UserToken.Signed read(String text) {
@@ -127,7 +116,7 @@ final class KnownUsers {
   }
 
   private EndUser check(
-      UserToken.Signed signed, SSLSession session, String address, AccessImage accounts) {
+      UserToken.Signed signed, UserConnection connection, String address, AccessImage accounts) {
     UserToken token = signed.token();
     if (!token.audiences().contains(clusterId)) {
       throw EndUser.invalid("its aud is not the id of this cluster");
@@ -137,10 +126,10 @@ final class KnownUsers {
             .issuer(token.issuer())
             .map(image -> EndUser.keyOf(image.issuer(), token.keyId()))
             .orElseThrow(() -> EndUser.invalid("no issuer has the key that its kid names"));
-    requireTurn(session, address);
+    requireTurn(connection, address);
     checks.increment();
     if (!IssuerKeys.hasSigned(key, signed.content(), signed.signature())) {
-      forgers.note(session, address);
+      forgers.note(connection, address);
       throw EndUser.invalid("its signature is not of the key that its kid names");
     }
     String name = "user:" + token.issuer() + "/" + token.user();
@@ -152,8 +141,8 @@ final class KnownUsers {
         usages.get(name, _ -> new UserUsage(monotonicNanos, limited)));
   }
 
-  private void requireTurn(SSLSession session, String address) {
-    long waitMillis = forgers.waitMillis(session, address);
+  private void requireTurn(UserConnection connection, String address) {
+    long waitMillis = forgers.waitMillis(connection, address);
     if (waitMillis > 0) {
       limited.increment();
       throw new AccessRefusal(

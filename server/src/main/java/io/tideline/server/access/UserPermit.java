@@ -3,11 +3,13 @@ package io.tideline.server.access;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PERMISSION_DENIED;
 
 import com.google.protobuf.Message;
+import io.grpc.Status;
 import io.tideline.proto.v1.Grant;
 import io.tideline.proto.v1.Issuer;
 import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.Policy;
 import io.tideline.proto.v1.PolicyRule;
+import io.tideline.proto.v1.UserLimits;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -39,11 +41,27 @@ public final class UserPermit implements Permit {
           "CursorService/ListCursors",
           "CursorService/CountUnread");
 
+  /** Of the timelines in a line of the audit log: a thousand short names. */
+  private static final int AUDITED_CHARS_MAX = 16 << 10;
+
+  /** So many of them count as one more call, for they take the disk that its line does. */
+  private static final int AUDITED_CHARS_PER_CALL = 256;
+
+  /** Smaller replies hold no more than any call does. */
+  private static final int SMALL_REPLY_BYTES_MAX = 4 << 10;
+
   private final Doorkeeper door;
   private final MethodRule method;
   private final EndUser user;
   private final String address;
   private final boolean isTail;
+  private final UserUsage.Held held;
+
+  /** As they were when the token was looked at last. */
+  private volatile UserLimits limits = UserLimits.getDefaultInstance();
+
+  /** Whether the audit log has counted a refusal of the call. */
+  private volatile boolean isRefused;
 
   /** Of a call about content, until it has a line or is answered. */
   private volatile @Nullable Message unaudited;
@@ -57,6 +75,7 @@ public final class UserPermit implements Permit {
     this.user = user;
     this.address = address;
     this.isTail = method.name().equals("TimelineService/Tail");
+    this.held = user.usage().new Held();
   }
 
   /** Requires all that can be known before the request has arrived. */
@@ -65,6 +84,17 @@ public final class UserPermit implements Permit {
     if (!METHODS.contains(method.name())) {
       throw notForUsers();
     }
+    held.begin(limits);
+  }
+
+  /** So much more memory holds the request, which is not whole yet; refuses if he has too much. */
+  public void arrives(long bytes) {
+    held.arrive(bytes);
+  }
+
+  /** The call's stream is closed, however that came. Must follow each call that was admitted. */
+  public void ended() {
+    held.end();
   }
 
   /** The {@code sub} of his token. */
@@ -100,7 +130,9 @@ public final class UserPermit implements Permit {
 
   private Issuer issuer() {
     try {
-      return user.requireValid(door.accounts(), door.nowMillis(), isTail);
+      Issuer issuer = user.requireValid(door.accounts(), door.nowMillis(), isTail);
+      limits = issuer.getLimits();
+      return issuer;
     } catch (AccessRefusal refusal) {
       throw counted(refusal);
     }
@@ -108,7 +140,7 @@ public final class UserPermit implements Permit {
 
   /** The call has caused the work of one more. */
   public void chargeCall() {
-    user.usage().chargeCall(issuer().getLimits());
+    user.usage().chargeCalls(issuer().getLimits(), 1);
   }
 
   /** The refusal of the whole method, counted; to be thrown. */
@@ -139,6 +171,7 @@ public final class UserPermit implements Permit {
   }
 
   private AccessRefusal counted(AccessRefusal refusal) {
+    isRefused = true;
     door.refused(
         new Offences.Kind(user.name(), address, refusal.limit(), refusal.store()), method, refusal);
     return refusal;
@@ -167,6 +200,8 @@ public final class UserPermit implements Permit {
 
   @Override
   public void accept(Message request, int requestBytes) {
+    held.arrived();
+    user.usage().takeBytes(limits, requestBytes);
     // Again: a caller may begin a call, and send its request after he was revoked.
     if (method.isAboutAStore()) {
       unaudited = method.need() == Need.NEED_ANY_RIGHT ? null : request;
@@ -189,17 +224,28 @@ public final class UserPermit implements Permit {
     if (request != null) {
       AuditLine line = new AuditLine(user.name(), address, method.name());
       line.addStore(store);
-      audited = door.audit().begin(line.withTimelinesOf(request), AuditLog.Room.CONTENT);
+      int chars = line.addTimelinesOf(request, AUDITED_CHARS_MAX);
+      audited = door.audit().begin(line, AuditLog.Room.USERS);
+      user.usage().chargeCalls(limits, chars / AUDITED_CHARS_PER_CALL);
       unaudited = null;
     }
   }
 
+  /** Refuses a read while he leaves too much untaken; the call is then answered with that. */
   @Override
   public synchronized void answered(String code, long replyBytes) {
+    sent(replyBytes);
+    if (replyBytes > SMALL_REPLY_BYTES_MAX && method.need() != Need.NEED_APPEND) {
+      held.reply(replyBytes);
+    }
     unaudited = null;
     if (audited != null) {
-      audited.line().put("result", code);
-      door.audit().write(audited);
+      if (isRefused && !code.equals(Status.Code.OK.name())) {
+        door.audit().forget(audited);
+      } else {
+        audited.line().put("result", code);
+        door.audit().write(audited);
+      }
       audited = null;
     }
   }
@@ -214,14 +260,17 @@ public final class UserPermit implements Permit {
     return user.usage().takeTail(issuer().getLimits());
   }
 
-  // None of his methods has anything to note, and his bytes are not counted.
-
+  /** None of his methods has anything to note. */
   @Override
   public void note(String name, String value) {}
 
   @Override
-  public void requireBytes() {}
+  public void requireBytes() {
+    user.usage().requireBytes(limits);
+  }
 
   @Override
-  public void sent(long bytes) {}
+  public void sent(long bytes) {
+    user.usage().takeBytes(limits, bytes);
+  }
 }

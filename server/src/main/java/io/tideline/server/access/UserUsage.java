@@ -1,5 +1,6 @@
 package io.tideline.server.access;
 
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_RATE_LIMITED;
 
 import io.tideline.proto.v1.UserLimits;
@@ -14,19 +15,34 @@ import java.util.function.LongSupplier;
  * <p>Threading: safe for many threads.
  */
 final class UserUsage {
+  /** Of his requests that are on their way: four of the largest. */
+  private static final long ARRIVING_BYTES_MAX = 1 << 20;
+
+  /** Of his replies that are on their way, but for the newest: one of the largest. */
+  private static final long UNTAKEN_BYTES_MAX = 4 << 20;
+
+  /** About as long as an ordinary call takes over a mobile network. */
+  private static final long CALL_RETRY_MILLIS = 100;
+
   private final Allowance calls;
+  private final Allowance bytes;
   private final LongAdder refusals;
 
-  /** Guarded by this. */
+  // Guarded by this.
   private int tails;
+  private int openCalls;
+  private long arrivingBytes;
+  private long untakenBytes;
 
   UserUsage(LongSupplier monotonicNanos, LongAdder refusals) {
     this.calls = new Allowance(monotonicNanos);
+    this.bytes = new Allowance(monotonicNanos);
     this.refusals = refusals;
   }
 
   /** Counts a call, or refuses it. */
   void takeCall(UserLimits limits) {
+    requireBytes(limits);
     long waitMillis = calls.takeOne(limits.getCallsPerSecond(), limits.getBurst());
     if (waitMillis > 0) {
       throw refusal(limits.getCallsPerSecond() + " calls a second", waitMillis);
@@ -34,8 +50,8 @@ final class UserUsage {
   }
 
   /** Counts what is done already, also beyond the limit: his next call waits for longer. */
-  void chargeCall(UserLimits limits) {
-    calls.take(1, limits.getCallsPerSecond(), limits.getBurst());
+  void chargeCalls(UserLimits limits, int count) {
+    calls.take(count, limits.getCallsPerSecond(), limits.getBurst());
   }
 
   /** Counts a tail, or refuses it; what is returned gives it back. */
@@ -49,6 +65,99 @@ final class UserUsage {
 
   private synchronized void endTail() {
     tails--;
+  }
+
+  /** Refuses a user who has yet to make up for the bytes that he took. */
+  void requireBytes(UserLimits limits) {
+    long rate = limits.getBytesPerSecond();
+    long waitMillis = bytes.millisUntil(0, rate, rate);
+    if (waitMillis > 0) {
+      throw refusal(rate + " bytes a second", waitMillis);
+    }
+  }
+
+  /** Counts bytes, also beyond the limit: else a large call would be refused for ever. */
+  void takeBytes(UserLimits limits, long taken) {
+    bytes.take(taken, limits.getBytesPerSecond(), limits.getBytesPerSecond());
+  }
+
+  /** What one call holds, from its headers until the network has taken its answer. */
+  final class Held {
+    // Guarded by the usage.
+    private boolean isOpen;
+    private long arriving;
+    private long untaken;
+
+    /** Counts the call as open, or refuses it. */
+    void begin(UserLimits limits) {
+      synchronized (UserUsage.this) {
+        int most = limits.getBurst() + limits.getTails();
+        if (openCalls >= most) {
+          throw refusal(most + " calls that have not ended", CALL_RETRY_MILLIS);
+        }
+        openCalls++;
+        isOpen = true;
+      }
+    }
+
+    /** Holds so much more for its request, or refuses it. */
+    void arrive(long more) {
+      synchronized (UserUsage.this) {
+        if (isOpen) {
+          if (arrivingBytes + more > ARRIVING_BYTES_MAX) {
+            throw full("requests that have not arrived whole", ARRIVING_BYTES_MAX);
+          }
+          arrivingBytes += more;
+          arriving += more;
+        }
+      }
+    }
+
+    /** The request is whole. */
+    void arrived() {
+      synchronized (UserUsage.this) {
+        arrivingBytes -= arriving;
+        arriving = 0;
+      }
+    }
+
+    /** Holds a reply, or refuses it. */
+    void reply(long replyBytes) {
+      synchronized (UserUsage.this) {
+        if (isOpen) {
+          if (untakenBytes >= UNTAKEN_BYTES_MAX) {
+            throw full("replies that he has not taken", UNTAKEN_BYTES_MAX);
+          }
+          untakenBytes += replyBytes;
+          untaken += replyBytes;
+        }
+      }
+    }
+
+    /** Gives back all; what comes later is not counted. */
+    void end() {
+      synchronized (UserUsage.this) {
+        if (isOpen) {
+          isOpen = false;
+          openCalls--;
+          untakenBytes -= untaken;
+          arrived();
+        }
+      }
+    }
+  }
+
+  private static AccessRefusal full(String what, long bytesMax) {
+    return new AccessRefusal(
+        ERROR_REASON_IN_FLIGHT_BYTES,
+        "the user has reached his limit of "
+            + bytesMax
+            + " bytes of "
+            + what
+            + " on this node; nothing was done. Retry later, with fewer calls at once",
+        "",
+        bytesMax + " bytes",
+        CALL_RETRY_MILLIS);
   }
 
   private AccessRefusal refusal(String limit, long waitMillis) {

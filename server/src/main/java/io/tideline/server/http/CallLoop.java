@@ -13,6 +13,7 @@ import io.grpc.Status;
 import io.tideline.server.http.HttpCall.End;
 import io.tideline.server.service.CallErrors;
 import io.tideline.server.service.Failure;
+import io.tideline.server.service.InboundBudget;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -106,6 +107,7 @@ final class CallLoop<Q, R> {
     try {
       listener = handler.startCall(call, headers);
       if (!call.hasEnded()) {
+        exchange.isOf(InboundBudget.currentUser());
         int size = handOverRequest();
         // The handler counts its request itself, a moment later.
         memory.release(size);

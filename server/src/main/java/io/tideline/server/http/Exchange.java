@@ -7,8 +7,10 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
 import io.grpc.Attributes;
 import io.grpc.Deadline;
 import io.grpc.Grpc;
+import io.tideline.server.access.UserPermit;
 import io.tideline.server.service.Failure;
 import io.tideline.server.service.FailureException;
+import io.tideline.server.service.Limits;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -68,6 +70,9 @@ final class Exchange {
 
   private int unsentSize;
 
+  /** Null unless an end user calls. */
+  private @Nullable UserPermit user;
+
   Exchange(Request request, Response response, Callback done, Untaken refusals) {
     this(request, response, done, refusals, Deadline.getSystemTicker());
   }
@@ -115,6 +120,11 @@ final class Exchange {
     request.addFailureListener(failure -> action.run());
   }
 
+  /** Says who sends the {@link #body}: an end user's is small, and counts against his limits. */
+  void isOf(@Nullable UserPermit caller) {
+    user = caller;
+  }
+
   /**
    * Reads the whole body. Memory is taken as it arrives, not as it is announced.
    *
@@ -122,7 +132,9 @@ final class Exchange {
    * @throws FailureException if it is too large, too slow or broken, or there is no room for it
    * @throws IOException if the caller has gone
    */
-  byte[] body(int bytesMax, HttpMemory.Share memory) throws IOException {
+  byte[] body(int anyBytesMax, HttpMemory.Share memory) throws IOException {
+    int bytesMax =
+        user == null ? anyBytesMax : Math.min(anyBytesMax, Limits.USER_REQUEST_BYTES_MAX);
     if (request.getLength() > bytesMax) {
       throw tooLarge(bytesMax);
     }
@@ -140,6 +152,9 @@ final class Exchange {
       }
       if (size == body.length) {
         int room = Math.clamp(2L * size, FIRST_BYTES, bytesMax + 1);
+        if (user != null) {
+          user.arrives(room - size);
+        }
         memory.reserve(room - size);
         body = Arrays.copyOf(body, room);
       }

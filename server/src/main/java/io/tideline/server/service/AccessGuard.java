@@ -10,9 +10,11 @@ import io.tideline.server.access.AccessRefusal;
 import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.access.MethodRule;
 import io.tideline.server.access.Permit;
+import io.tideline.server.access.UserPermit;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.tls.PlainNodes;
 import io.tideline.server.tls.Probation;
+import io.tideline.server.tls.RequestFrames;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -76,6 +78,12 @@ public final class AccessGuard implements ServerInterceptor {
     InboundBudget.Arriving arriving = InboundBudget.current();
     if (arriving != null && !permit.isOfANode()) {
       arriving.isOf(permit.shareName());
+    }
+    if (arriving != null && permit instanceof UserPermit user) {
+      arriving.isOfAUser(user);
+      RequestFrames.watch(new UntrustedRequest(arriving, user), /* isOfAUser= */ true);
+    } else if (arriving != null && rule.audience() == MethodRule.Audience.ANYBODY) {
+      RequestFrames.watch(new UntrustedRequest(arriving, null), /* isOfAUser= */ false);
     }
     return permit;
   }

@@ -304,7 +304,7 @@ public final class CallRunner {
     @Override
     public void onMessage(InputStream message) {
       tooManyRequests = request != null;
-      request = read(message);
+      request = read(message, arriving);
       if (arriving != null) {
         arriving.awaitsEnd();
       }
@@ -396,12 +396,13 @@ public final class CallRunner {
   }
 
   /**
-   * The bytes of a request, decompressed. Of one that is larger than {@link
-   * Limits#REQUEST_BYTES_MAX} one byte more than that, by which {@link #accept} knows it.
+   * The bytes of a request, decompressed. Of one that is larger than it may be one byte more than
+   * that, by which the budget or {@link #accept} knows it.
    */
-  private static byte[] read(InputStream request) {
+  private static byte[] read(InputStream request, InboundBudget.@Nullable Arriving arriving) {
+    int bytesMax = arriving == null ? Limits.REQUEST_BYTES_MAX : arriving.bytesMax();
     try {
-      return ByteStreams.toByteArray(ByteStreams.limit(request, Limits.REQUEST_BYTES_MAX + 1L));
+      return ByteStreams.toByteArray(ByteStreams.limit(request, bytesMax + 1L));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -511,7 +512,7 @@ public final class CallRunner {
     @Override
     public void onMessage(InputStream message) {
       tooManyRequests = request != null;
-      request = read(message);
+      request = read(message, arriving);
       arriving.awaitsEnd();
     }
 

@@ -8,6 +8,7 @@ import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import io.tideline.server.access.UserPermit;
 import io.tideline.server.metrics.NodeMetrics;
 import java.util.HashMap;
 import java.util.Map;
@@ -150,6 +151,12 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     return ARRIVING.get();
   }
 
+  /** Of the call that runs in this context, once it has begun; null unless an end user makes it. */
+  public static @Nullable UserPermit currentUser() {
+    Arriving arriving = current();
+    return arriving == null ? null : arriving.user;
+  }
+
   /** The answer to a request of more than {@link Limits#REQUEST_BYTES_MAX}. */
   public static Failure tooLarge() {
     return tooLarge(Limits.REQUEST_BYTES_MAX);
@@ -225,6 +232,9 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     /** Who calls; null for a node, and where nobody is asked. */
     private volatile @Nullable String account;
 
+    /** Null unless an end user calls. */
+    private volatile @Nullable UserPermit user;
+
     private final boolean resetsItself;
     private final boolean isStock;
 
@@ -272,6 +282,32 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     /** Says who calls, when the call begins. */
     void isOf(String caller) {
       account = caller;
+    }
+
+    /** Likewise; the permit is told when the call's stream is closed. */
+    void isOfAUser(UserPermit permit) {
+      user = permit;
+    }
+
+    /** The most that the request may have. */
+    int bytesMax() {
+      if (isStock) {
+        return Limits.STOCK_REQUEST_BYTES_MAX;
+      }
+      return user == null ? Limits.REQUEST_BYTES_MAX : Limits.USER_REQUEST_BYTES_MAX;
+    }
+
+    /** Refuses the call, unless it has ended; only while its caller has not ended his request. */
+    void refuse(Failure why) {
+      synchronized (this) {
+        if (taken) {
+          return;
+        }
+        failure = why;
+        release();
+      }
+      refusal.run();
+      endRefused();
     }
 
     private synchronized long heldBytes() {
@@ -396,7 +432,7 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
 
     /** Why the request cannot be held; null if it can. */
     private @Nullable Failure excess(long used) {
-      int bytesMax = isStock ? Limits.STOCK_REQUEST_BYTES_MAX : Limits.REQUEST_BYTES_MAX;
+      int bytesMax = bytesMax();
       if (heldBytes > bytesMax) {
         return tooLarge(bytesMax);
       }
@@ -485,6 +521,10 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     public void streamClosed(Status status) {
       answered = status.isOk();
       release();
+      UserPermit permit = user;
+      if (permit != null) {
+        permit.ended();
+      }
     }
   }
 }

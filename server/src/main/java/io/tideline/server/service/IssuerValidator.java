@@ -49,9 +49,20 @@ final class IssuerValidator {
   /** Far above what is of use. */
   private static final int LIMIT_MAX = 1_000_000;
 
+  /** Less would not feed a tail. */
+  private static final long BYTES_PER_SECOND_MIN = 1 << 10;
+
+  /** As good as no limit. */
+  private static final long BYTES_PER_SECOND_MAX = 1L << 40;
+
   /** A person with a few devices, one of which catches up. */
   private static final UserLimits LIMITS_DEFAULT =
-      UserLimits.newBuilder().setCallsPerSecond(20).setBurst(100).setTails(4).build();
+      UserLimits.newBuilder()
+          .setCallsPerSecond(20)
+          .setBurst(100)
+          .setTails(4)
+          .setBytesPerSecond(1 << 20)
+          .build();
 
   private IssuerValidator() {}
 
@@ -177,6 +188,14 @@ final class IssuerValidator {
     validateLimit("calls_per_second", limits.hasCallsPerSecond(), limits.getCallsPerSecond());
     validateLimit("burst", limits.hasBurst(), limits.getBurst());
     validateLimit("tails", limits.hasTails(), limits.getTails());
+    if (limits.hasBytesPerSecond()) {
+      Check.range(
+          FieldPath.of("limits").field("bytes_per_second"),
+          limits.getBytesPerSecond(),
+          BYTES_PER_SECOND_MIN,
+          BYTES_PER_SECOND_MAX,
+          "users always have a limit");
+    }
   }
 
   private static void validate(FieldPath path, PolicyRule rule) {

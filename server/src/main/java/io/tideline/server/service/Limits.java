@@ -156,6 +156,9 @@ public final class Limits {
    */
   public static final int REQUEST_BYTES_MAX = 8 << 20;
 
+  /** Bytes of an end user's request. He only names what he reads: a thousand timelines in JSON. */
+  public static final int USER_REQUEST_BYTES_MAX = 256 << 10;
+
   /**
    * Largest request of health and reflection, compressed or not. It has a name or two, and their
    * parsers keep fields that they do not know, at sixty times their size.

@@ -1,5 +1,6 @@
 package io.tideline.server.service;
 
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SHUTTING_DOWN;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY_TAILS;
 
@@ -8,11 +9,13 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TailRequest;
+import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.replica.TimelineWatchers;
 import io.tideline.server.service.CallRunner.Outbound;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -132,7 +135,24 @@ public final class Tails {
       UserSyncs users, TailRequest request, CallContext context, Outbound out) throws Exception {
     validator.validate(request);
     users.require(request, context);
+    refuseRepeated(request);
     return open(request, users.newSource(), context, out);
+  }
+
+  /** Else each entry for one user would be read and sent thousands of times. */
+  private static void refuseRepeated(TailRequest request) {
+    Map<TimelineId, Integer> places = new HashMap<>();
+    for (int place = 0; place < request.getPositionsCount(); place++) {
+      Integer first = places.putIfAbsent(request.getPositions(place).getTimeline(), place);
+      if (first != null) {
+        throw Check.refuse(
+            ERROR_REASON_OUT_OF_RANGE,
+            POSITIONS.index(place).field("timeline"),
+            "as " + POSITIONS.index(first),
+            "each timeline once",
+            "is that of " + POSITIONS.index(first) + "; an end user's tail names a timeline once");
+      }
+    }
   }
 
   private CallRunner.OpenStream open(

@@ -59,6 +59,7 @@ public final class TlsOrPlainText implements InternalProtocolNegotiator.Protocol
 
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+    RequestFrames.install(grpc);
     return new Probation(takesPlainText ? new FirstByte(grpc) : tls.newHandler(grpc), grpc);
   }
 

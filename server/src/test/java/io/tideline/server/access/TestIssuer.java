@@ -60,7 +60,11 @@ final class TestIssuer {
                     .setName(name)
                     .addKeys(issuer.key())
                     .setPolicy(policy(rules))
-                    .setLimits(UserLimits.newBuilder().setCallsPerSecond(1_000_000).setTails(1_000))
+                    .setLimits(
+                        UserLimits.newBuilder()
+                            .setCallsPerSecond(1_000_000)
+                            .setTails(1_000)
+                            .setBytesPerSecond(1L << 40))
                     .build());
     return issuer;
   }

@@ -357,6 +357,9 @@ final class UserTokensTest {
     assertField("keys[0].key_id", good.toBuilder().addKeys(key.toBuilder().setKeyId("app.1")));
     assertField("ttl_max_ms", good.toBuilder().setTtlMaxMs(999));
     assertField("limits.burst", good.toBuilder().setLimits(UserLimits.newBuilder().setBurst(0)));
+    assertField(
+        "limits.bytes_per_second",
+        good.toBuilder().setLimits(UserLimits.newBuilder().setBytesPerSecond(0)));
     assertField("policy.rules[0].store", good.toBuilder().setPolicy(policy(own("im_*"))));
     assertField("policy.rules[1].store", good.toBuilder().setPolicy(policy(own("a"), own("a"))));
     assertField(

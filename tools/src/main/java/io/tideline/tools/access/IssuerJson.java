@@ -23,6 +23,7 @@ final class IssuerJson {
           Column.number("CALLS/S", "calls_per_second"),
           Column.number("BURST", "burst"),
           Column.number("TAILS", "tails"),
+          Column.size("BYTES/S", "bytes_per_second"),
           Column.text("POLICY", "policy_text"));
 
   /** Of one. */
@@ -47,6 +48,7 @@ final class IssuerJson {
             .put("calls_per_second", issuer.limits().callsPerSecond())
             .put("burst", issuer.limits().burst())
             .put("tails", issuer.limits().tails())
+            .put("bytes_per_second", issuer.limits().bytesPerSecond())
             .put("revoked_users", issuer.revokedUsers())
             .put("create_time_ms", issuer.createTime().toEpochMilli())
             .put("keys_text", kids(issuer))

@@ -34,6 +34,13 @@ final class UserLimitOptions {
       description = "Tails that are open at once (at first: 4).")
   private @Nullable Integer tails;
 
+  @Option(
+      names = "--bytes",
+      paramLabel = "SIZE",
+      converter = ConnectionOptions.SizeConverter.class,
+      description = "Bytes of requests and replies a second (at first: 1MiB).")
+  private @Nullable Long bytes;
+
   /** With those that are named. */
   IssuerSettings.Builder settings() {
     IssuerSettings.Builder settings = IssuerSettings.builder();
@@ -41,6 +48,7 @@ final class UserLimitOptions {
     Optional.ofNullable(calls).ifPresent(settings::callsPerSecond);
     Optional.ofNullable(burst).ifPresent(settings::burst);
     Optional.ofNullable(tails).ifPresent(settings::tails);
+    Optional.ofNullable(bytes).ifPresent(settings::bytesPerSecond);
     return settings;
   }
 }

@@ -1,0 +1,61 @@
+package io.tideline.server.access;
+
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What is remembered of the tokens of end users that came over one connection. Connections that
+ * resume its TLS session share it.
+ *
+ * <p>It is bound to the session once, and changes in place: for each value that is bound, TLS 1.3
+ * makes a new ticket, and keeps that for as long as the connection lasts.
+ *
+ * <p>Threading: safe for many threads.
+ */
+final class UserConnection {
+  private static final String KEY = UserConnection.class.getName();
+
+  private record Kept(String text, EndUser user) {}
+
+  private volatile @Nullable Kept last;
+  private volatile boolean hasForged;
+
+  private UserConnection() {}
+
+  /** First calls that come at once may each make one; the last stays. */
+  static UserConnection of(SSLSession session) {
+    if (session.getValue(KEY) instanceof UserConnection known) {
+      return known;
+    }
+    UserConnection connection = new UserConnection();
+    session.putValue(KEY, connection);
+    return connection;
+  }
+
+  /** Null unless the token is the one that was kept last. */
+  @Nullable EndUser userOf(String text) {
+    Kept kept = last;
+    return kept != null && isEqual(text, kept.text()) ? kept.user() : null;
+  }
+
+  /** In a time that does not tell where they differ: through a proxy, users share connections. */
+  private static boolean isEqual(String given, String kept) {
+    return MessageDigest.isEqual(
+        given.getBytes(StandardCharsets.ISO_8859_1), kept.getBytes(StandardCharsets.ISO_8859_1));
+  }
+
+  void keep(String text, EndUser user) {
+    last = new Kept(text, user);
+  }
+
+  /** Whether a token on it had a wrong signature. */
+  boolean hasForged() {
+    return hasForged;
+  }
+
+  void noteForgery() {
+    hasForged = true;
+  }
+}

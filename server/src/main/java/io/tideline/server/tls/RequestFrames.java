@@ -1,0 +1,148 @@
+package io.tideline.server.tls;
+
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListener;
+import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Stream;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stands between HTTP/2 and gRPC on a closed node, for callers who have passed {@link Probation}
+ * and are not trusted all the same. Each frame of a {@linkplain #watch watched} request is asked
+ * for, and copied: else a frame of one byte would keep the whole buffer in which it came.
+ *
+ * <p>Threading: confined to the connection's event loop, where calls also begin.
+ */
+public final class RequestFrames extends Http2FrameListenerDecorator {
+
+  /** From a call's headers to the end of its request: a phone sends 256 KiB at 200 kbit/s. */
+  public static final long ARRIVAL_SECONDS_MAX = 10;
+
+  /**
+   * That may wait for a connection of end users. Replies wait elsewhere until it takes more, so
+   * these are the headers of a thousand calls whose caller reads nothing and goes on calling.
+   */
+  private static final long UNREAD_BYTES_MAX = 512 << 10;
+
+  /** Bound while the headers of a call are read. */
+  private static final ScopedValue<RequestFrames> READING = ScopedValue.newInstance();
+
+  /** Decides about the request of one call. */
+  public interface Watcher {
+    /** Whether a frame of so many bytes may be kept. If not, the call has been refused. */
+    boolean takes(int bytes);
+
+    /** The request has not ended within {@link #ARRIVAL_SECONDS_MAX}. */
+    void isLate();
+  }
+
+  private record Watched(Watcher watcher, Future<?> due) {}
+
+  private final Http2Connection connection;
+  private final Http2Connection.PropertyKey key;
+
+  /** Of the call that is beginning. */
+  private @Nullable Watcher beginning;
+
+  private boolean isOfUsers;
+
+  private RequestFrames(Http2FrameListener grpc, Http2Connection connection) {
+    super(grpc);
+    this.connection = connection;
+    this.key = connection.newKey();
+  }
+
+  static void install(GrpcHttp2ConnectionHandler grpc) {
+    RequestFrames frames = new RequestFrames(grpc.decoder().frameListener(), grpc.connection());
+    grpc.decoder().frameListener(frames);
+    grpc.connection()
+        .addListener(
+            new Http2ConnectionAdapter() {
+              @Override
+              public void onStreamClosed(Http2Stream stream) {
+                Watched watched = stream.removeProperty(frames.key);
+                if (watched != null) {
+                  watched.due().cancel(false);
+                }
+              }
+            });
+  }
+
+  /** Watches the request of the call that begins in this thread, if that comes by gRPC. */
+  public static void watch(Watcher watcher, boolean isOfAUser) {
+    if (READING.isBound()) {
+      RequestFrames frames = READING.get();
+      frames.beginning = watcher;
+      frames.isOfUsers |= isOfAUser;
+    }
+  }
+
+  /** The only one of the two that Netty's decoder calls. */
+  @Override
+  public void onHeadersRead(
+      ChannelHandlerContext context,
+      int streamId,
+      Http2Headers headers,
+      int dependency,
+      short weight,
+      boolean isExclusive,
+      int padding,
+      boolean isLast)
+      throws Http2Exception {
+    if (isOfUsers && context.channel().bytesBeforeWritable() > UNREAD_BYTES_MAX) {
+      // Not by the pipeline, whose handlers would wait until he has read their farewells.
+      var _ = context.pipeline().firstContext().close();
+      return;
+    }
+    beginning = null;
+    ScopedValue.where(READING, this)
+        .call(
+            () -> {
+              listener.onHeadersRead(
+                  context, streamId, headers, dependency, weight, isExclusive, padding, isLast);
+              return this;
+            });
+    Watcher watcher = beginning;
+    beginning = null;
+    Http2Stream stream = watcher == null ? null : connection.stream(streamId);
+    if (watcher != null && stream != null && !isLast) {
+      Runnable look =
+          () -> {
+            if (stream.state().remoteSideOpen()) {
+              watcher.isLate();
+            }
+          };
+      Future<?> due = context.executor().schedule(look, ARRIVAL_SECONDS_MAX, TimeUnit.SECONDS);
+      stream.setProperty(key, new Watched(watcher, due));
+    }
+  }
+
+  @Override
+  public int onDataRead(
+      ChannelHandlerContext context, int streamId, ByteBuf data, int padding, boolean isLast)
+      throws Http2Exception {
+    Http2Stream stream = connection.stream(streamId);
+    Watched watched = stream == null ? null : stream.getProperty(key);
+    if (watched == null) {
+      return listener.onDataRead(context, streamId, data, padding, isLast);
+    }
+    if (!watched.watcher().takes(data.readableBytes())) {
+      return data.readableBytes() + padding;
+    }
+    ByteBuf copy = Unpooled.copiedBuffer(data);
+    try {
+      return listener.onDataRead(context, streamId, copy, padding, isLast);
+    } finally {
+      copy.release();
+    }
+  }
+}

@@ -1,0 +1,381 @@
+package io.tideline.server.access;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_RATE_LIMITED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
+import static io.tideline.server.access.Callers.access;
+import static io.tideline.server.access.Callers.assertRefused;
+import static io.tideline.server.access.Callers.scan;
+import static io.tideline.server.access.Callers.timelines;
+import static io.tideline.server.access.TestIssuer.own;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.tideline.proto.v1.DropIssuerRequest;
+import io.tideline.proto.v1.ErrorDetail;
+import io.tideline.proto.v1.HeadsRequest;
+import io.tideline.proto.v1.ScanRequest;
+import io.tideline.proto.v1.ScanResponse;
+import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.StoreOptions;
+import io.tideline.proto.v1.SyncPosition;
+import io.tideline.proto.v1.TailRequest;
+import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.proto.v1.UserLimits;
+import io.tideline.server.access.Visitor.Way;
+import io.tideline.server.node.TestNode;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.http.HttpClient;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What one end user who means harm can take from a node, and from its other callers. */
+final class HostileUsersTest {
+  private static final String INBOXES = "inboxes";
+  private static final String WATCHED = "watched";
+  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final MethodDescriptor<ScanRequest, ScanResponse> SCAN =
+      TimelineServiceGrpc.getScanMethod();
+  private static final String SCAN_PATH = "/" + SCAN.getFullMethodName();
+
+  @TempDir private static Path directory;
+  private static Callers callers;
+  private static TestNode node;
+
+  private final List<AutoCloseable> opened = new ArrayList<>();
+
+  /** Of the calls that were {@linkplain #begin begun}. */
+  private final Queue<String> ends = new ConcurrentLinkedQueue<>();
+
+  private TestIssuer app;
+
+  @BeforeAll
+  static void start() throws Exception {
+    callers = new Callers(directory);
+    node =
+        callers.start(directory.resolve("data"), InstantSource.system(), "memory.http_bytes=16MiB");
+    node.createStore(INBOXES, SequenceMode.SEQUENCE_MODE_DENSE);
+    node.append(INBOXES, "c", "hello");
+    for (int i = 0; i < 7; i++) {
+      node.append(INBOXES, "large", "x".repeat(500_000));
+    }
+    TestIssuer.createPairs(node, WATCHED, StoreOptions.newBuilder().setAuditAll(true).build());
+  }
+
+  @BeforeEach
+  void createIssuer() {
+    app = TestIssuer.create(node, "app", InstantSource.system(), own(INBOXES), own(WATCHED));
+  }
+
+  @AfterEach
+  void hangUp() throws Exception {
+    closeOpened();
+    var _ =
+        access(node.channel()).dropIssuer(DropIssuerRequest.newBuilder().setName("app").build());
+  }
+
+  @AfterAll
+  static void stop() {
+    callers.close();
+    node.close();
+  }
+
+  /** The node keeps a session for each ticket, until the connection ends. */
+  @Test
+  void changingAndForgedTokensMakeNoSessionTickets() throws Exception {
+    SSLContext tls = callers.certificates().clientContext(null);
+    HttpClient http = HttpClient.newBuilder().sslContext(tls).build();
+    opened.add(http::shutdownNow);
+    List<String> tokens =
+        List.of(app.token("c"), app.token("d"), app.withNewKey("1").token("forged"));
+    for (int i = 0; i < 45; i++) {
+      var _ =
+          new Visitor(node, callers.stranger(node), http, tokens.get(i % 3))
+              .call(Way.CONNECT, SCAN, scanOf("c"));
+    }
+
+    assertThat(Collections.list(tls.getClientSessionContext().getIds())).hasSizeBetween(1, 8);
+  }
+
+  @Test
+  void auditHasNoNamesOfRefusedCallsAndLongLinesCostCalls() {
+    limit(UserLimits.newBuilder().setCallsPerSecond(1));
+    for (String user : List.of("own", "prying")) {
+      Channel channel = as(user);
+      HeadsRequest.Builder heads = HeadsRequest.newBuilder().setStore(WATCHED);
+      for (int i = 0; i < 1_000; i++) {
+        heads.addTimelines(TestIssuer.pair("own", i + user + "-".repeat(100)));
+      }
+      for (int i = 0; i < 10; i++) {
+        var _ = catchThrowable(() -> timelines(channel).heads(heads.build()));
+      }
+    }
+    var _ =
+        timelines(as("last"))
+            .heads(
+                HeadsRequest.newBuilder()
+                    .setStore(WATCHED)
+                    .addTimelines(TestIssuer.pair("last", "marker"))
+                    .build());
+
+    String audit = await().atMost(PATIENCE).until(this::audit, text -> text.contains("marker"));
+    assertThat(audit.length()).isLessThan(64 << 10);
+    assertThat(audit).contains("0own-", "more_timelines", "user:app/prying");
+    assertThat(audit).doesNotContain("0prying-");
+  }
+
+  private String audit() throws IOException {
+    StringBuilder text = new StringBuilder();
+    try (Stream<Path> files = Files.list(directory.resolve("data").resolve(AuditLog.DIRECTORY))) {
+      for (Path file : files.toList()) {
+        text.append(Files.readString(file));
+      }
+    }
+    return text.toString();
+  }
+
+  @Test
+  void bodiesThatNeverEndLeaveTheHttpPortToOthers() throws Exception {
+    String head =
+        "POST %s HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+                .formatted(SCAN_PATH)
+            + "Content-Length: 200000\r\nAuthorization: Bearer %s\r\n\r\n"
+                .formatted(app.token("stalling"));
+    for (int i = 0; i < 60; i++) {
+      Socket socket =
+          RawConnection.connect(callers, node.server().info().address().httpAddress(), "http/1.1");
+      opened.add(socket);
+      byte[] begun = (head + " ".repeat(i < 28 ? 140_000 : 33_000 / 2)).getBytes(US_ASCII);
+      // One that is refused may be cut off.
+      var _ = catchThrowable(() -> socket.getOutputStream().write(begun));
+    }
+
+    Visitor other = callers.visitor(node, app.token("c"));
+    for (int i = 0; i < 10; i++) {
+      Visitor.Answer answer = other.call(Way.CONNECT, SCAN, scanOf("c"));
+      assertThat(answer.code()).as(answer.text()).isEqualTo(Status.Code.OK);
+    }
+  }
+
+  @Test
+  void requestsAreSmallHoweverTheyTravel() throws Exception {
+    ScanRequest large = scanOf("c".repeat(256 << 10));
+    Visitor user = callers.visitor(node, app.token("c"));
+
+    for (String compression : List.of("identity", "gzip")) {
+      ErrorDetail told =
+          assertRefused(
+              ERROR_REASON_TOO_LARGE,
+              () -> timelines(as("c")).withCompression(compression).scan(large));
+      assertThat(told.getLimit()).isEqualTo("262144 bytes");
+    }
+    assertThat(user.call(Way.CONNECT, SCAN, large).text()).contains("TOO_LARGE", "262144 bytes");
+  }
+
+  @Test
+  void requestsThatHaveArrivedHoldNothingOfTheUsers() throws Exception {
+    Visitor user = callers.visitor(node, app.token("c"));
+    for (int i = 0; i < 8; i++) {
+      for (Way way : Way.of(SCAN)) {
+        assertThat(user.call(way, SCAN, scanOf("d".repeat(200_000))).code())
+            .isEqualTo(Status.Code.PERMISSION_DENIED);
+      }
+    }
+  }
+
+  @Test
+  void callsWithoutARequestDoNotPileUp() throws Exception {
+    limit(UserLimits.newBuilder().setBurst(5).setTails(1));
+    Channel user = as("piling");
+    for (int i = 0; i < 20; i++) {
+      var _ = begin(user);
+    }
+
+    await().atMost(PATIENCE).until(() -> ends.size() == 14);
+    assertThat(ends).allMatch(end -> end.contains("6 calls that have not ended"));
+    assertThat(scan(as("c"), INBOXES)).isOne();
+    closeOpened();
+    await().ignoreExceptions().until(() -> timelines(user).scan(scanOf("piling")) != null);
+  }
+
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Test
+  void callWhoseRequestDoesNotComeEndsAndATailDoesNot() {
+    var tail = Callers.tail(as("patient"), INBOXES, "patient");
+    var _ = begin(as("patient"));
+
+    await().atMost(PATIENCE).until(() -> !ends.isEmpty());
+    assertThat(ends.peek()).contains("DEADLINE_EXCEEDED", "did not arrive");
+    node.append(INBOXES, "patient", "still there");
+    assertThat(tail.next().toString()).contains("still there");
+  }
+
+  @Test
+  void framesOfOneByteHoldNoMemory() throws Exception {
+    try (RawConnection user = RawConnection.toGrpc(callers, node)) {
+      assertThat(user.bytesHeldByTrickles(SCAN_PATH, app.token("trickling"))).isLessThan(16 << 20);
+    }
+  }
+
+  @Test
+  void norDoThoseOfHealthChecksOnAUsersConnection() throws Exception {
+    try (RawConnection user = RawConnection.toGrpc(callers, node)) {
+      user.begin(SCAN_PATH, app.token("healthy"));
+      assertThat(user.bytesHeldByTrickles(RawConnection.HEALTH, null)).isLessThan(16 << 20);
+    }
+  }
+
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Test
+  void whoReadsNoRefusalsIsCutOff() throws Exception {
+    String token = app.token("deaf".repeat(32));
+    try (RawConnection user = RawConnection.toGrpc(callers, node)) {
+      user.begin(SCAN_PATH, token);
+      var _ =
+          catchThrowable(
+              () -> user.beginUnread(10_000, "/tideline.v1.TimelineService/Append", token));
+
+      // Sooner than a connection that says nothing is given up.
+      await().atMost(PATIENCE).until(() -> catchThrowable(user::poke) instanceof IOException);
+    }
+  }
+
+  @Test
+  void repliesThatAreNotTakenDoNotPileUp() throws Exception {
+    Channel user = as("large");
+    for (int i = 0; i < 4; i++) {
+      ClientCall<ScanRequest, ScanResponse> call = begin(user);
+      call.sendMessage(scanOf("large").toBuilder().setLimitBytes(4 << 20).build());
+      call.halfClose();
+    }
+
+    await().atMost(PATIENCE).until(() -> ends.size() == 2);
+    assertThat(ends).allMatch(end -> end.contains("replies that he has not taken"));
+    closeOpened();
+    await().ignoreExceptions().until(() -> timelines(user).scan(scanOf("large")) != null);
+  }
+
+  @Test
+  void bytesAreLimitedForCallsAndTails() {
+    limit(UserLimits.newBuilder().setBytesPerSecond(100_000));
+    node.append(INBOXES, "tailing", "x".repeat(500_000));
+    node.append(INBOXES, "scanning", "x".repeat(500_000));
+
+    var _ = timelines(as("scanning")).scan(scanOf("scanning"));
+    var _ = timelines(as("tailing")).tail(tailOf("tailing", 1)).next();
+
+    for (String user : List.of("tailing", "scanning")) {
+      ErrorDetail told =
+          assertRefused(ERROR_REASON_RATE_LIMITED, () -> timelines(as(user)).scan(scanOf(user)));
+      assertThat(told.getLimit()).isEqualTo("100000 bytes a second");
+      assertThat(told.getRetryAfterMs()).isBetween(1L, 4_100L);
+    }
+    assertThat(scan(as("c"), INBOXES)).isOne();
+  }
+
+  @Test
+  void tailNamesATimelineOnce() {
+    ErrorDetail told =
+        assertRefused(
+            ERROR_REASON_OUT_OF_RANGE, () -> timelines(as("c")).tail(tailOf("c", 2)).next());
+
+    assertThat(told.getField()).isEqualTo("positions[1].timeline");
+  }
+
+  /** What docs/security.md says is not defended. */
+  @Test
+  void forgerKeepsNewTokensOffAConnectionThatHeShares() {
+    ManagedChannel proxy =
+        callers.certificates().channel(node.server().info().address().grpcAddress(), null);
+    opened.add(proxy::shutdownNow);
+    Channel forger =
+        Callers.with(proxy, "authorization", "Bearer " + app.withNewKey("1").token("c"));
+
+    await()
+        .atMost(PATIENCE)
+        .pollInterval(Duration.ofMillis(1))
+        .untilAsserted(
+            () -> {
+              Channel honest = Callers.with(proxy, "authorization", "Bearer " + app.token("c"));
+              for (int i = 0; i < 20; i++) {
+                var _ = catchThrowable(() -> scan(forger, INBOXES));
+              }
+              assertRefused(ERROR_REASON_RATE_LIMITED, () -> scan(honest, INBOXES));
+            });
+  }
+
+  private Channel as(String user) {
+    return callers.bearer(node, app.token(user));
+  }
+
+  private void limit(UserLimits.Builder limits) {
+    var _ = access(node.channel()).alterIssuer(app.alter().setLimits(limits).build());
+  }
+
+  /** A call that has sent no request, and takes no reply. */
+  private ClientCall<ScanRequest, ScanResponse> begin(Channel channel) {
+    ClientCall<ScanRequest, ScanResponse> call =
+        channel.newCall(
+            // Or its headers would wait for the request.
+            SCAN.toBuilder().setType(MethodDescriptor.MethodType.BIDI_STREAMING).build(),
+            CallOptions.DEFAULT);
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            ends.add(status.toString());
+          }
+        },
+        new Metadata());
+    opened.add(() -> call.cancel("the test hangs up", null));
+    return call;
+  }
+
+  private void closeOpened() throws Exception {
+    for (AutoCloseable one : opened) {
+      one.close();
+    }
+    opened.clear();
+  }
+
+  private static ScanRequest scanOf(String timeline) {
+    return ScanRequest.newBuilder()
+        .setStore(INBOXES)
+        .setTimeline(TestNode.timeline(timeline))
+        .build();
+  }
+
+  private static TailRequest tailOf(String timeline, int times) {
+    SyncPosition start = SyncPosition.newBuilder().setTimeline(TestNode.timeline(timeline)).build();
+    return TailRequest.newBuilder()
+        .setStore(INBOXES)
+        .addAllPositions(Collections.nCopies(times, start))
+        .build();
+  }
+}

@@ -19,13 +19,13 @@ final class PolicyOptions {
   @Parameters(index = "0", paramLabel = "ISSUER", description = "The issuer's name.")
   private String issuer;
 
+  /** As text: of a word that it cannot convert here, picocli only says that it is unmatched. */
   @Parameters(
       index = "1..*",
       arity = "0..*",
       paramLabel = "RULE",
-      converter = RuleText.class,
       description = "What users may read, like inbox:own,cursors.")
-  private List<PolicyRule> written = new ArrayList<>();
+  private List<String> written = new ArrayList<>();
 
   @Option(
       names = "--preset",
@@ -39,7 +39,7 @@ final class PolicyOptions {
 
   List<PolicyRule> rules() {
     List<PolicyRule> rules = new ArrayList<>(preset == Preset.IM ? Im.POLICY : List.of());
-    rules.addAll(written);
+    written.forEach(rule -> rules.add(RuleText.read(rule)));
     return rules;
   }
 }

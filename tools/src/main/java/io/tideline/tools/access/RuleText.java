@@ -1,16 +1,16 @@
 package io.tideline.tools.access;
 
 import io.tideline.client.access.PolicyRule;
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.ToolException;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import picocli.CommandLine.ITypeConverter;
-import picocli.CommandLine.TypeConversionException;
 
 /** Rules of a policy as people write them: {@code rooms:member=memberships,cursors}. */
-final class RuleText implements ITypeConverter<PolicyRule> {
+final class RuleText {
 
   /** For the help of commands that take rules. */
   static final String HELP =
@@ -23,14 +23,15 @@ final class RuleText implements ITypeConverter<PolicyRule> {
   private static final Pattern RULE =
       Pattern.compile("([^:,=]+):(?:own|member=([^:,=]+))(,cursors)?");
 
-  @Override
-  public PolicyRule convert(String text) {
+  private RuleText() {}
+
+  static PolicyRule read(String text) {
     Matcher parts = RULE.matcher(text);
     if (!parts.matches()) {
-      throw new TypeConversionException(
-          "'"
-              + text
-              + "' is neither STORE:own nor STORE:member=OTHER, with or without ,cursors after it");
+      throw new ToolException(
+          ExitCode.USAGE,
+          "'" + text + "' is no rule",
+          "Write STORE:own or STORE:member=OTHER, with or without ,cursors after it.");
     }
     return new PolicyRule(
         parts.group(1), Optional.ofNullable(parts.group(2)), parts.group(3) != null);

@@ -9,6 +9,7 @@ import io.tideline.client.access.UserRevocation;
 import io.tideline.client.access.UserTokenSigner;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.OutputOptions;
@@ -229,7 +230,13 @@ public final class TokenCommands {
       } else if (id == null && issuer != null && user != null) {
         UserRevocation revoked = access.revokeUser(issuer, user);
         output.done(
-            "Revoked the tokens of " + user + " that " + issuer + " has signed until now.",
+            "Revoked the tokens of "
+                + user
+                + " that "
+                + issuer
+                + " signs until "
+                + Humans.time(revoked.time().toEpochMilli())
+                + ".",
             Json.object()
                 .put("issuer", issuer)
                 .put("user", user)

@@ -61,7 +61,8 @@ final class Filler {
     long due = (bytes + valueBytes - 1) / valueBytes;
     AtomicLong acknowledged = new AtomicLong();
     AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-    Semaphore free = new Semaphore(Math.max(1, IN_FLIGHT_BYTES / valueBytes));
+    int inFlight = Math.max(1, IN_FLIGHT_BYTES / valueBytes);
+    Semaphore free = new Semaphore(inFlight);
     Random random = new Random(2);
     try (Progress progress = new Progress(context, "fill", "MiB");
         TidelineClient client =
@@ -81,16 +82,17 @@ final class Filler {
         var _ =
             append.whenComplete(
                 (result, error) -> {
-                  free.release();
                   if (error == null) {
                     acknowledged.incrementAndGet();
                   } else {
                     failure.compareAndSet(null, error);
                   }
+                  free.release();
                 });
         progress.update((long) (i * valueBytes / MEBIBYTE), (double) i / due);
       }
       appender.flush();
+      free.acquire(inFlight); // The last answers may be there, but not counted yet.
     }
     Throwable failed = failure.get();
     if (failed != null) {

@@ -6,6 +6,8 @@ import static io.tideline.server.access.Callers.scan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.joran.JoranConfigurator;
 import io.grpc.Channel;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
@@ -20,6 +22,13 @@ import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.logging.Handler;
+import java.util.logging.Level;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
+import java.util.logging.StreamHandler;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -51,6 +60,37 @@ final class HostileCallersTest {
     try (RawConnection stranger = RawConnection.toGrpc(callers, node)) {
       assertThat(stranger.bytesHeldByTrickles(RawConnection.HEALTH, null)).isLessThan(16 << 20);
     }
+  }
+
+  /** gRPC warns of each with a stack trace: 4 KiB for a frame of 13 bytes. */
+  @Test
+  void aStrangersBrokenStreamsDoNotFillTheLog() throws Exception {
+    Queue<LogRecord> events = new ConcurrentLinkedQueue<>();
+    Handler trap =
+        new StreamHandler() {
+          @Override
+          public void publish(LogRecord event) {
+            events.add(event);
+          }
+        };
+    Logger grpc = Logger.getLogger("io.grpc");
+    grpc.addHandler(trap);
+    try (RawConnection stranger = RawConnection.toGrpc(callers, node)) {
+      stranger.begin(RawConnection.HEALTH, null);
+      stranger.breakStream();
+    } finally {
+      grpc.removeHandler(trap);
+    }
+
+    LoggerContext ofANode = new LoggerContext();
+    JoranConfigurator configurator = new JoranConfigurator();
+    configurator.setContext(ofANode);
+    configurator.doConfigure(TestNode.class.getResource("logback-node.xml"));
+    assertThat(events)
+        .filteredOn(event -> event.getLevel().equals(Level.WARNING))
+        .extracting(LogRecord::getLoggerName)
+        .isNotEmpty()
+        .noneMatch(name -> ofANode.getLogger(name).isWarnEnabled());
   }
 
   @Test

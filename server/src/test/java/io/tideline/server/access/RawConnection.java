@@ -24,6 +24,7 @@ final class RawConnection implements AutoCloseable {
   private static final int HEADERS = 1;
   private static final int SETTINGS = 4;
   private static final int PING = 6;
+  private static final int WINDOW_UPDATE = 8;
   private static final int UNKNOWN_TYPE = 99;
   private static final int END_HEADERS = 4;
   private static final byte[] NO_HEADER_TABLE = {0, 1, 0, 0, 0, 0};
@@ -129,6 +130,13 @@ final class RawConnection implements AutoCloseable {
     for (int call = 0; call < count; call++) {
       begin(path, token);
     }
+  }
+
+  /** Makes a mistake that ends the last call's stream alone. */
+  void breakStream() throws IOException {
+    byte[] beyondAnyWindow = ByteBuffer.allocate(4).putInt(Integer.MAX_VALUE).array();
+    socket.getOutputStream().write(frame(WINDOW_UPDATE, 0, stream, beyondAnyWindow));
+    awaitRead();
   }
 
   /** Fails if the node has ended the connection. */

@@ -21,7 +21,6 @@ import java.util.OptionalLong;
  * @param messageIndex what of the messages can be searched; empty for nothing
  * @param metaIndex the same of the meta
  * @param auditAll whether calls of services are audited too
- * @param bytesMax nothing is added while one copy has so many bytes of tables; empty for no limit
  */
 public record StoreOptions(
     SequenceMode sequenceMode,
@@ -33,8 +32,7 @@ public record StoreOptions(
     StorageType storageType,
     Optional<IndexSchema> messageIndex,
     Optional<IndexSchema> metaIndex,
-    boolean auditAll,
-    OptionalLong bytesMax) {
+    boolean auditAll) {
 
   /** One of the two indexes; empty if the store does not have it. */
   public Optional<IndexSchema> index(IndexKind kind) {
@@ -56,8 +54,7 @@ public record StoreOptions(
         Optional.of(options.getMetaIndex())
             .filter(index -> options.hasMetaIndex())
             .map(WireIndexes::fromWire),
-        options.getAuditAll(),
-        positive(options.getBytesMax()));
+        options.getAuditAll());
   }
 
   private static OptionalLong positive(long value) {

@@ -370,8 +370,7 @@ class WireMappingTest {
                     StorageType.HDD,
                     Optional.empty(),
                     Optional.empty(),
-                    false,
-                    OptionalLong.empty()),
+                    false),
                 Instant.ofEpochMilli(11),
                 Optional.empty()));
     assertThat(created.partitions().get(0).endKey()).isEqualTo("01fe");

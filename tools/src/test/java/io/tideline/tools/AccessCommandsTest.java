@@ -77,6 +77,19 @@ class AccessCommandsTest {
   }
 
   @Test
+  void whatAFailedSecureDevLeavesIsNeitherOpenedNorInTheWay() {
+    Path dev = directory.resolve("dev");
+    String taken = " --set grpc.port=" + address.substring(address.indexOf(':') + 1);
+    admin(ExitCode.CONFIG, "dev --secure --set http.port=0 --data " + dev + taken);
+
+    assertThat(admin(ExitCode.CONFIG, "dev --nodes 3 --data " + dev)).contains("with --secure");
+    admin(
+        ExitCode.CONFIG,
+        "dev --secure --set http.port=0 --set node.id=node-2 --data " + dev + taken);
+    assertThat(dev.resolve("certs/nodes/node-2/tls.crt")).exists();
+  }
+
+  @Test
   void doctorCallsANodeWithItsLogin() {
     String doctor = "doctor --quick --set grpc.port=0 --set raft.port=0 --set http.port=0 --data ";
     assertThat(admin(ExitCode.OK, doctor + directory.resolve("none") + " -e " + address))
@@ -84,13 +97,11 @@ class AccessCommandsTest {
   }
 
   @Test
-  void storesHaveALimitAndTheirAudit() {
-    admin(ExitCode.OK, "store create watched --id user --audit all --bytes-max 1GiB");
-    assertThat(admin(ExitCode.OK, "store describe watched -o json"))
-        .contains("\"audit\":\"all\"", "\"bytes_max\":1073741824");
-    admin(ExitCode.OK, "store alter watched --audit people --bytes-max 0");
-    assertThat(admin(ExitCode.OK, "store describe watched -o json"))
-        .doesNotContain("audit", "bytes_max");
+  void storesSayWhoIsAudited() {
+    admin(ExitCode.OK, "store create watched --id user --audit all");
+    assertThat(admin(ExitCode.OK, "store describe watched -o json")).contains("\"audit\":\"all\"");
+    admin(ExitCode.OK, "store alter watched --audit people");
+    assertThat(admin(ExitCode.OK, "store describe watched -o json")).doesNotContain("audit");
     admin(ExitCode.OK, "store drop watched --yes");
   }
 

@@ -208,13 +208,6 @@ final class BadStoreRequests {
             "268435457",
             "0..268435456"),
         invalid(
-            "a limit of too few bytes",
-            options(o -> o.setBytesMax(100)),
-            ERROR_REASON_OUT_OF_RANGE,
-            "options.bytes_max",
-            "100",
-            "1048576.." + Long.MAX_VALUE),
-        invalid(
             "retention that cannot be counted",
             options(
                 o ->
@@ -242,7 +235,7 @@ final class BadStoreRequests {
             ERROR_REASON_INVALID_NAME,
             "update_fields[0]",
             "sequence_mode",
-            "audit_all, bytes_max, dedup_window_ms, message_index, meta_index, replicas, retention_max_bytes, retention_max_entries, storage_type,"
+            "audit_all, dedup_window_ms, message_index, meta_index, replicas, retention_max_bytes, retention_max_entries, storage_type,"
                 + " ttl_ms"));
   }
 

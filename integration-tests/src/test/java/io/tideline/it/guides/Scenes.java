@@ -144,7 +144,9 @@ final class Scenes {
     terminal.instead(
         "tideline login",
         command -> {
-          Command here = command.map(word -> word.replace("closed/", home + "/"));
+          String first = terminal.endpoint(); // The usual ports may be taken.
+          Command here =
+              command.map(word -> word.contains(",") ? first : word.replace("closed/", home + "/"));
           assertThat(terminal.run(here)).contains("as admin");
         });
   }

@@ -52,11 +52,6 @@ public interface Catalog {
   Optional<StoreDescriptor> storeOf(long partitionId);
 
   /**
-   * Bytes of tables of one copy of a store that has {@code bytes_max}, seconds ago; 0 if unknown.
-   */
-  long storeBytes(long storeId);
-
-  /**
    * The partition that holds a timeline, usable from this node wherever its replicas are; empty if
    * its only one is this node's and not running (yet).
    *

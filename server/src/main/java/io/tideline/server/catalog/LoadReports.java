@@ -2,7 +2,6 @@ package io.tideline.server.catalog;
 
 import io.tideline.manager.CatalogImage;
 import io.tideline.manager.LoadHistory;
-import io.tideline.manager.StoreDescriptor;
 import io.tideline.manager.balance.ClusterLoad;
 import io.tideline.proto.internal.v1.NodeReport;
 import io.tideline.proto.internal.v1.PartitionReport;
@@ -15,9 +14,7 @@ import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.PartitionReplica;
 import java.io.IOException;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -67,9 +64,6 @@ final class LoadReports implements LoadReceiver {
 
   /** All of them, as of the last that has changed. */
   private volatile List<PartitionReport> costs = List.of();
-
-  /** Of stores with a limit, by id, as the catalog's leader has answered last. */
-  private volatile Map<Long, Long> storeBytes = Map.of();
 
   /** Whether a report is being made or waits for its answer; guards what follows. */
   private final AtomicBoolean telling = new AtomicBoolean();
@@ -131,8 +125,6 @@ final class LoadReports implements LoadReceiver {
               }
               if (error != null || told.getFull()) {
                 own.tellAll();
-              } else {
-                storeBytes = told.getStoreBytesMap();
               }
               telling.set(false);
             });
@@ -208,27 +200,7 @@ final class LoadReports implements LoadReceiver {
     }
     report.getPartitionsList().forEach(partition -> known.add(partition.getPartitionId()));
     boolean isComplete = load.accept(report, monotonicMillis.getAsLong());
-    return Optional.of(
-        ReportAnswer.newBuilder().setFull(!isComplete).putAllStoreBytes(sumLimited()).build());
-  }
-
-  private Map<Long, Long> sumLimited() {
-    Map<Long, Long> sums = new HashMap<>();
-    for (StoreDescriptor store : catalog.image().stores()) {
-      if (store.options().getBytesMax() > 0) {
-        sums.put(
-            store.storeId(),
-            store.partitions().stream()
-                .mapToLong(part -> load.partition(part.partitionId()).bytes())
-                .sum());
-      }
-    }
-    return sums;
-  }
-
-  /** As {@link Catalog#storeBytes}. */
-  long storeBytes(long storeId) {
-    return storeBytes.getOrDefault(storeId, 0L);
+    return Optional.of(ReportAnswer.newBuilder().setFull(!isComplete).build());
   }
 
   /** Forgets partitions that were split or whose stores are gone. */

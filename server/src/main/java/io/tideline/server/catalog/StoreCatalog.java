@@ -202,11 +202,6 @@ public final class StoreCatalog implements Catalog, SplitWatch {
     return reports;
   }
 
-  @Override
-  public long storeBytes(long storeId) {
-    return reports.storeBytes(storeId);
-  }
-
   /** What all nodes have told of their load; nothing where the catalog is not led. */
   public ClusterLoad load() {
     return reports.load();

@@ -72,6 +72,15 @@ final class Closing implements AutoCloseable {
       }
       files.syncDirectory(directory);
     } else if (mode == SecurityMode.ENFORCE && wasOpen()) {
+      LOG.warn(
+          "this node was open, and now takes no plain text: if other members are still open, it"
+              + " cannot reach them. Start it with security.mode: observe then");
+    }
+  }
+
+  /** A node that enforces is closed once it serves; until then the mode may be a slip. */
+  void noteServing() throws IOException {
+    if (mode == SecurityMode.ENFORCE && wasOpen()) {
       forgetOpen();
     }
   }

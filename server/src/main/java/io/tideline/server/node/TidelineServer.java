@@ -254,6 +254,7 @@ public final class TidelineServer implements AutoCloseable {
     // Before the host serves: other members may need its snapshots to make a majority with it.
     Server grpc = openGrpc(grpcAddress, http, host, door, runner, inbound, health, metrics);
     host.serve();
+    closing.noteServing();
     host.catalog()
         .standsAt(
             new NodePlace(config.text(ConfigKey.NODE_ZONE), config.text(ConfigKey.NODE_RACK)));

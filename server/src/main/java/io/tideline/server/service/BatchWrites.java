@@ -52,7 +52,7 @@ final class BatchWrites {
 
   Reply append(BatchAppendRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.requireWithRoom(request.getStore(), context);
+    StoreDescriptor store = stores.require(request.getStore(), context);
     TimelineWrites.requireAppends(store);
     context.reserve(RESULT_BYTES * request.getItemsCount());
     BatchAppendResult[] results = new BatchAppendResult[request.getItemsCount()];

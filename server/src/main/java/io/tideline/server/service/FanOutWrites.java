@@ -130,10 +130,10 @@ final class FanOutWrites {
 
   private List<Target> targets(FanOutRequest request, CallContext context) {
     List<Target> targets = new ArrayList<>(request.getInboxesCount() + 1);
-    StoreDescriptor inboxStore = stores.requireWithRoom(request.getInboxStore(), context);
+    StoreDescriptor inboxStore = stores.require(request.getInboxStore(), context);
     requireAppends(FieldPath.of("inbox_store"), inboxStore);
     if (request.hasConversation()) {
-      StoreDescriptor store = stores.requireWithRoom(request.getConversation().getStore(), context);
+      StoreDescriptor store = stores.require(request.getConversation().getStore(), context);
       requireAppends(CONVERSATION.field("store"), store);
       TimelineId timeline = request.getConversation().getTimeline();
       FieldPath path = CONVERSATION.field("timeline");

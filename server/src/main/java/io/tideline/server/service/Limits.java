@@ -48,11 +48,6 @@ public final class Limits {
   /** Bytes that are kept of a timeline are counted by reading them: likewise. */
   public static final long RETENTION_BYTES_MAX = 256L << 20;
 
-  /** Lowest {@code bytes_max} of a store: nodes do not report smaller changes of a partition. */
-  public static final long STORE_BYTES_MIN = 1 << 20;
-
-  // --- Messages ---
-
   /** Fields of a message or meta: decoding and indexing cost per field must stay bounded. */
   public static final int FIELDS_MAX = 1_024;
 

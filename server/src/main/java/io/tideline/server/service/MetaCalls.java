@@ -97,7 +97,7 @@ final class MetaCalls {
 
   private Reply put(PutMetaRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.requireWithRoom(request.getStore(), context);
+    StoreDescriptor store = stores.require(request.getStore(), context);
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));

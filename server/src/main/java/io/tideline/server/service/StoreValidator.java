@@ -208,14 +208,6 @@ final class StoreValidator {
           Limits.RETENTION_BYTES_MAX,
           "0 sets no limit");
     }
-    if (named.contains("bytes_max") && options.getBytesMax() != 0) {
-      Check.range(
-          path.field("bytes_max"),
-          options.getBytesMax(),
-          Limits.STORE_BYTES_MIN,
-          Long.MAX_VALUE,
-          "give bytes, or 0 for no limit");
-    }
     if (named.contains("storage_type")) {
       Check.known(
           path.field("storage_type"),

@@ -1,7 +1,6 @@
 package io.tideline.server.service;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_QUOTA_EXCEEDED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REPLICA_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STALE_EPOCH;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
@@ -53,26 +52,6 @@ final class Stores {
               StoreValidator.validateName(STORE, name);
               return requireCurrent(name, context);
             });
-  }
-
-  /** As {@link #require}, for a call that adds to the store; before it writes anything. */
-  StoreDescriptor requireWithRoom(String name, CallContext context) {
-    StoreDescriptor store = require(name, context);
-    long bytesMax = store.options().getBytesMax();
-    long bytes = bytesMax == 0 ? -1 : catalog.storeBytes(store.storeId());
-    if (bytes >= bytesMax) {
-      throw Failure.of(
-              ERROR_REASON_QUOTA_EXCEEDED,
-              ("store %s has %d bytes, and its bytes_max is %d; nothing was done. Raise that with"
-                      + " `tideline store alter --bytes-max`, or delete something")
-                  .formatted(name, bytes, bytesMax))
-          .withStore(name)
-          .withField("options.bytes_max")
-          .withValue(bytes + " bytes")
-          .withLimit(bytesMax + " bytes")
-          .toException();
-    }
-    return store;
   }
 
   /** The live store of this name, whichever node has created, altered or dropped it before. */

@@ -52,7 +52,7 @@ final class TimelineWrites {
 
   Reply append(AppendRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.requireWithRoom(request.getStore(), context);
+    StoreDescriptor store = stores.require(request.getStore(), context);
     requireAppends(store);
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
@@ -183,7 +183,7 @@ final class TimelineWrites {
 
   Reply put(PutRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.requireWithRoom(request.getStore(), context);
+    StoreDescriptor store = stores.require(request.getStore(), context);
     if (store.options().getSequenceMode() != SequenceMode.SEQUENCE_MODE_MANUAL) {
       throw putNeedsManual(store).toException();
     }

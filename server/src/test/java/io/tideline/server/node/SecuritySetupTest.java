@@ -3,6 +3,7 @@ package io.tideline.server.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.proto.v1.GetNodeStatusRequest;
 import io.tideline.server.config.ConfigException;
 import io.tideline.server.config.NodeConfig;
@@ -54,6 +55,25 @@ final class SecuritySetupTest {
     assertThatThrownBy(() -> TidelineServer.start(TestNode.config(directory).with(one, other)))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining(told);
+  }
+
+  @Test
+  void forgettingToObserveClosesANodeOnlyOnceItServes(@TempDir Path data) throws Exception {
+    NodeConfig open =
+        TestNode.config(data)
+            .with("node.id=n1", "cluster.members=n1=127.0.0.1:1/2", "raft.port=1", "grpc.port=2");
+    NodeConfig enforcing = open.with("tls.directory=any");
+    NodeConfig observing = enforcing.with("security.mode=observe");
+    RealFileSystem files = new RealFileSystem();
+    try (Closing first = new Closing(open, files);
+        Closing slip = new Closing(enforcing, files)) {
+      first.noteStart();
+      slip.noteStart();
+      assertThat(new Closing(observing, files).plainNodes().areTaken()).isTrue();
+
+      slip.noteServing();
+      assertThat(new Closing(observing, files).plainNodes().areTaken()).isFalse();
+    }
   }
 
   @Test

@@ -97,20 +97,18 @@ public final class Issuing {
         });
   }
 
-  /** For a cluster on this machine: makes its certificates if the folder has none. */
+  /** For a cluster on this machine: makes those of its certificates that the folder lacks. */
   public static void forLoopback(List<String> nodeIds, Path directory, ToolContext context) {
+    Instant now = context.wallClock().instant();
+    Duration life = CertificateAuthority.CERTIFICATE_LIFE;
     if (!Files.exists(directory.resolve(CertifiedKey.CA_FILE))) {
-      Map<String, List<String>> nodes = new LinkedHashMap<>();
-      nodeIds.forEach(nodeId -> nodes.put(nodeId, List.of()));
-      var _ =
-          told(
-              () ->
-                  create(
-                      directory,
-                      Optional.empty(),
-                      nodes,
-                      context.wallClock().instant(),
-                      CertificateAuthority.CERTIFICATE_LIFE));
+      var _ = told(() -> create(directory, Optional.empty(), Map.of(), now, life));
+    }
+    for (String nodeId : nodeIds) {
+      if (!Files.exists(CertificateFolder.nodeFolder(directory, nodeId))) {
+        CertificateFolder folder = told(() -> CertificateFolder.open(directory));
+        var _ = told(() -> folder.issue(folder.node(nodeId), hosts(List.of()), now, life));
+      }
     }
   }
 

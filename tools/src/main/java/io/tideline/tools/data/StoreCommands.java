@@ -74,13 +74,6 @@ public final class StoreCommands {
             "Keep only the newest bytes of each timeline, for example 64MiB; 0 for no such limit.")
     private @Nullable Long retainBytes;
 
-    @Option(
-        names = "--bytes-max",
-        paramLabel = "SIZE",
-        converter = ConnectionOptions.SizeConverter.class,
-        description = "Add nothing while one copy of the store is so large; 0 for no limit.")
-    private @Nullable Long bytesMax;
-
     /** Whose calls about content are in the audit log. */
     enum Audit {
       PEOPLE,
@@ -123,9 +116,6 @@ public final class StoreCommands {
       }
       if (retainBytes != null) {
         store.retentionMaxBytes(retainBytes);
-      }
-      if (bytesMax != null) {
-        store.bytesMax(bytesMax);
       }
       if (audit != null) {
         store.auditAll(audit == Audit.ALL);

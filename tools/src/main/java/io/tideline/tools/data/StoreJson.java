@@ -34,7 +34,6 @@ final class StoreJson {
       Stream.concat(
               COLUMNS.stream(),
               Stream.of(
-                  Column.size("BYTES MAX", "bytes_max"),
                   Column.text("AUDIT", "audit"),
                   Column.text("MESSAGE INDEX", "message_index"),
                   Column.text("META INDEX", "meta_index")))
@@ -69,7 +68,6 @@ final class StoreJson {
     options.ttl().ifPresent(ttl -> json.put("ttl_ms", ttl.toMillis()));
     options.retentionMaxEntries().ifPresent(max -> json.put("retention_max_entries", max));
     options.retentionMaxBytes().ifPresent(max -> json.put("retention_max_bytes", max));
-    options.bytesMax().ifPresent(max -> json.put("bytes_max", max));
     if (options.auditAll()) {
       json.put("audit", "all");
     }

@@ -32,11 +32,12 @@ public final class DevDirectory {
 
   /** Closed data is not opened by a forgotten option, and open data has another cluster's id. */
   static void requireSecure(boolean isSecure, Path directory) throws IOException {
-    if (nodesOf(directory) != 0 && Files.exists(certificates(directory)) != isSecure) {
+    boolean wasSecure = Files.exists(certificates(directory));
+    if (wasSecure != isSecure && (wasSecure || nodesOf(directory) != 0)) {
       String how = isSecure ? "without" : "with";
       throw new ToolException(
           ExitCode.CONFIG,
-          "%s has the data of a run %s --secure".formatted(directory, how),
+          "%s is of a run %s --secure".formatted(directory, how),
           "Go on %s it. Or begin empty, with --ephemeral or another --data.".formatted(how));
     }
   }

@@ -46,15 +46,6 @@ public abstract sealed class StoreSettings<B extends StoreSettings<B>>
   }
 
   /**
-   * Refuse calls that add entries or put meta, as QUOTA_EXCEEDED, while one copy of the store has
-   * so many bytes of tables; at least 1 MiB, 0 for no limit. Bytes count once they are flushed, so
-   * a store can exceed it by its memtables.
-   */
-  public B bytesMax(long bytes) {
-    return set("bytes_max", bytes);
-  }
-
-  /**
    * Whether the audit log has the calls of services and end users too, and not only those of
    * people.
    */

@@ -48,6 +48,8 @@ public final class Limits {
   /** Bytes that are kept of a timeline are counted by reading them: likewise. */
   public static final long RETENTION_BYTES_MAX = 256L << 20;
 
+  // --- Messages ---
+
   /** Fields of a message or meta: decoding and indexing cost per field must stay bounded. */
   public static final int FIELDS_MAX = 1_024;
 

@@ -7,6 +7,7 @@ import io.tideline.it.harness.ChildProcess;
 import io.tideline.it.harness.NodeConfig;
 import io.tideline.it.harness.Nodes;
 import io.tideline.it.harness.ServerProcess;
+import io.tideline.server.tls.TestCertificates;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,6 +15,7 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -31,36 +33,44 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("slow")
 class ClientOnJava17IT {
 
-  private static final String PROGRAM = "Java17Program";
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   @RegisterExtension final Nodes nodes = new Nodes();
 
   @Test
-  void anApplicationOnJava17UsesTheClient() throws IOException {
+  void anApplicationOnJava17UsesTheClientInPlainTextAndThenWithTlsAndTokens() throws Exception {
     Optional<Path> java = java17();
     assumeTrue(java.isPresent(), "there is no Java 17 on this machine: set JAVA17_HOME to one");
-    Path classes = compile();
-    ServerProcess node = nodes.start(NodeConfig.shortLived());
+    Path certificates = nodes.directory().resolve("certs");
+    ServerProcess node =
+        nodes.start(
+            NodeConfig.shortLived()
+                .with("security.mode", "observe")
+                .with("tls.directory", new TestCertificates(certificates).node("node-1") + ""));
 
-    List<String> command =
-        List.of(
-            java.get().toString(),
-            "-cp",
-            classes + File.pathSeparator + clientClassPath(),
-            PROGRAM,
-            node.endpoint());
-    try (ChildProcess program =
-        ChildProcess.start("java17", command, Map.of(), nodes.directory().resolve("java17.out"))) {
-      int exitCode = program.awaitExit(TIMEOUT);
-
-      assertThat(exitCode).as(program.output()).isZero();
-      assertThat(program.output())
-          .contains("runtime 17\n", "append 1\n", "batched 500\n", "scanned 500\n")
-          .contains("get number 500\n", "latest 1\n", "refused STORE_NOT_FOUND\n")
-          .contains("open, network threads true\n", "done\n");
-    }
+    assertThat(run(java.get(), "Java17Program", clientClassPath(), node.endpoint()))
+        .contains("runtime 17\n", "append 1\n", "batched 500\n", "scanned 500\n")
+        .contains("get number 500\n", "latest 1\n", "refused STORE_NOT_FOUND\n")
+        .contains("open, network threads true\n", "done\n");
+    assertThat(
+            run(java.get(), "ClosedProgram", springClassPath(), node.endpoint(), certificates + ""))
+        .contains("with a token 1\n", "without UNAUTHENTICATED\n")
+        .contains("spring admin\n", "spring chat\n");
     node.stop();
+  }
+
+  /** Compiles and runs a program of the resources; its output. */
+  private String run(Path java, String name, String classPath, String... arguments)
+      throws IOException {
+    String all = compile(name, classPath) + File.pathSeparator + classPath;
+    List<String> command = new ArrayList<>(List.of(java.toString(), "-cp", all, name));
+    command.addAll(List.of(arguments));
+    try (ChildProcess program =
+        ChildProcess.start(name, command, Map.of(), nodes.directory().resolve(name + ".out"))) {
+      int exitCode = program.awaitExit(TIMEOUT);
+      assertThat(exitCode).as(program.output()).isZero();
+      return program.output();
+    }
   }
 
   /** The java executable of a Java 17, found where distributions put one. */
@@ -94,11 +104,11 @@ class ClientOnJava17IT {
     }
   }
 
-  private Path compile() throws IOException {
-    Path source = nodes.directory().resolve(PROGRAM + ".java");
+  private Path compile(String name, String classPath) throws IOException {
+    Path source = nodes.directory().resolve(name + ".java");
     try (InputStream program =
         Objects.requireNonNull(
-            ClientOnJava17IT.class.getResourceAsStream("/java17/" + PROGRAM + ".java"))) {
+            ClientOnJava17IT.class.getResourceAsStream("/java17/" + name + ".java"))) {
       Files.copy(program, source);
     }
     Path classes = Files.createDirectories(nodes.directory().resolve("java17-classes"));
@@ -107,8 +117,7 @@ class ClientOnJava17IT {
     boolean compiled;
     try (var files = compiler.getStandardFileManager(null, null, null)) {
       List<String> options =
-          List.of(
-              "--release", "17", "-proc:none", "-cp", clientClassPath(), "-d", classes.toString());
+          List.of("--release", "17", "-proc:none", "-cp", classPath, "-d", classes.toString());
       compiled =
           compiler
               .getTask(messages, files, null, options, null, files.getJavaFileObjects(source))
@@ -127,5 +136,13 @@ class ClientOnJava17IT {
     return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
         .filter(entry -> entry.contains("/slf4j-api-") || entry.contains("/jspecify-"))
         .collect(Collectors.joining(File.pathSeparator, client + File.pathSeparator, ""));
+  }
+
+  /** The starter and what it is built with: Spring Boot, and the jar for applications. */
+  private static String springClassPath() throws IOException {
+    Path built = Path.of("..", "client", "spring-boot-starter", "target");
+    return built.resolve("classes")
+        + File.pathSeparator
+        + Files.readString(built.resolve("class-path.txt")).strip();
   }
 }

@@ -22,6 +22,7 @@ import static io.tideline.server.access.Callers.with;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import io.grpc.Channel;
 import io.tideline.proto.internal.v1.ReadSnapshotRequest;
@@ -40,6 +41,7 @@ import io.tideline.proto.v1.TailResponse;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
@@ -141,7 +143,10 @@ final class ClosedClusterTest {
       var _ = admin.alterAccount(nothing.toBuilder().addRevoke(on("im", RIGHT_READ)).build());
 
       all.forEach(to -> assertRefused(ERROR_REASON_PERMISSION_DENIED, () -> scan(to, "im")));
-      tails.forEach(tail -> assertRefused(ERROR_REASON_PERMISSION_DENIED, tail::next));
+      // Far more than the second that is promised, and far less than the round of all tails.
+      assertTimeout(
+          Duration.ofSeconds(5),
+          () -> tails.forEach(tail -> assertRefused(ERROR_REASON_PERMISSION_DENIED, tail::next)));
     }
 
     var admin = access(cluster.node(2).channel());

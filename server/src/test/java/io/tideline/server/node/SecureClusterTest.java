@@ -191,7 +191,7 @@ final class SecureClusterTest {
     return count;
   }
 
-  /** Returns when both ports of all nodes show their new certificates. */
+  /** Returns when all ports of all nodes show their new certificates. */
   private static void renewAll() throws Exception {
     int reloads = reloads();
     for (CertificateFolder.Issued one : folder.issued()) {
@@ -203,6 +203,7 @@ final class SecureClusterTest {
       Certificate renewed = CertifiedKey.read(certificates.node("n" + (i + 1))).certificate();
       assertThat(shownAt(asNode, address(i).grpcAddress())).isEqualTo(renewed);
       assertThat(shownAt(asNode, address(i).raftAddress())).isEqualTo(renewed);
+      assertThat(shownAt(asNode, address(i).httpAddress())).isEqualTo(renewed);
     }
   }
 

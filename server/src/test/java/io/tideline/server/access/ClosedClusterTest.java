@@ -209,6 +209,25 @@ final class ClosedClusterTest {
     }
   }
 
+  /** The other nodes are so quick that only one that is away shows whether they are waited for. */
+  @Test
+  @Order(Integer.MAX_VALUE - 1)
+  void s9ANodeThatHasNotHeardOfAChangeIsNamed() throws Exception {
+    var _ = service(cluster.node(0), "late");
+    AlterAccountRequest grant =
+        AlterAccountRequest.newBuilder().setName("late").addGrant(on("im", RIGHT_READ)).build();
+    cluster.stop(2);
+    try {
+      await()
+          .ignoreExceptions()
+          .until(
+              () -> access(cluster.node(0).channel()).alterAccount(grant).getSilentNodeIdsList(),
+              List.of("n3")::equals);
+    } finally {
+      cluster.start(2);
+    }
+  }
+
   /** A node without a majority cannot answer what it has to ask others for. */
   @Test
   @Order(Integer.MAX_VALUE)
@@ -228,6 +247,7 @@ final class ClosedClusterTest {
   private static void enforce(boolean enforce) {
     EnforceAccessRequest request = EnforceAccessRequest.newBuilder().setEnforce(enforce).build();
     await()
+        .atMost(Duration.ofSeconds(30))
         .ignoreExceptions()
         .until(
             () ->

@@ -6,7 +6,7 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.Appender;
-import ch.qos.logback.core.AppenderBase;
+import ch.qos.logback.core.UnsynchronizedAppenderBase;
 import io.tideline.server.node.ServerLogging;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -30,8 +30,9 @@ final class LogTrap implements AutoCloseable {
   private final List<Appender<ILoggingEvent>> appenders = new ArrayList<>();
   private final Queue<String> events = new ConcurrentLinkedQueue<>();
 
+  /** Without a lock: the arguments of an event may take theirs when they are printed. */
   private final Appender<ILoggingEvent> appender =
-      new AppenderBase<>() {
+      new UnsynchronizedAppenderBase<>() {
         @Override
         protected void append(ILoggingEvent event) {
           events.add(

@@ -33,9 +33,12 @@ public final class ClosedProgram {
     }
     TimelineKey room = TimelineKey.of("chats", "closed");
     TlsOptions trusting = TlsOptions.trusting(certificates.resolve("ca.crt"));
-    try (TidelineClient client = TidelineClient.builder().addresses(address).tls(trusting).build()) {
-      long id = client.withToken(() -> token).append(room, Message.of("text", "x")).sequenceId();
+    try (TidelineClient client =
+        TidelineClient.builder().addresses(address).tls(trusting).token(token).build()) {
+      long id = client.append(room, Message.of("text", "x")).sequenceId();
       System.out.println("with a token " + id);
+    }
+    try (TidelineClient client = TidelineClient.builder().addresses(address).tls(trusting).build()) {
       client.head(room);
     } catch (TidelineException refused) {
       System.out.println("without " + refused.code());

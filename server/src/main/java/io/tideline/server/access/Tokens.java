@@ -31,6 +31,20 @@ public final class Tokens {
   private static final Pattern WITH_SECRET =
       Pattern.compile("(" + PREFIX + ID_FORM + ")[0-9a-f]{" + SECRET_BYTES + ",}");
 
+  /** How a JWT begins: the first two characters of a JSON object, in base64. */
+  private static final String JWT_START = "eyJ";
+
+  /** Header and claims are no secret, the signature is. */
+  private static final Pattern SIGNED =
+      Pattern.compile("(?<![\\w-])(" + JWT_START + "[\\w-]++\\.[\\w-]++\\.)[\\w-]++");
+
+  private static final String PRIVATE_KEY = "PRIVATE KEY-----";
+
+  /** In PEM, also with its line breaks escaped: it is easily given for an issuer's public key. */
+  private static final Pattern KEY_BODY =
+      Pattern.compile(
+          "(BEGIN [A-Z ]{0,16}" + PRIVATE_KEY + ")(?:[A-Za-z0-9+/=\\s]++|\\\\++[nr])*+");
+
   private Tokens() {}
 
   /** A new token. */
@@ -60,9 +74,14 @@ public final class Tokens {
         && token.endsWith(checksum(token.substring(0, CHARS - CHECKSUM_CHARS)));
   }
 
-  /** A text in which somebody may have put a token by mistake, with only the ids of tokens. */
+  /**
+   * A text in which somebody may have put a token or a private key by mistake, without their
+   * secrets.
+   */
   public static String withoutSecrets(String text) {
-    return text.contains(PREFIX) ? WITH_SECRET.matcher(text).replaceAll("$1...") : text;
+    String rest = text.contains(PREFIX) ? WITH_SECRET.matcher(text).replaceAll("$1...") : text;
+    rest = rest.contains(PRIVATE_KEY) ? KEY_BODY.matcher(rest).replaceAll("$1...") : rest;
+    return rest.contains(JWT_START) ? SIGNED.matcher(rest).replaceAll("$1...") : rest;
   }
 
   private static String checksum(String body) {

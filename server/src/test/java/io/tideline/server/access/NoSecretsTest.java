@@ -17,6 +17,8 @@ import com.google.protobuf.util.JsonFormat;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.tideline.proto.v1.AccountKind;
+import io.tideline.proto.v1.CreateIssuerRequest;
+import io.tideline.proto.v1.IssuerKey;
 import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.server.access.Visitor.Answer;
@@ -31,6 +33,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
@@ -107,7 +110,10 @@ final class NoSecretsTest {
 
   @TempDir private static Path directory;
   private static final Map<String, MethodDescriptor<?, ?>> methods = new LinkedHashMap<>();
+
+  /** The first is of an account, the second of an end user. */
   private static final List<String> tokens = new ArrayList<>();
+
   private static final List<String> errors = new ArrayList<>();
 
   /** Of requests with a value in the wrong place or of the wrong type: they may quote it. */
@@ -136,6 +142,7 @@ final class NoSecretsTest {
         }
         converse(visitors(callers, cluster));
         mistakeATokenForAName(admin);
+        mistakeAPrivateKeyForItsPublicHalf(admin);
         knockWrongly(node, admin);
         for (TestNode each : cluster.nodes()) {
           Path certificate = callers.certificates().account("admin");
@@ -159,8 +166,17 @@ final class NoSecretsTest {
     String service = service(node, "chat", all);
     String poor = service(node, "poor");
     String unknown = Tokens.create(new SecureRandom());
-    tokens.addAll(List.of(person, service, poor, unknown));
+    TestIssuer app = TestIssuer.create(node, "app", InstantSource.system(), TestIssuer.own("im"));
+    String owner = app.token("c");
+    String forged = app.withNewKey("1").token("c");
+    String ended = app.sign(app.header(), app.claims("c", -200, -100, ""));
+    String other = app.token("bob");
+    tokens.addAll(List.of(person, owner, service, poor, unknown, forged, ended, other));
     return List.of(
+        callers.visitor(node, owner),
+        callers.visitor(cluster.node(1), forged),
+        callers.visitor(cluster.node(1), ended),
+        callers.visitor(cluster.node(2), other),
         callers.visitor(node, poor),
         callers.visitor(node, unknown),
         callers.visitor(node, person + "0"),
@@ -210,11 +226,30 @@ final class NoSecretsTest {
       }
       for (FieldDescriptor field : empty.getDescriptorForType().getFields()) {
         if (field.getJavaType() == FieldDescriptor.JavaType.STRING && !field.isRepeated()) {
-          Message request = empty.clone().setField(field, tokens.getFirst()).build();
-          keep(errorsOfMistakes, admin.call(Way.GRPC, method, request));
+          for (String token : tokens.subList(0, 2)) {
+            Message request = empty.clone().setField(field, token).build();
+            keep(errorsOfMistakes, admin.call(Way.GRPC, method, request));
+          }
         }
       }
     }
+  }
+
+  private static void mistakeAPrivateKeyForItsPublicHalf(Visitor admin) throws Exception {
+    String key =
+        Base64.getEncoder()
+            .encodeToString(TestIssuer.newPair("secp256r1").getPrivate().getEncoded());
+    String secret = key.substring(key.length() - 2 * TELLING_CHARS);
+    tokens.add(secret);
+    String pem =
+        "-----BEGIN PRIVATE KEY-----\n%s\n%s\n-----END PRIVATE KEY-----\n"
+            .formatted(key.replace(secret, ""), secret);
+    Message request =
+        CreateIssuerRequest.newBuilder()
+            .setName("careless")
+            .addKeys(IssuerKey.newBuilder().setKeyId("1").setPublicKeyPem(pem))
+            .build();
+    keep(errors, admin.call(Way.GRPC, methods.get("CreateIssuer"), request));
   }
 
   /** With a token in plain text at each port, in a URL, and in headers that are wrong. */
@@ -304,7 +339,9 @@ final class NoSecretsTest {
       }
     }
 
-    assertThat(lines).anyMatch(line -> line.contains("SearchMessages"));
+    assertThat(lines)
+        .anyMatch(line -> line.contains("SearchMessages"))
+        .anyMatch(line -> line.contains("BEGIN PRIVATE KEY-----...-----END"));
     assertNone(lines, secrets(), List.of(STORED, SENT));
   }
 

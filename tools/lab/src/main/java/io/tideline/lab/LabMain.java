@@ -15,6 +15,7 @@ import io.tideline.lab.bench.replication.HotTimelineBenchCommand;
 import io.tideline.lab.bench.replication.RestartBenchCommand;
 import io.tideline.lab.bench.replication.SplitBenchCommand;
 import io.tideline.lab.bench.search.SearchBenchCommand;
+import io.tideline.lab.bench.security.SecurityBenchCommand;
 import io.tideline.lab.bench.sync.SyncBenchCommand;
 import io.tideline.lab.simulate.HotRangeSimulateCommand;
 import io.tideline.lab.simulate.SimulateCommand;
@@ -49,6 +50,7 @@ public final class LabMain {
         .addSubcommand(new ClusterBenchCommand(context))
         .addSubcommand(new FanOutBenchCommand(context))
         .addSubcommand(new SyncBenchCommand(context))
+        .addSubcommand(new SecurityBenchCommand(context))
         .addSubcommand(new SearchBenchCommand(context))
         .addSubcommand(new FailoverBenchCommand(context))
         .addSubcommand(new CreateBenchCommand(context))

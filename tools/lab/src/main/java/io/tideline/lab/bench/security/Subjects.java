@@ -186,7 +186,8 @@ final class Subjects implements AutoCloseable {
     return IssuerSettings.builder()
         .addKey("1", keys.publicPem())
         .policy(List.of(PolicyRule.own(INBOXES), PolicyRule.member(CONVERSATIONS, MEMBERSHIPS)))
-        .callsPerSecond(callsPerSecond);
+        .callsPerSecond(callsPerSecond)
+        .bytesPerSecond(1L << 40);
   }
 
   private UserTokenSigner signer(String issuer) {

@@ -75,8 +75,11 @@ class RoutesTest {
     leader.faults().next("Append", Fault.hang());
     await().until(() -> connection.connected(former) != null);
     Future<?> call =
-        TimelineServiceGrpc.newFutureStub(connection.connected(former).channel())
-            .append(AppendRequest.getDefaultInstance());
+        CompletableFuture.supplyAsync(
+            () ->
+                TimelineServiceGrpc.newBlockingStub(connection.connected(former).channel())
+                    .append(AppendRequest.getDefaultInstance()),
+            task -> new Thread(task).start());
     leader.faults().awaitUsed("Append");
     connection.keepOnly(Set.of());
 

@@ -142,6 +142,7 @@
 
     <!-- Tests: which tags run (profile `slow` turns this around) and how large the slow ones are, small or full.
          -Dseed=N, which repeats a randomised run, reaches the test JVM by itself, as every -D does. -->
+    <skipTests>false</skipTests>
     <tideline.test.groups/>
     <tideline.test.excludedGroups>slow</tideline.test.excludedGroups>
     <tideline.scale>small</tideline.scale>
@@ -535,6 +536,8 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>${surefire.plugin.version}</version>
           <configuration>
+            <!-- By itself Failsafe hears only of skipITs. -->
+            <skipTests>${skipTests}</skipTests>
             <groups>${tideline.test.groups}</groups>
             <excludedGroups>${tideline.test.excludedGroups}</excludedGroups>
             <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>

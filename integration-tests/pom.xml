@@ -245,6 +245,13 @@
               <forkCount>5</forkCount>
             </configuration>
           </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <configuration>
+              <forkCount>3</forkCount>
+            </configuration>
+          </plugin>
         </plugins>
       </build>
     </profile>

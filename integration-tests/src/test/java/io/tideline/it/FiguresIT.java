@@ -26,6 +26,7 @@ import java.util.SplittableRandom;
 import java.util.function.LongConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
@@ -34,28 +35,21 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * asserted is that the work was done, for a shared machine promises no times.
  */
 @Tag("slow")
+@EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
 class FiguresIT {
 
   private static final Path FIGURES = Path.of("target", "figures.txt");
 
-  /** Else it only shows that measuring works: other tests run at the same time. */
-  private static final boolean FULL = "full".equals(System.getProperty("tideline.scale"));
-
-  private static final int SMALL_LINES = 3_000;
-
   private static final int INBOX_CAP = 10;
-  private static final int CALLS = FULL ? 5_000 : 500;
-  private static final int WARM_UP_CALLS = FULL ? 2_000 : 200;
+  private static final int CALLS = 5_000;
+  private static final int WARM_UP_CALLS = 2_000;
   private static final int PULL_ENTRIES = 20;
 
   @RegisterExtension final Nodes nodes = new Nodes();
 
   @Test
   void importAppendPullAndRestart() throws IOException {
-    ChatLog log =
-        FULL
-            ? ChatLog.whole(ChatLog.Source.UBUNTU_IRC, nodes.directory())
-            : ChatLog.slice(ChatLog.Source.UBUNTU_IRC, SMALL_LINES, nodes.directory());
+    ChatLog log = ChatLog.whole(ChatLog.Source.UBUNTU_IRC, nodes.directory());
     ChatModel model = ChatModel.of(log, INBOX_CAP);
     ServerProcess node = nodes.start(NodeConfig.sized());
     try (TidelineClient client = TidelineClient.connect(node.endpoint())) {

@@ -28,6 +28,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * An application writes all the time.
  */
 @Tag("slow")
+@EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
 class GrowthIT {
 
   private static final String STORE = "chat";

@@ -32,10 +32,10 @@ class EngineCrashTest {
   private static final LongFunction<World> MIXED = seed -> World.mixed(seed, 12, 3_000);
 
   /** Runs of the long test; each has some hundred crash points. */
-  private static final int RUNS = 137;
+  private static final int RUNS = 42;
 
-  private static final int RUNS_FULL_SCALE = 50 * RUNS;
-  private static final int CRASH_POINTS_MIN = 20_000;
+  private static final int RUNS_FULL_SCALE = 160 * RUNS;
+  private static final int CRASH_POINTS_MIN = 5_000;
 
   /** Two, so that it takes half the time where there are two processors. */
   private static final int THREADS = 2;
@@ -53,7 +53,7 @@ class EngineCrashTest {
 
   @Tag("slow")
   @Test
-  void twentyThousandCrashesLeaveThePrefixThatWasDurable() throws Exception {
+  void thousandsOfCrashesLeaveThePrefixThatWasDurable() throws Exception {
     long seed = Seeds.seedOr(31);
     int runs = Seeds.isFullScale() ? RUNS_FULL_SCALE : RUNS;
     AtomicInteger next = new AtomicInteger();

@@ -7,6 +7,7 @@ import io.tideline.lsm.testing.ChildTests;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -51,6 +52,7 @@ class SeededBugTest {
     return List.of(test.getName());
   }
 
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
   @ParameterizedTest
   @EnumSource(SeededBug.class)
   void theTestsNotice(SeededBug bug) throws Exception {

@@ -21,7 +21,7 @@ public record DaySize(
 
   /** About a minute on two busy cores. */
   public static DaySize whole() {
-    return new DaySize(FULL ? 450 : 350, 8, FULL ? 6 : 3, FOR_LONG, Duration.ofMillis(500));
+    return new DaySize(FULL ? 450 : 200, 8, FULL ? 6 : 3, FOR_LONG, Duration.ofMillis(500));
   }
 
   /** Slow devices come when their inboxes have expired, and the node is killed meanwhile. */

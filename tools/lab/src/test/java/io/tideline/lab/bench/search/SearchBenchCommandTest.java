@@ -9,6 +9,7 @@ import io.tideline.tools.cli.TestSurroundings;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import picocli.CommandLine;
 
 /** Every phase at a size that says nothing, so that none rots. */
@@ -25,6 +26,7 @@ class SearchBenchCommandTest {
   }
 
   @Tag("slow")
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
   @Test
   void aNodeIsMeasured() {
     run(

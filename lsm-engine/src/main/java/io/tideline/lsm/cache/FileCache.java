@@ -1,5 +1,6 @@
 package io.tideline.lsm.cache;
 
+import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.UnreadableException;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.StorageFile;
@@ -197,6 +198,7 @@ public final class FileCache {
     }
 
     Handle hold() throws IOException {
+      MemoryOnly.beforeWaiting();
       Handle present = handle.get();
       if (present == null || !present.tryRetain()) {
         return reopen();

@@ -232,7 +232,18 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
 
   @Override
   public boolean isAloneAndCurrent() {
-    return running.node().isAloneAndCurrent(state.ledTerm());
+    return running.node().isCurrent(state.ledTerm(), /* byLease= */ false);
+  }
+
+  @Override
+  public boolean isCurrentAtOnce(boolean byLease) {
+    MemberNode node = running.node();
+    return node.unlessLocked(() -> node.isCurrent(state.ledTerm(), byLease), false);
+  }
+
+  @Override
+  public long behindMillisAtOnce() {
+    return running.node().unlessLocked(this::behindMillis, Long.MAX_VALUE);
   }
 
   @Override

@@ -330,8 +330,10 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
    * As {@link io.tideline.server.replica.RaftGroup#isAloneAndCurrent}.
    *
    * @param ledTerm in which it has committed an entry; before that its commit index may be too low
+   * @param byLease whether a lease that holds is as good as being alone; only under the lock, so
+   *     that the lease is still of this term and these members when the indexes are compared
    */
-  boolean isAloneAndCurrent(long ledTerm) {
+  boolean isCurrent(long ledTerm, boolean byLease) {
     if (getNodeState() != State.STATE_LEADER) {
       return false;
     }
@@ -340,11 +342,23 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
     try {
       return now.term() == ledTerm
           && now.membership().isStable()
-          && voters.size() == 1
+          && (voters.size() == 1 || (byLease && holdsLease(now)))
           && voters.contains(getServerId())
           && NodeFacts.committedIndex(this) <= getLastAppliedLogIndex();
     } catch (IllegalStateException stoppedMeanwhile) {
       return false;
+    }
+  }
+
+  /** What is found under the node's read lock; {@code otherwise} if that is not free. */
+  <T> T unlessLocked(Supplier<T> look, T otherwise) {
+    if (!readLock.tryLock()) {
+      return otherwise;
+    }
+    try {
+      return look.get();
+    } finally {
+      readLock.unlock();
     }
   }
 

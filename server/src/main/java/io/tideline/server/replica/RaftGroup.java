@@ -44,6 +44,17 @@ public interface RaftGroup extends AutoCloseable {
   boolean isAloneAndCurrent();
 
   /**
+   * As {@link #isAloneAndCurrent}, but false if it would have to wait for a lock, which the group
+   * may hold while it writes to a disk.
+   *
+   * @param byLease whether a leader that holds its lease counts as one that is alone
+   */
+  boolean isCurrentAtOnce(boolean byLease);
+
+  /** As {@link #behindMillis}, but {@link Long#MAX_VALUE} if it would have to wait for a lock. */
+  long behindMillisAtOnce();
+
+  /**
    * Index of the last applied entry, entries without a command included; 0 once shut down. Cheap.
    */
   long appliedIndex();

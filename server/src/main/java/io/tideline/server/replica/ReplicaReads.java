@@ -1,5 +1,6 @@
 package io.tideline.server.replica;
 
+import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.ReadView;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -76,11 +77,30 @@ final class ReplicaReads {
     if (refusal != null) {
       return refused(refusal);
     }
+    if (MemoryOnly.isAttempt()) {
+      return CompletableFuture.completedFuture(readAtOnce(freshness));
+    }
     return switch (freshness) {
       case Freshness.Linearizable(long index) -> readIndexed(linearizable, index);
       case Freshness.Lease _ -> readIndexed(leased, 0);
       case Freshness.Applied(long index) -> readApplied(index);
     };
+  }
+
+  /** Asks nobody, and waits not even for a lock. */
+  private ReadOutcome readAtOnce(Freshness freshness) {
+    boolean isFresh =
+        switch (freshness) {
+          case Freshness.Linearizable(long index) ->
+              established.getAsBoolean() && engineIndex() >= index && group.isCurrentAtOnce(false);
+          case Freshness.Lease _ -> established.getAsBoolean() && group.isCurrentAtOnce(true);
+          case Freshness.Applied(long index) ->
+              engineIndex() >= index && group.behindMillisAtOnce() <= stalenessMillisMax;
+        };
+    if (!isFresh) {
+      throw MemoryOnly.giveUp();
+    }
+    return view(0);
   }
 
   private CompletableFuture<ReadOutcome> readApplied(long index) {
@@ -145,7 +165,7 @@ final class ReplicaReads {
    */
   private ReadOutcome view(long dueIndex) {
     Refusal refusal = stopped.get();
-    if (refusal == null && appliedIndex() < dueIndex) {
+    if (refusal == null && dueIndex > 0 && appliedIndex() < dueIndex) {
       refusal = behindSession(dueIndex);
     }
     if (refusal != null) {
@@ -167,7 +187,11 @@ final class ReplicaReads {
 
   /** The group also counts entries without a command, the engine what it has from other members. */
   long appliedIndex() {
-    return Math.max(engine.get().appliedState().position().index(), group.appliedIndex());
+    return Math.max(engineIndex(), group.appliedIndex());
+  }
+
+  private long engineIndex() {
+    return engine.get().appliedState().position().index();
   }
 
   private static CompletableFuture<ReadOutcome> refused(Refusal refusal) {

@@ -2,6 +2,7 @@ package io.tideline.server.replica;
 
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.EngineState;
+import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.RowCursor;
@@ -105,7 +106,7 @@ final class SampledView implements ReadView {
 
   private synchronized void tell() {
     byte[] timeline = drawn;
-    if (timeline != null) {
+    if (timeline != null && !MemoryOnly.isGivenUp()) {
       long cost =
           PartitionLoad.READ_COST
               + (timelines - 1) / PartitionLoad.TIMELINES_PER_COST

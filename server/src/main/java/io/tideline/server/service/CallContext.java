@@ -7,6 +7,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABL
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Metadata;
+import io.tideline.lsm.MemoryOnly;
 import io.tideline.server.access.Permit;
 import io.tideline.server.access.UserPermit;
 import io.tideline.server.cluster.PeerCalls;
@@ -50,6 +51,12 @@ final class CallContext {
   /** Each pause is twice as long as the one before, up to this. */
   private static final long PAUSE_MILLIS_MAX = 40;
 
+  /**
+   * Memory that a call takes and bytes that it looks at while the network's thread serves it: a
+   * usual page, or thirty timelines; half a millisecond. Less than a slice of {@link Pace}.
+   */
+  static final long AT_ONCE_BYTES_MAX = 128 << 10;
+
   private static final Object UNKNOWN_CONNECTION = new Object();
 
   /** Tells whether the caller has gone. */
@@ -86,6 +93,10 @@ final class CallContext {
 
   private volatile Object connection = UNKNOWN_CONNECTION;
   private int pauses;
+
+  /** What is left of {@link #AT_ONCE_BYTES_MAX}. Confined to the network's thread. */
+  private long atOnceBytesLeft = AT_ONCE_BYTES_MAX;
+
   private volatile boolean isHeavy;
   private volatile boolean isLong;
   private volatile boolean isEnded;
@@ -247,8 +258,19 @@ final class CallContext {
     }
   }
 
+  /** Notes work on so many bytes: much of it is not for the network's thread. */
+  void work(long bytes) {
+    if (MemoryOnly.isAttempt()) {
+      atOnceBytesLeft -= bytes;
+      if (atOnceBytesLeft < 0) {
+        throw MemoryOnly.giveUp();
+      }
+    }
+  }
+
   /** Takes memory, given back when the call has ended. */
   synchronized void reserve(long bytes) {
+    work(bytes);
     memory.reserve(bytes, smallBytes + largeBytes, account);
     if (CallMemory.isSmall(bytes)) {
       smallBytes += bytes;
@@ -321,9 +343,21 @@ final class CallContext {
     if (forwarded || !isMomentary(refusal) || end == null || end.isExpired()) {
       return false;
     }
+    MemoryOnly.beforeWaiting();
     // At random, so that many calls do not come back in step.
     long longest = Math.min(PAUSE_MILLIS_MAX, hint << Math.min(pauses++, Short.SIZE));
     long millis = ThreadLocalRandom.current().nextLong(longest / 2, longest + 1);
+    forgetAttempt();
+    TimeUnit.MILLISECONDS.sleep(millis);
+    refuseIfOver();
+    if (isHeavy) {
+      beginHeavyWork();
+    }
+    return true;
+  }
+
+  /** Gives back what an attempt to answer has taken; another follows. */
+  void forgetAttempt() {
     endHeavyWork();
     synchronized (this) {
       // Less is there if the caller has just gone.
@@ -335,12 +369,6 @@ final class CallContext {
     }
     passedOn.clear();
     waitsEnd = null;
-    TimeUnit.MILLISECONDS.sleep(millis);
-    refuseIfOver();
-    if (isHeavy) {
-      beginHeavyWork();
-    }
-    return true;
   }
 
   /** Notes where the call is about to write, for {@link #trailers}; returns it. */
@@ -374,6 +402,7 @@ final class CallContext {
 
   /** Takes a lock within the call's time; the caller unlocks it. */
   void awaitLock(Lock lock) throws InterruptedException {
+    MemoryOnly.beforeWaiting();
     endHeavyWork();
     if (!lock.tryLock(millisLeft(), TimeUnit.MILLISECONDS)) {
       throw nothingDone().toException();
@@ -382,6 +411,7 @@ final class CallContext {
 
   /** Takes a turn, which the caller gives back; false if none was free for so long. */
   boolean awaitTurn(Semaphore turns, long turnMillisMax) throws InterruptedException {
+    MemoryOnly.beforeWaiting();
     endHeavyWork();
     long millis = Math.min(turnMillisMax, millisUntil(callerDeadline));
     boolean hasTurn = turns.tryAcquire(millis, TimeUnit.MILLISECONDS);
@@ -453,6 +483,10 @@ final class CallContext {
   private <T> T await(CompletableFuture<T> future)
       throws InterruptedException, ExecutionException, TimeoutException {
     endHeavyWork();
+    if (future.isDone()) {
+      return future.get();
+    }
+    MemoryOnly.beforeWaiting();
     return future.get(millisLeft(), TimeUnit.MILLISECONDS);
   }
 

@@ -6,6 +6,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REPLICA_FAILED;
 
 import io.tideline.lsm.CorruptionException;
+import io.tideline.lsm.MemoryOnly;
 import io.tideline.server.access.AccessRefusal;
 import io.tideline.server.search.query.InvalidSearchException;
 import java.io.IOException;
@@ -28,6 +29,7 @@ public final class CallErrors {
 
   public static Failure toFailure(Throwable thrown) {
     return switch (cause(thrown)) {
+      case MemoryOnly.Miss miss -> throw miss; // No failure: the call is made again.
       case FailureException failure -> failure.failure();
       case AccessRefusal refusal ->
           Failure.of(refusal.reason(), String.valueOf(refusal.getMessage()))

@@ -13,11 +13,13 @@ import com.google.protobuf.Message;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Grpc;
+import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.tideline.lsm.MemoryOnly;
 import io.tideline.server.access.Permit;
 import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.cluster.PeerCalls;
@@ -29,8 +31,10 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.SocketAddress;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -40,14 +44,28 @@ import org.jspecify.annotations.Nullable;
  * is decided here alone.
  *
  * <p>Threading: gRPC calls back on virtual threads, so handlers may block. Only the beginning and
- * the end of a call ({@link CallThreads}) and its refusal for want of memory ({@link
- * InboundBudget}) run on Netty's event loop. {@link LateRefusals} are told by a timer.
+ * the end of a call, short reads from memory ({@link CallThreads}) and refusals for want of memory
+ * ({@link InboundBudget}) run on Netty's event loop. {@link LateRefusals} are told by a timer.
  */
 public final class CallRunner {
 
   /** What serves a method. */
   interface Handler<Q> {
     Reply handle(Q request, CallContext context) throws Exception;
+  }
+
+  /** What is special about the calls of a method. */
+  enum Manner {
+    ORDINARY,
+
+    /**
+     * A read that is tried on the network's thread first. Its handler does nothing that must not be
+     * done twice, and calls {@link MemoryOnly#beforeWaiting} wherever it would wait.
+     */
+    AT_ONCE,
+
+    /** As {@link LateRefusals} says. */
+    REFUSED_LATE
   }
 
   /** What serves a method that answers with a stream. */
@@ -121,6 +139,7 @@ public final class CallRunner {
   /** What streams have sent and their callers have not taken: it waits in Netty's memory. */
   private final AtomicLong untakenBytes = new AtomicLong();
 
+  private final LongAdder answeredAtOnce = new LongAdder();
   private final LateRefusals lateRefusals;
   private final RightOfWay rightOfWay =
       new RightOfWay(
@@ -167,8 +186,12 @@ public final class CallRunner {
     return untakenBytes.get();
   }
 
-  /** Registers the metrics of streams and of late refusals. */
+  /** Registers the metrics of reads, streams and late refusals. */
   public void bindTo(NodeMetrics metrics) {
+    metrics.counter(
+        "tideline.calls.at.once",
+        "Reads answered from memory by the network's thread",
+        answeredAtOnce::sum);
     metrics.gauge(
         "tideline.tails.untaken",
         "Bytes sent to tails whose readers have not taken them yet",
@@ -212,30 +235,25 @@ public final class CallRunner {
   /**
    * @param isRepeatable whether a request that was refused for want of a leader has done nothing,
    *     and may be handled again; see {@link CallContext#waitsOut}
-   * @param refusesLate as {@link LateRefusals} says
    */
   <Q extends Message> ServerCallHandler<InputStream, InputStream> unary(
-      String method, Q prototype, Handler<Q> handler, boolean isRepeatable, boolean refusesLate) {
+      String method, Q prototype, Handler<Q> handler, boolean isRepeatable, Manner manner) {
     ObjectSize objects = ObjectSize.of(prototype.getDescriptorForType());
+    Served<Q> served =
+        new Served<>(method, prototype, objects, handler, isRepeatable, manner, new AtOnceOdds());
     return (call, headers) -> {
       // Two, so that a second message is seen and refused rather than waited for.
       call.request(2);
       Permit permit = AccessGuard.permit();
       UnaryListener<Q> listener =
           new UnaryListener<>(
-              method,
-              prototype,
-              objects,
-              handler,
-              isRepeatable,
-              refusesLate,
-              call,
-              permit,
-              isForwarded(headers, permit),
-              entryBytesMax(headers, permit));
+              served, call, permit, isForwarded(headers, permit), entryBytesMax(headers, permit));
       InboundBudget.Arriving arriving = listener.arriving;
       if (arriving != null) {
         arriving.onRefused(() -> listener.fail(arriving.failure(), 0));
+        if (manner == Manner.AT_ONCE && served.odds().isWorthTrying()) {
+          arriving.threads().stayOnLoop(headers);
+        }
       }
       return listener;
     };
@@ -256,41 +274,42 @@ public final class CallRunner {
     return bytes == null ? 0 : bytes;
   }
 
+  /** A unary method. */
+  private record Served<Q>(
+      String method,
+      Q prototype,
+      ObjectSize objects,
+      Handler<Q> handler,
+      boolean isRepeatable,
+      Manner manner,
+      AtOnceOdds odds) {}
+
   /** One call; gRPC calls back one method at a time. */
   private final class UnaryListener<Q extends Message> extends ServerCall.Listener<InputStream> {
-    private final Q prototype;
-    private final ObjectSize objects;
-    private final Handler<Q> handler;
-    private final boolean isRepeatable;
-    private final boolean refusesLate;
+    private final Served<Q> served;
     private final ServerCall<InputStream, InputStream> call;
     private final RpcMetrics.Call measured;
     private final CallContext context;
     private final InboundBudget.@Nullable Arriving arriving = InboundBudget.current();
     private byte @Nullable [] request;
+    private int requestSize;
     private boolean tooManyRequests;
+
+    /** From its parsing to its answer. */
+    private @Nullable Q accepted;
 
     /** Tells the refusal when it completes; null unless there is one that may be late. */
     private @Nullable CompletableFuture<Void> refusal;
 
     UnaryListener(
-        String method,
-        Q prototype,
-        ObjectSize objects,
-        Handler<Q> handler,
-        boolean isRepeatable,
-        boolean refusesLate,
+        Served<Q> served,
         ServerCall<InputStream, InputStream> call,
         Permit permit,
         boolean forwarded,
         int entryBytesMax) {
-      this.prototype = prototype;
-      this.objects = objects;
-      this.handler = handler;
-      this.isRepeatable = isRepeatable;
-      this.refusesLate = refusesLate;
+      this.served = served;
       this.call = call;
-      this.measured = metrics.start(method);
+      this.measured = metrics.start(served.method());
       this.context =
           new CallContext(
               Context.current().getDeadline(),
@@ -317,11 +336,32 @@ public final class CallRunner {
         request = null;
         return;
       }
-      int requestSize = request == null ? 0 : request.length;
+      requestSize = request == null ? 0 : request.length;
       context.cameFrom(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+      if (arriving != null && arriving.threads().isOnLoop()) {
+        answerAtOnce(arriving.threads());
+      } else {
+        answer(this::run);
+      }
+    }
+
+    private void answerAtOnce(CallThreads threads) {
+      long start = System.nanoTime();
+      boolean isAnswered = answer(this::runAtOnce);
+      served.odds().note(isAnswered, System.nanoTime() - start);
+      if (isAnswered) {
+        answeredAtOnce.increment();
+      } else {
+        context.forgetAttempt();
+        threads.goOnElsewhere(Context.current().wrap((Runnable) () -> answer(this::run)));
+      }
+    }
+
+    /** Whether it has; if not, it would have had to wait, and was not allowed to. */
+    private boolean answer(Callable<Reply> run) {
       context.claim(rightOfWay);
       try {
-        Reply reply = run();
+        Reply reply = run.call();
         context.permit().answered(Status.Code.OK.name(), reply.size());
         call.sendHeaders(new Metadata());
         call.sendMessage(reply.toStream());
@@ -329,10 +369,12 @@ public final class CallRunner {
         context.keepOnly(reply.size());
         call.close(Status.OK, context.trailers());
         measured.finish(Status.Code.OK.name(), requestSize, reply.size());
+      } catch (MemoryOnly.Miss wouldWait) {
+        return false;
       } catch (Exception e) {
         Failure failure = UserReplies.told(CallErrors.toFailure(e), context.permit());
         context.permit().answered(ErrorMapper.code(failure.reason()).name(), 0);
-        if (refusesLate && LateRefusals.isCallersFault(failure)) {
+        if (served.manner() == Manner.REFUSED_LATE && LateRefusals.isCallersFault(failure)) {
           refuseLate(failure, requestSize);
         } else {
           fail(failure, requestSize);
@@ -341,6 +383,8 @@ public final class CallRunner {
         request = null;
         context.giveUpRightOfWay();
       }
+      accepted = null;
+      return true;
     }
 
     private void refuseLate(Failure failure, int requestSize) {
@@ -364,17 +408,33 @@ public final class CallRunner {
       measured.finish(status.getStatus().getCode().name(), requestSize, 0);
     }
 
+    private Reply runAtOnce() throws Exception {
+      Q parsed = accepted();
+      return new MemoryOnly().call(() -> handle(parsed));
+    }
+
     private Reply run() throws Exception {
-      byte[] bytes = request;
-      // Nobody but the parser needs them any more.
-      request = null;
-      Q accepted = accept(prototype, objects, bytes, tooManyRequests, context, arriving);
-      context.accepted();
+      return handle(accepted());
+    }
+
+    private Q accepted() throws InterruptedException {
+      if (accepted == null) {
+        byte[] bytes = request;
+        // Nobody but the parser needs them any more.
+        request = null;
+        accepted =
+            accept(served.prototype(), served.objects(), bytes, tooManyRequests, context, arriving);
+        context.accepted();
+      }
+      return accepted;
+    }
+
+    private Reply handle(Q parsed) throws Exception {
       while (true) {
         try {
-          return handler.handle(accepted, context);
+          return served.handler().handle(parsed, context);
         } catch (FailureException refused) {
-          if (!isRepeatable || !context.waitsOut(refused.failure())) {
+          if (!served.isRepeatable() || !context.waitsOut(refused.failure())) {
             throw refused;
           }
         }
@@ -402,6 +462,9 @@ public final class CallRunner {
   private static byte[] read(InputStream request, InboundBudget.@Nullable Arriving arriving) {
     int bytesMax = arriving == null ? Limits.REQUEST_BYTES_MAX : arriving.bytesMax();
     try {
+      if (request instanceof KnownLength && request.available() <= bytesMax) {
+        return request.readNBytes(request.available());
+      }
       return ByteStreams.toByteArray(ByteStreams.limit(request, bytesMax + 1L));
     } catch (IOException e) {
       throw new UncheckedIOException(e);

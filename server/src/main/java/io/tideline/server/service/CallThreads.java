@@ -5,12 +5,17 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerBuilder;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
+import io.tideline.lsm.MemoryOnly;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The threads of one call. Netty's event loop begins it, and ends a unary call that was answered.
- * Everything else runs on threads that may block.
+ * It also answers a short read, unless that would have to wait ({@link MemoryOnly}): to wake
+ * another thread and be woken by it costs more than the read. Everything else runs on threads that
+ * may block.
  *
  * <p>A call asks for its request when it begins, and only from then on does gRPC report arriving
  * bytes to {@link InboundBudget}. If calls began on the other threads, each one that waits for a
@@ -22,6 +27,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CallThreads implements Executor {
 
+  /** Of calls that come another way, in threads of their own. */
+  static final CallThreads NO_LOOP = new CallThreads(Runnable::run, null);
+
+  /** Some thirty timelines. A call about more is worth a thread. */
+  static final int AT_ONCE_REQUEST_BYTES_MAX = 1 << 10;
+
+  /** A few bytes that are compressed may be megabytes to unpack. */
+  private static final Metadata.Key<String> ENCODING =
+      Metadata.Key.of("grpc-encoding", Metadata.ASCII_STRING_MARSHALLER);
+
   private final Executor threads;
 
   /** Null unless the call is unary. */
@@ -29,6 +44,12 @@ public final class CallThreads implements Executor {
 
   /** Set on the event loop, before another thread knows of the call. */
   private boolean begun;
+
+  /** Whether all steps so far ran on the event loop, and the next ones may. Set there. */
+  private boolean isOnLoop;
+
+  /** Completes when what {@link #goOnElsewhere} has begun is over. Confined to the event loop. */
+  private @Nullable CompletableFuture<Void> elsewhere;
 
   private CallThreads(Executor threads, InboundBudget.@Nullable Arriving unary) {
     this.threads = threads;
@@ -40,14 +61,50 @@ public final class CallThreads implements Executor {
     server.directExecutor().callExecutor(new Supplier(threads));
   }
 
+  /** Has the event loop serve a unary call that begins, as long as its request is small. */
+  void stayOnLoop(Metadata headers) {
+    if (unary != null && !headers.containsKey(ENCODING)) {
+      isOnLoop = true;
+    }
+  }
+
+  /** Whether the step that asks runs on the event loop. */
+  boolean isOnLoop() {
+    return isOnLoop;
+  }
+
+  /** Lets a step on the event loop go on where it may block. Later steps wait for its end. */
+  void goOnElsewhere(Runnable rest) {
+    isOnLoop = false;
+    CompletableFuture<Void> over = new CompletableFuture<>();
+    threads.execute(
+        () -> {
+          try {
+            rest.run();
+          } catch (RuntimeException | Error defect) {
+            Objects.requireNonNull(unary).reset(); // Else its caller would wait for ever.
+            throw defect;
+          } finally {
+            over.complete(null);
+          }
+        });
+    elsewhere = over;
+  }
+
   @Override
   public void execute(Runnable steps) {
     if (!begun) {
       begun = true;
       steps.run();
-    } else if (unary != null && unary.isAnswered()) {
+    } else if (unary == null) {
+      threads.execute(steps);
+    } else if (elsewhere != null) {
+      // Only its end is left, which does not block.
+      var _ = elsewhere.thenRun(steps);
+    } else if (unary.isAnswered() || (isOnLoop && unary.heldBytes() <= AT_ONCE_REQUEST_BYTES_MAX)) {
       steps.run();
     } else {
+      isOnLoop = false;
       threads.execute(steps);
     }
   }
@@ -56,7 +113,12 @@ public final class CallThreads implements Executor {
     @Override
     public <Q, R> Executor getExecutor(ServerCall<Q, R> call, Metadata headers) {
       boolean isUnary = call.getMethodDescriptor().getType() == MethodType.UNARY;
-      return new CallThreads(threads, isUnary ? InboundBudget.current() : null);
+      InboundBudget.Arriving unary = isUnary ? InboundBudget.current() : null;
+      CallThreads ofCall = new CallThreads(threads, unary);
+      if (unary != null) {
+        unary.runsOn(ofCall);
+      }
+      return ofCall;
     }
   }
 }

@@ -8,6 +8,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import io.grpc.MethodDescriptor;
+import io.tideline.lsm.MemoryOnly;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.HeadsRequest;
@@ -174,6 +175,7 @@ final class Forwarding {
       boolean repeatable,
       int entryBytesMax)
       throws Exception {
+    MemoryOnly.beforeWaiting();
     List<Member> holders = holders(partition);
     try (ReadTurns.Turn turn = repeatable ? turns.next(partition.partitionId(), holders) : null) {
       Consumer<Member> prefer = holder -> preferred.put(partition.partitionId(), holder);

@@ -222,12 +222,12 @@ public final class GrpcServices {
         .on(TimelineServiceGrpc.getRecallMethod(), edits::recall)
         .on(TimelineServiceGrpc.getDeleteMethod(), edits::delete)
         .on(TimelineServiceGrpc.getDeleteTimelineMethod(), edits::deleteTimeline)
-        .on(TimelineServiceGrpc.getGetMethod(), reads::get, users::get)
-        .on(TimelineServiceGrpc.getScanMethod(), reads::scan, users::scan)
-        .on(TimelineServiceGrpc.getLatestMethod(), many::latest, users::latest)
-        .on(TimelineServiceGrpc.getHeadsMethod(), many::heads, users::heads)
+        .onRead(TimelineServiceGrpc.getGetMethod(), reads::get, users::get)
+        .onRead(TimelineServiceGrpc.getScanMethod(), reads::scan, users::scan)
+        .onRead(TimelineServiceGrpc.getLatestMethod(), many::latest, users::latest)
+        .onRead(TimelineServiceGrpc.getHeadsMethod(), many::heads, users::heads)
         .on(TimelineServiceGrpc.getListTimelinesMethod(), listing::list, users::list)
-        .on(TimelineServiceGrpc.getSyncMethod(), sync::sync, userSyncs::sync)
+        .onRead(TimelineServiceGrpc.getSyncMethod(), sync::sync, userSyncs::sync)
         .onStream(
             TimelineServiceGrpc.getTailMethod(),
             tails::open,

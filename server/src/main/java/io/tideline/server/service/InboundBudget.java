@@ -235,6 +235,9 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     /** Null unless an end user calls. */
     private volatile @Nullable UserPermit user;
 
+    /** Set before the call begins. */
+    private CallThreads threads = CallThreads.NO_LOOP;
+
     private final boolean resetsItself;
     private final boolean isStock;
 
@@ -279,6 +282,14 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
           .cancel(new TimeoutException("the node has ended the call"));
     }
 
+    CallThreads threads() {
+      return threads;
+    }
+
+    void runsOn(CallThreads threadsOfCall) {
+      threads = threadsOfCall;
+    }
+
     /** Says who calls, when the call begins. */
     void isOf(String caller) {
       account = caller;
@@ -310,7 +321,7 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
       endRefused();
     }
 
-    private synchronized long heldBytes() {
+    synchronized long heldBytes() {
       return heldBytes;
     }
 

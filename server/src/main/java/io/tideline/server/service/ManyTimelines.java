@@ -2,6 +2,7 @@ package io.tideline.server.service;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
+import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.ReadView;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
@@ -326,9 +327,9 @@ final class ManyTimelines implements AutoCloseable {
     }
   }
 
-  /** The tasks put their own failures aside. One runs here, several on threads of their own. */
+  /** The tasks put their own failures aside. Several that may wait get threads of their own. */
   private static void runAll(List<Runnable> tasks) throws InterruptedException {
-    if (tasks.size() <= 1) {
+    if (tasks.size() <= 1 || MemoryOnly.isAttempt()) {
       tasks.forEach(Runnable::run);
       return;
     }

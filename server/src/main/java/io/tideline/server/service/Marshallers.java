@@ -1,9 +1,13 @@
 package io.tideline.server.service;
 
 import com.google.protobuf.MessageLite;
+import io.grpc.Drainable;
+import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor.Marshaller;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 
 /**
  * How a call's messages pass between gRPC and {@link CallRunner}: as bytes, so that malformed
@@ -27,6 +31,23 @@ final class Marshallers {
         }
       };
 
+  /** Tells gRPC its length, so that it is copied once, into a buffer of that size. */
+  private static final class Encoded extends ByteArrayInputStream
+      implements KnownLength, Drainable {
+
+    Encoded(byte[] bytes, int size) {
+      super(bytes, 0, size);
+    }
+
+    @Override
+    public int drainTo(OutputStream target) throws IOException {
+      int length = count - pos;
+      target.write(buf, pos, length);
+      pos = count;
+      return length;
+    }
+  }
+
   /**
    * An encoded reply.
    *
@@ -36,7 +57,7 @@ final class Marshallers {
   record Reply(byte[] bytes, int size) {
 
     InputStream toStream() {
-      return new ByteArrayInputStream(bytes, 0, size);
+      return new Encoded(bytes, size);
     }
 
     /**

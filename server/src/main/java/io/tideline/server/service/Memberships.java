@@ -3,6 +3,7 @@ package io.tideline.server.service;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.protobuf.ByteString;
+import io.tideline.lsm.MemoryOnly;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ListMetaRequest;
@@ -133,6 +134,7 @@ final class Memberships {
   private Map<ByteString, Map<String, Value>> read(
       StoreDescriptor store, IdentifierValue user, TreeSet<ByteString> wanted, CallContext context)
       throws Exception {
+    MemoryOnly.beforeWaiting();
     reads.increment();
     ListMetaRequest request =
         ListMetaRequest.newBuilder()

@@ -50,6 +50,7 @@ final class Pace implements AutoCloseable {
    * @param bytes that are looked at, or what takes as long
    */
   void work(long bytes) throws InterruptedException {
+    context.work(bytes);
     slice += bytes;
     if (slice < SLICE_BYTES) {
       return;

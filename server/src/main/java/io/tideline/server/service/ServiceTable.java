@@ -8,6 +8,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.tideline.server.access.MethodRule;
+import io.tideline.server.service.CallRunner.Manner;
 import io.tideline.server.service.Marshallers.Reply;
 import java.io.InputStream;
 import java.util.HashMap;
@@ -38,7 +39,7 @@ final class ServiceTable {
 
   <Q extends Message> ServiceTable on(
       MethodDescriptor<Q, ?> method, CallRunner.Handler<Q> handler) {
-    return on(method, handler, ServiceTable::refuseUser, false);
+    return on(method, handler, ServiceTable::refuseUser, Manner.ORDINARY);
   }
 
   /** The same for a method that end users may call, too. */
@@ -46,7 +47,15 @@ final class ServiceTable {
       MethodDescriptor<Q, ?> method,
       CallRunner.Handler<Q> handler,
       CallRunner.Handler<Q> forUsers) {
-    return on(method, handler, forUsers, false);
+    return on(method, handler, forUsers, Manner.ORDINARY);
+  }
+
+  /** The same for a read whose handlers keep to {@link Manner#AT_ONCE}. */
+  <Q extends Message> ServiceTable onRead(
+      MethodDescriptor<Q, ?> method,
+      CallRunner.Handler<Q> handler,
+      CallRunner.Handler<Q> forUsers) {
+    return on(method, handler, forUsers, Manner.AT_ONCE);
   }
 
   private static Reply refuseUser(Message request, CallContext context) {
@@ -56,20 +65,20 @@ final class ServiceTable {
   /** The same for a method with {@link LateRefusals}. */
   <Q extends Message> ServiceTable onSearch(
       MethodDescriptor<Q, ?> method, CallRunner.Handler<Q> handler) {
-    return on(method, handler, ServiceTable::refuseUser, true);
+    return on(method, handler, ServiceTable::refuseUser, Manner.REFUSED_LATE);
   }
 
   private <Q extends Message> ServiceTable on(
       MethodDescriptor<Q, ?> method,
       CallRunner.Handler<Q> handler,
       CallRunner.Handler<Q> forUsers,
-      boolean refusesLate) {
+      Manner manner) {
     requireInContract(method);
     CallRunner.Handler<Q> either =
         (request, context) -> (context.isOfAUser() ? forUsers : handler).handle(request, context);
     handlers.put(
         method.getFullMethodName(),
-        runner.unary(shortName(method), prototype(method), either, isRepeatable, refusesLate));
+        runner.unary(shortName(method), prototype(method), either, isRepeatable, manner));
     return this;
   }
 
@@ -135,7 +144,7 @@ final class ServiceTable {
               .toException();
         },
         false,
-        false);
+        Manner.ORDINARY);
   }
 
   private static String shortName(MethodDescriptor<?, ?> method) {

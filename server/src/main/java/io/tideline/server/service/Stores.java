@@ -5,6 +5,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REPLICA_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STALE_EPOCH;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
 
+import io.tideline.lsm.MemoryOnly;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.RouteHint;
@@ -68,6 +69,7 @@ final class Stores {
     if (catalog.members().isAlone()) {
       return;
     }
+    MemoryOnly.beforeWaiting();
     try {
       if (catalog.current().get(CURRENT_MILLIS_MAX, TimeUnit.MILLISECONDS)) {
         return;

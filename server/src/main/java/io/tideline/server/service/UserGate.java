@@ -5,6 +5,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABL
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.tideline.lsm.MemoryOnly;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.IdentifierType;
@@ -73,6 +74,7 @@ final class UserGate {
   /** Counts a read beside those that the call is for; {@code count} includes it. */
   static void chargeRead(int count, CallContext context) {
     if (count % READS_PER_CALL == 0) {
+      MemoryOnly.beforeWaiting(); // Else a call that is begun twice would be charged twice.
       permit(context).chargeCall();
     }
   }

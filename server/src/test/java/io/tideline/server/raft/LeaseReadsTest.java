@@ -54,8 +54,15 @@ final class LeaseReadsTest {
     start(Duration.ofSeconds(3), true);
     Host leader = cluster.leader(1, SOON);
     await().atMost(SOON).until(() -> byLease(leader).equals("ok"));
+    await().atMost(SOON).until(() -> isCurrentAtOnce(leader, true));
+    assertThat(isCurrentAtOnce(leader, false)).as("linearizable").isFalse();
+    assertThat(others(leader)).noneMatch(follower -> isCurrentAtOnce(follower, true));
     closeOthers(leader);
     assertThat(byLease(leader)).isEqualTo("ok");
+    await()
+        .atMost(SOON)
+        .pollInterval(Duration.ofMillis(5))
+        .until(() -> !isCurrentAtOnce(leader, true));
     await().atMost(SOON).until(() -> !byLease(leader).equals("ok"));
     assertThat(byLease(leader)).isNotEqualTo("ok");
   }
@@ -65,6 +72,7 @@ final class LeaseReadsTest {
     start(SHORT, false);
     Host leader = cluster.leader(1, SOON);
     assertThat(byLease(leader)).isEqualTo("ok");
+    assertThat(isCurrentAtOnce(leader, true)).isFalse();
     closeOthers(leader);
     assertThat(byLease(leader)).isNotEqualTo("ok");
   }
@@ -84,6 +92,7 @@ final class LeaseReadsTest {
     await().atMost(SOON).until(() -> node.getNodeState() == State.STATE_LEADER);
     assertThat(NodeFacts.of(node).term()).isEqualTo(term);
     await().atMost(SOON).until(() -> byLease(leader).equals("ok"));
+    assertThat(isCurrentAtOnce(leader, true)).isFalse();
     stays.close();
     assertThat(byLease(leader)).isNotEqualTo("ok");
   }
@@ -194,6 +203,10 @@ final class LeaseReadsTest {
         .get(1L)
         .readIndexByLease(problem -> answer.complete(problem == null ? "ok" : problem));
     return answer.get(20, TimeUnit.SECONDS);
+  }
+
+  private static boolean isCurrentAtOnce(Host host, boolean byLease) {
+    return host.groups.get(1L).isCurrentAtOnce(byLease);
   }
 
   private static MemberNode node(Host host) {

@@ -55,6 +55,16 @@ public final class FakeGroup implements RaftGroup {
   }
 
   @Override
+  public boolean isCurrentAtOnce(boolean byLease) {
+    return false;
+  }
+
+  @Override
+  public long behindMillisAtOnce() {
+    return behindMillis();
+  }
+
+  @Override
   public long appliedIndex() {
     return appliedIndex;
   }

@@ -1,5 +1,7 @@
 package io.tideline.client;
 
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
@@ -13,6 +15,10 @@ import org.slf4j.LoggerFactory;
 /**
  * The client's threads: as many as there are tasks, since the application's callbacks run in them
  * and may block, and one for delays, which only hands tasks over and therefore never blocks.
+ *
+ * <p>To wake a thread costs more than most tasks. So tasks wait in a queue, and while one is there
+ * exactly one thread is on its way to it; a thread that has finished a task takes the next. So no
+ * task waits for another that blocks, and a busy client wakes a thread for many.
  *
  * <p>No task is ever refused or lost: who waits for an answer would wait for ever. If the process
  * can have no further thread, the task is tried again until one is free; one thread is always kept.
@@ -30,6 +36,10 @@ final class ClientExecutor implements Executor, AutoCloseable {
 
   private final ThreadPoolExecutor pool;
   private final ScheduledThreadPoolExecutor timer;
+  private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+
+  /** Whether a thread has been asked for that has not looked into the queue yet. */
+  private final AtomicBoolean isThreadComing = new AtomicBoolean();
 
   ClientExecutor() {
     this(
@@ -56,11 +66,33 @@ final class ClientExecutor implements Executor, AutoCloseable {
 
   @Override
   public void execute(Runnable task) {
+    tasks.add(task);
+    callThread();
+  }
+
+  private void callThread() {
+    if (!isThreadComing.get() && isThreadComing.compareAndSet(false, true)) {
+      startThread();
+    }
+  }
+
+  private void work() {
+    isThreadComing.set(false);
+    for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+      if (!tasks.isEmpty()) {
+        callThread();
+      }
+      task.run();
+      var unused = Thread.interrupted(); // What a callback has left is not for the next.
+    }
+  }
+
+  private void startThread() {
     try {
-      pool.execute(task);
+      pool.execute(this::work);
     } catch (OutOfMemoryError noThread) {
       LOG.warn("cannot start a thread for an answer; retrying", noThread);
-      var unused = timer.schedule(() -> execute(task), NO_THREAD_MILLIS, TimeUnit.MILLISECONDS);
+      var unused = timer.schedule(this::startThread, NO_THREAD_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 

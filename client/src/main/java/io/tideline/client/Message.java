@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalLong;
+import java.util.SortedMap;
 import java.util.StringJoiner;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +32,11 @@ public final class Message {
 
   private Message(Map<String, Value> fields) {
     this.fields = fields;
+  }
+
+  /** Of fields that a server has sent, and that nobody else holds. */
+  static Message ofRead(SortedMap<String, Value> fields) {
+    return fields.isEmpty() ? EMPTY : new Message(Collections.unmodifiableMap(fields));
   }
 
   public static Builder builder() {

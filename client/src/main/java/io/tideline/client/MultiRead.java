@@ -6,7 +6,6 @@ import io.tideline.proto.v1.HeadResult.ResultCase;
 import io.tideline.proto.v1.HeadsResponse;
 import io.tideline.proto.v1.ItemError;
 import io.tideline.proto.v1.LatestResponse;
-import io.tideline.proto.v1.SyncResponse;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
@@ -77,18 +76,19 @@ final class MultiRead {
     return List.copyOf(out);
   }
 
-  static List<SyncResult> sync(SyncSpec spec, SyncResponse response) {
+  static List<SyncResult> sync(SyncSpec spec, List<EntryPages.Part> parts) {
     List<Identifier> asked = List.copyOf(spec.positions().keySet());
-    requireCount(asked.size(), response.getResultsCount());
+    requireCount(asked.size(), parts.size());
     List<SyncResult> out = new ArrayList<>(asked.size());
     for (int i = 0; i < asked.size(); i++) {
-      io.tideline.proto.v1.SyncResult result = response.getResults(i);
+      EntryPages.Part part = parts.get(i);
+      ItemError error = part.error();
       out.add(
           new SyncResult(
               new TimelineKey(spec.store(), asked.get(i)),
-              result.getEntriesList().stream().map(WireEntries::fromWire).toList(),
-              WireEntries.fromWire(result.getCoverage()),
-              result.hasError() ? failure(result.getError(), spec.store()) : null));
+              List.copyOf(part.entries()),
+              part.coverage(),
+              error == null ? null : failure(error, spec.store())));
     }
     return List.copyOf(out);
   }

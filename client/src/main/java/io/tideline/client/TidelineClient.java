@@ -490,14 +490,15 @@ public final class TidelineClient implements AutoCloseable {
     return Futures.map(
         core.caller()
             .call(
-                TimelineServiceGrpc.getScanMethod(),
+                EntryPages.SCAN,
                 WireEntries.toRequest(spec).toBuilder().setRead(settings.readOptions()).build(),
                 WriteKind.READ,
                 spec.timeline().store(),
                 settings),
-        response -> {
-          settings.saw(response.getSessionToken());
-          return WireEntries.fromWire(response);
+        bytes -> {
+          EntryPages.Reply reply = EntryPages.scan(bytes);
+          settings.saw(reply.sessionToken());
+          return new Page(reply.parts().get(0).entries(), reply.parts().get(0).coverage());
         });
   }
 
@@ -629,14 +630,15 @@ public final class TidelineClient implements AutoCloseable {
     return Futures.map(
         core.caller()
             .call(
-                TimelineServiceGrpc.getSyncMethod(),
+                EntryPages.SYNC,
                 WireEntries.toRequest(spec).toBuilder().setRead(settings.readOptions()).build(),
                 WriteKind.READ,
                 spec.store(),
                 settings),
-        response -> {
-          settings.saw(response.getSessionToken());
-          return MultiRead.sync(spec, response);
+        bytes -> {
+          EntryPages.Reply reply = EntryPages.sync(bytes);
+          settings.saw(reply.sessionToken());
+          return MultiRead.sync(spec, reply.parts());
         });
   }
 

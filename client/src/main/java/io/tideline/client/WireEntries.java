@@ -5,11 +5,11 @@ import io.tideline.proto.v1.AppendResponse;
 import io.tideline.proto.v1.BatchAppendItem;
 import io.tideline.proto.v1.ScanDirection;
 import io.tideline.proto.v1.ScanRequest;
-import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.SyncPosition;
 import io.tideline.proto.v1.SyncRequest;
 import java.time.Instant;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /** Entries, coverage, appends and reads to and from the wire. */
 final class WireEntries {
@@ -20,22 +20,40 @@ final class WireEntries {
     return new Entry(
         entry.getSequenceId(),
         Instant.ofEpochMilli(entry.getAppendTimeMs()),
-        switch (entry.getKind()) {
-          case ENTRY_KIND_MESSAGE -> EntryKind.MESSAGE;
-          case ENTRY_KIND_CHANGE -> EntryKind.CHANGE;
-          case ENTRY_KIND_UNSPECIFIED, UNRECOGNIZED -> EntryKind.UNKNOWN;
-        },
+        fromWire(entry.getKind()),
         WireValues.fromWire(entry.getMessage()),
         entry.getRevision(),
         entry.getRecalled(),
         entry.getTargetSequenceId(),
-        switch (entry.getChangeType()) {
+        fromWire(entry.getChangeType()));
+  }
+
+  /**
+   * @param kind null for a number that the contract did not have yet
+   */
+  static EntryKind fromWire(io.tideline.proto.v1.@Nullable EntryKind kind) {
+    return kind == null
+        ? EntryKind.UNKNOWN
+        : switch (kind) {
+          case ENTRY_KIND_MESSAGE -> EntryKind.MESSAGE;
+          case ENTRY_KIND_CHANGE -> EntryKind.CHANGE;
+          case ENTRY_KIND_UNSPECIFIED, UNRECOGNIZED -> EntryKind.UNKNOWN;
+        };
+  }
+
+  /**
+   * @param type null for a number that the contract did not have yet
+   */
+  static ChangeType fromWire(io.tideline.proto.v1.@Nullable ChangeType type) {
+    return type == null
+        ? ChangeType.UNKNOWN
+        : switch (type) {
           case CHANGE_TYPE_UNSPECIFIED -> ChangeType.NONE;
           case CHANGE_TYPE_UPDATED -> ChangeType.UPDATED;
           case CHANGE_TYPE_RECALLED -> ChangeType.RECALLED;
           case CHANGE_TYPE_DELETED -> ChangeType.DELETED;
           case UNRECOGNIZED -> ChangeType.UNKNOWN;
-        });
+        };
   }
 
   static Coverage fromWire(io.tideline.proto.v1.Coverage coverage) {
@@ -53,12 +71,6 @@ final class WireEntries {
         coverage.getTimelineExists(),
         coverage.getHasMore(),
         coverage.getEpoch());
-  }
-
-  static Page fromWire(ScanResponse response) {
-    return new Page(
-        response.getEntriesList().stream().map(WireEntries::fromWire).toList(),
-        fromWire(response.getCoverage()));
   }
 
   static TimelineHead fromWire(TimelineKey timeline, io.tideline.proto.v1.TimelineHead head) {

@@ -7,7 +7,7 @@ import io.tideline.proto.v1.StringList;
 import io.tideline.proto.v1.TimelineId;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -53,7 +53,7 @@ final class WireValues {
 
   /** Fields sorted by name, for the wire has no order; kinds of a newer server are left out. */
   static Message fromWire(io.tideline.proto.v1.Message message) {
-    Map<String, Value> sorted = new TreeMap<>();
+    SortedMap<String, Value> sorted = new TreeMap<>();
     message
         .getFieldsMap()
         .forEach(
@@ -63,7 +63,7 @@ final class WireValues {
                 sorted.put(name, value);
               }
             });
-    return Message.of(sorted);
+    return Message.ofRead(sorted);
   }
 
   /** Null if it is unset, or of a kind of a newer server. */

@@ -45,6 +45,27 @@ class ClientExecutorTest {
   }
 
   @Test
+  void noTaskWaitsForOneThatBlocksNorInheritsItsInterrupt() throws Exception {
+    threadsLeft.set(Integer.MAX_VALUE);
+    try (ClientExecutor executor = new ClientExecutor(this::thread, this::thread)) {
+      for (int round = 0; round < 200; round++) {
+        CountDownLatch all = new CountDownLatch(1 + round % 8);
+        for (long left = all.getCount(); left > 0; left--) {
+          executor.execute(() -> Thread.currentThread().interrupt());
+          executor.execute(
+              () -> {
+                if (!Thread.currentThread().isInterrupted()) {
+                  all.countDown();
+                  awaitQuietly(all);
+                }
+              });
+        }
+        assertThat(all.await(20, TimeUnit.SECONDS)).isTrue();
+      }
+    }
+  }
+
+  @Test
   void aTaskThatBlocksDelaysNoTimer() throws Exception {
     threadsLeft.set(Integer.MAX_VALUE);
     try (ClientExecutor executor = new ClientExecutor(this::thread, this::thread)) {

@@ -1,0 +1,116 @@
+package io.tideline.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnknownFieldSet;
+import io.tideline.proto.v1.ScanResponse;
+import io.tideline.proto.v1.SyncResponse;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Beside the generated parsers. Replies are drawn from the descriptors, so a field that is added to
+ * the contract and to {@link WireEntries}, and not to {@link EntryPages}, is noticed.
+ */
+final class EntryPagesTest {
+
+  private static final int REPLIES = 500;
+  private static final List<String> TEXTS = List.of("a", "b", "text", "名字", "😀", "\uffff");
+
+  private final long seed = Long.getLong("seed", 1);
+  private final Random random = new Random(seed);
+
+  @Test
+  void scansAreReadAlike() throws InvalidProtocolBufferException {
+    for (int i = 0; i < REPLIES; i++) {
+      byte[] bytes = drawn(ScanResponse.newBuilder()).toByteArray();
+      ScanResponse parsed = ScanResponse.parseFrom(bytes);
+      var part =
+          new EntryPages.Part(
+              entries(parsed.getEntriesList()), WireEntries.fromWire(parsed.getCoverage()), null);
+      assertSame(
+          EntryPages.scan(bytes), new EntryPages.Reply(List.of(part), parsed.getSessionToken()));
+    }
+  }
+
+  @Test
+  void syncsAreReadAlike() throws InvalidProtocolBufferException {
+    for (int i = 0; i < REPLIES; i++) {
+      byte[] bytes = drawn(SyncResponse.newBuilder()).toByteArray();
+      SyncResponse parsed = SyncResponse.parseFrom(bytes);
+      List<EntryPages.Part> parts =
+          parsed.getResultsList().stream()
+              .map(
+                  result ->
+                      new EntryPages.Part(
+                          entries(result.getEntriesList()),
+                          WireEntries.fromWire(result.getCoverage()),
+                          result.hasError() ? result.getError() : null))
+              .toList();
+      assertSame(EntryPages.sync(bytes), new EntryPages.Reply(parts, parsed.getSessionToken()));
+    }
+  }
+
+  @Test
+  void aReplyThatIsCutIsRefusedWhereverProtobufRefusesIt() {
+    for (int i = 0; i < REPLIES; i++) {
+      byte[] whole = drawn(SyncResponse.newBuilder()).toByteArray();
+      byte[] cut = Arrays.copyOf(whole, random.nextInt(whole.length + 1));
+      try {
+        var unused = SyncResponse.parseFrom(cut);
+      } catch (InvalidProtocolBufferException refused) {
+        assertThatThrownBy(() -> EntryPages.sync(cut), "seed %d", seed)
+            .isInstanceOf(TidelineException.class)
+            .hasMessageContaining("cannot be read");
+      }
+    }
+  }
+
+  private void assertSame(EntryPages.Reply read, EntryPages.Reply expected) {
+    assertThat(read).as("seed %d", seed).isEqualTo(expected);
+  }
+
+  private static List<Entry> entries(List<io.tideline.proto.v1.Entry> entries) {
+    return entries.stream().map(WireEntries::fromWire).toList();
+  }
+
+  /** Any fields, also some of a later version. */
+  private com.google.protobuf.Message drawn(com.google.protobuf.Message.Builder message) {
+    for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
+      boolean isName =
+          field.getContainingType().getOptions().getMapEntry() && field.getIndex() == 0;
+      if (field.isRepeated()) {
+        for (int left = random.nextInt(4); left > 0; left--) {
+          message.addRepeatedField(field, drawn(message, field));
+        }
+      } else if (isName || random.nextBoolean()) {
+        message.setField(field, drawn(message, field));
+      }
+    }
+    if (!message.getDescriptorForType().getOptions().getMapEntry() && random.nextInt(4) == 0) {
+      var later = UnknownFieldSet.Field.newBuilder().addVarint(7).addFixed32(7);
+      message.setUnknownFields(UnknownFieldSet.newBuilder().addField(99, later.build()).build());
+    }
+    return message.build();
+  }
+
+  private Object drawn(com.google.protobuf.Message.Builder of, FieldDescriptor field) {
+    return switch (field.getJavaType()) {
+      case INT -> random.nextInt();
+      case LONG -> random.nextLong() >> random.nextInt(64);
+      case FLOAT -> random.nextFloat();
+      case DOUBLE -> random.nextDouble();
+      case BOOLEAN -> random.nextBoolean();
+      case STRING -> TEXTS.get(random.nextInt(TEXTS.size()));
+      case BYTE_STRING -> ByteString.copyFromUtf8(TEXTS.get(random.nextInt(TEXTS.size())));
+      case ENUM -> field.getEnumType().findValueByNumberCreatingIfUnknown(random.nextInt(6));
+      case MESSAGE -> drawn(of.newBuilderForField(field));
+    };
+  }
+}

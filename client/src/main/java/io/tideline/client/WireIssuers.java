@@ -3,6 +3,7 @@ package io.tideline.client;
 import io.tideline.client.access.Issuer;
 import io.tideline.client.access.IssuerChange;
 import io.tideline.client.access.PolicyRule;
+import io.tideline.proto.v1.IssuerKey;
 import io.tideline.proto.v1.Policy;
 import io.tideline.proto.v1.UserTimelines;
 import java.time.Duration;
@@ -49,6 +50,7 @@ final class WireIssuers {
                         key.getPublicKeyPem(),
                         Instant.ofEpochMilli(key.getCreateTimeMs())))
             .toList(),
+        nextKeyId(issuer),
         issuer.getPolicy().getRulesList().stream()
             .flatMap(rule -> fromWire(rule).stream())
             .toList(),
@@ -60,6 +62,16 @@ final class WireIssuers {
             issuer.getLimits().getBytesPerSecond()),
         issuer.getRevokedUsers(),
         Instant.ofEpochMilli(issuer.getCreateTimeMs()));
+  }
+
+  private static String nextKeyId(io.tideline.proto.v1.Issuer issuer) {
+    long highest =
+        issuer.getKeysList().stream()
+            .map(IssuerKey::getKeyId)
+            .filter(id -> id.matches("[0-9]{1,18}"))
+            .mapToLong(Long::parseLong)
+            .reduce(issuer.getRemovedKeyNumberMax(), Math::max);
+    return Long.toString(highest + 1);
   }
 
   private static Optional<PolicyRule> fromWire(io.tideline.proto.v1.PolicyRule rule) {

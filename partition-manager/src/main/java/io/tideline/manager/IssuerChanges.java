@@ -11,9 +11,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 
 /** Changes of issuers, their keys and their revocations. */
 final class IssuerChanges {
+  /** A key's id that fits a long. */
+  private static final Pattern NUMBER = Pattern.compile("[0-9]{1,18}");
+
   private final CatalogEdit edit;
   private final long timeMillis;
 
@@ -45,6 +49,12 @@ final class IssuerChanges {
         issuer.getKeysList().stream()
             .filter(key -> !asked.getRemoveKeyIdsList().contains(key.getKeyId()))
             .toList();
+    for (IssuerKey key : issuer.getKeysList()) {
+      if (!kept.contains(key) && NUMBER.matcher(key.getKeyId()).matches()) {
+        issuer.setRemovedKeyNumberMax(
+            Math.max(issuer.getRemovedKeyNumberMax(), Long.parseLong(key.getKeyId())));
+      }
+    }
     issuer.clearKeys().addAllKeys(kept).mergeLimits(asked.getLimits());
     if (asked.getTtlMaxMs() != 0) {
       issuer.setTtlMaxMs(asked.getTtlMaxMs());

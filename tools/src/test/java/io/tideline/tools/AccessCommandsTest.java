@@ -174,6 +174,8 @@ class AccessCommandsTest {
 
     admin(ExitCode.OK, "token revoke --issuer shop --user kim");
     assertThat(run("kim", ExitCode.FAILED, "access whoami" + next)).contains("revoked");
+    admin(ExitCode.OK, "issuer key remove shop.2");
+    assertThat(admin(ExitCode.OK, "issuer key add shop --dir " + keys)).contains("kid shop.3");
     admin(ExitCode.OK, "issuer drop shop");
     assertThat(admin(ExitCode.FAILED, "issuer show shop")).contains("tideline issuer list");
   }

@@ -10,6 +10,7 @@ import java.util.List;
  * @param name its name
  * @param clusterId what its tokens must name as their audience
  * @param keys the oldest first; at most 2
+ * @param nextKeyId a number above those of all keys that it has or had, like "2"
  * @param policy what its users may read, without rules that this client is too old to know
  * @param ttlMax tokens that are valid for longer are refused
  * @param limits of each user
@@ -20,6 +21,7 @@ public record Issuer(
     String name,
     String clusterId,
     List<Key> keys,
+    String nextKeyId,
     List<PolicyRule> policy,
     Duration ttlMax,
     UserLimits limits,

@@ -53,16 +53,9 @@ public final class IssuerKeyCommands {
 
     @Override
     void run(AccessClient access, Output output) {
-      long highest =
-          access.issuer(name).keys().stream()
-              .map(Issuer.Key::id)
-              .filter(id -> id.matches("\\d{1,18}"))
-              .mapToLong(Long::parseLong)
-              .max()
-              .orElse(0);
       key.add(
           name,
-          Long.toString(highest + 1),
+          access.issuer(name).nextKeyId(),
           IssuerSettings.builder(),
           added -> access.alterIssuer(name, added),
           output);

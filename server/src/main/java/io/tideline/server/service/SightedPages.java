@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>With the ranges (7, 12] and (20, 25], a scan from 1 holds 8 to 12 and says TRIMMED, more, next
  * 13. From there it holds 21 to 25 and says TRIMMED, next 26. Backward it holds 25 to 21 and says
- * MORE, next 12.
+ * TRIMMED, more, next 12, first retained 21; without a {@code from} it says MORE.
  *
  * <p>Lifetime: one call. Its first read is as fresh as the call asks; the others follow its
  * session.
@@ -80,7 +80,7 @@ final class SightedPages {
                 asked.hasFromSequenceId(),
                 to);
     boolean isBackward = asked.getDirection() == ScanDirection.SCAN_DIRECTION_BACKWARD;
-    Sight.Range range = isBackward ? sight.before(to) : sight.atOrAfter(span.from());
+    Sight.Range range = isBackward ? span.highest(sight) : sight.atOrAfter(span.from());
     ScanResponse page = read(within(asked, span, range));
     return ScanResponse.newBuilder()
         .addAllEntries(page.getEntriesList().stream().filter(sight::shows).toList())

@@ -2,6 +2,7 @@ package io.tideline.server.service;
 
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The ids {@code [from, to)} that a user asks for, and what a page of them covers for him: as
@@ -33,27 +34,39 @@ record Span(long from, boolean isFromGiven, long to) {
   }
 
   /**
-   * @param read of what the span has of his last range before {@code to}
+   * The range of a backward page. If the span ends among hidden ids and he is to be told of them,
+   * it is the one above: the page has no entries then, for none may lie below its first retained
+   * id.
+   */
+  Sight.@Nullable Range highest(Sight sight) {
+    Sight.Range above = isFromGiven ? sight.atOrAfter(to - 1) : null;
+    return above == null ? sight.before(to) : above;
+  }
+
+  /**
+   * @param read of what the span has of its {@link #highest} range
    */
   Coverage backward(Coverage read, Sight sight) {
     Coverage.Builder cut = sight.cut(read);
     if (read.getHasMore()) {
-      return covering(
-          cut, passesHidden(sight, read.getNextSequenceId(), cut), true, read.getNextSequenceId());
+      return covering(cut, false, true, read.getNextSequenceId());
     }
     long first = cut.getFirstRetainedSequenceId();
     long bottom = Math.min(isFromGiven ? from : first, to) - 1;
     if (!read.getTimelineExists() || from >= to || from > cut.getLastSequenceId()) {
       return covering(cut, false, false, bottom);
     }
-    Sight.Range range = sight.before(to);
+    Sight.Range range = highest(sight);
     Sight.Range earlier = range == null ? null : sight.before(range.start());
     if (earlier != null && earlier.through() >= Math.max(from, first)) {
-      return covering(cut, passesHidden(sight, earlier.through(), cut), true, earlier.through());
+      long next = earlier.through();
+      boolean isTrimmed = passesHidden(sight, next, cut);
+      return covering(isTrimmed ? sight.cut(read, next + 1) : cut, isTrimmed, true, next);
     }
     boolean beganBelow = to <= first && (range == null || from < range.start());
     boolean isGone = (isFromGiven || to <= first) && isTrimmed(read);
-    return covering(cut, beganBelow || isGone || passesHidden(sight, bottom, cut), false, bottom);
+    boolean isTrimmed = beganBelow || isGone || passesHidden(sight, bottom, cut);
+    return covering(isTrimmed ? sight.cut(read, from) : cut, isTrimmed, false, bottom);
   }
 
   /** Whether he misses some of the ids that a backward read has covered, down to {@code next}. */

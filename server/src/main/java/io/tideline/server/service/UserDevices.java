@@ -3,15 +3,20 @@ package io.tideline.server.service;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_QUOTA_EXCEEDED;
 
 import com.google.common.util.concurrent.Striped;
+import io.grpc.Status;
 import io.tideline.proto.v1.CommitCursorsRequest;
+import io.tideline.proto.v1.CommitCursorsResponse;
 import io.tideline.proto.v1.Cursor;
+import io.tideline.proto.v1.CursorResult;
 import io.tideline.proto.v1.GetCursorsRequest;
 import io.tideline.proto.v1.GetCursorsResponse;
+import io.tideline.proto.v1.ItemError;
 import io.tideline.proto.v1.ListCursorsRequest;
 import io.tideline.proto.v1.ListCursorsResponse;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.service.Marshallers.Reply;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,61 +45,152 @@ final class UserDevices {
     this.cursors = cursors;
   }
 
-  /** Commits cursors of the user, unless he would have too many devices in a timeline. */
+  /**
+   * Commits cursors of the user, unless he would have too many devices in a timeline. Where that
+   * cannot be found out, the cursors of his devices fail, and no others.
+   */
   Reply commit(CommitCursorsRequest request, CallContext context) throws Exception {
-    Map<TimelineId, Set<String>> fresh = newReaders(request, context);
+    Commit commit = new Commit(request, context);
+    Map<TimelineId, Set<String>> fresh = commit.newReaders();
     if (fresh.isEmpty()) {
-      return cursors.commit(request, context);
+      return commit.write();
     }
     Lock lock = locks.get(context.permit().callerName());
+    commit.keepTime();
     context.awaitLock(lock);
     try {
-      int reads = 0;
-      for (Map.Entry<TimelineId, Set<String>> timeline : fresh.entrySet()) {
-        requireRoom(request.getStore(), timeline.getKey(), timeline.getValue(), context);
-        UserGate.chargeRead(++reads, context);
-      }
-      return cursors.commit(request, context);
+      commit.requireRoom(fresh);
+      return commit.write();
     } finally {
       lock.unlock();
     }
   }
 
-  /** The devices that may have no cursor yet, by timeline. */
-  private Map<TimelineId, Set<String>> newReaders(CommitCursorsRequest request, CallContext context)
-      throws Exception {
-    Map<String, List<TimelineId>> named = new LinkedHashMap<>();
-    for (Cursor cursor : request.getCursorsList()) {
-      if (!cursor.getReader().equals(UserGate.permit(context).sub())) {
-        named.computeIfAbsent(cursor.getReader(), _ -> new ArrayList<>()).add(cursor.getTimeline());
+  /** One call. */
+  private final class Commit {
+    private final CommitCursorsRequest request;
+    private final CallContext context;
+
+    /** Why his devices in a timeline are not known. */
+    private final Map<TimelineId, ItemError> unknown = new HashMap<>();
+
+    Commit(CommitCursorsRequest request, CallContext context) {
+      this.request = request;
+      this.context = context;
+    }
+
+    /** Before each wait: a partition that hangs must leave time for the others. */
+    void keepTime() {
+      if (request.getCursorsCount() > 1) {
+        context.keepTimeToAnswer();
       }
     }
-    if (named.size() > DEVICES_MAX) {
-      throw tooMany(request.getStore(), named.size());
+
+    /** The devices that have no cursor yet, by timeline. */
+    Map<TimelineId, Set<String>> newReaders() throws Exception {
+      Map<String, List<TimelineId>> named = new LinkedHashMap<>();
+      for (Cursor cursor : request.getCursorsList()) {
+        if (isOfADevice(cursor)) {
+          named
+              .computeIfAbsent(cursor.getReader(), _ -> new ArrayList<>())
+              .add(cursor.getTimeline());
+        }
+      }
+      if (named.size() > DEVICES_MAX) {
+        throw tooMany(request.getStore(), named.size());
+      }
+      Map<TimelineId, Set<String>> fresh = new LinkedHashMap<>();
+      int reads = 0;
+      for (Map.Entry<String, List<TimelineId>> device : named.entrySet()) {
+        keepTime();
+        try {
+          for (TimelineId timeline : withoutCursor(device.getKey(), device.getValue())) {
+            fresh.computeIfAbsent(timeline, _ -> new HashSet<>()).add(device.getKey());
+          }
+        } catch (FailureException e) {
+          noteUnknown(device.getValue(), e);
+        }
+        UserGate.chargeRead(++reads, context);
+      }
+      return fresh;
     }
-    Map<TimelineId, Set<String>> fresh = new LinkedHashMap<>();
-    int reads = 0;
-    for (Map.Entry<String, List<TimelineId>> device : named.entrySet()) {
+
+    private boolean isOfADevice(Cursor cursor) {
+      return !cursor.getReader().equals(UserGate.permit(context).sub());
+    }
+
+    private List<TimelineId> withoutCursor(String reader, List<TimelineId> timelines)
+        throws Exception {
       GetCursorsRequest ask =
           GetCursorsRequest.newBuilder()
               .setStore(request.getStore())
-              .setReader(device.getKey())
-              .addAllTimelines(device.getValue())
+              .setReader(reader)
+              .addAllTimelines(timelines)
               .build();
       GetCursorsResponse known =
           UserReplies.parse(
               cursors.get(ask, context), GetCursorsResponse.getDefaultInstance(), context);
-      UserGate.chargeRead(++reads, context);
-      for (int place = 0; place < ask.getTimelinesCount(); place++) {
-        if (known.getResults(place).getCursor().getUpdateTimeMs() == 0) {
-          fresh.computeIfAbsent(ask.getTimelines(place), _ -> new HashSet<>()).add(device.getKey());
+      List<TimelineId> without = new ArrayList<>();
+      for (int place = 0; place < timelines.size(); place++) {
+        CursorResult result = known.getResults(place);
+        if (result.hasError()) {
+          unknown.put(timelines.get(place), result.getError());
+        } else if (result.getCursor().getUpdateTimeMs() == 0) {
+          without.add(timelines.get(place));
         }
       }
+      return without;
     }
-    return fresh;
+
+    void requireRoom(Map<TimelineId, Set<String>> fresh) throws Exception {
+      int reads = 0;
+      for (Map.Entry<TimelineId, Set<String>> timeline : fresh.entrySet()) {
+        keepTime();
+        try {
+          requireRoomIn(request.getStore(), timeline.getKey(), timeline.getValue(), context);
+        } catch (FailureException e) {
+          noteUnknown(List.of(timeline.getKey()), e);
+        }
+        UserGate.chargeRead(++reads, context);
+      }
+    }
+
+    /** Ends the call, unless a partition is away and the call has other cursors. */
+    private void noteUnknown(List<TimelineId> timelines, FailureException e) {
+      if (ErrorMapper.code(e.failure().reason()) != Status.Code.UNAVAILABLE) {
+        throw e;
+      }
+      timelines.forEach(timeline -> unknown.put(timeline, ErrorMapper.toItemError(e.failure())));
+      if (request.getCursorsList().stream().allMatch(c -> unknown.containsKey(c.getTimeline()))) {
+        throw e;
+      }
+    }
+
+    Reply write() throws Exception {
+      if (unknown.isEmpty()) {
+        return cursors.commit(request, context);
+      }
+      CommitCursorsRequest.Builder rest = request.toBuilder();
+      Map<Integer, ItemError> failed = new HashMap<>();
+      for (int place = 0; place < request.getCursorsCount(); place++) {
+        ItemError error = unknown.get(request.getCursors(place).getTimeline());
+        if (error != null && isOfADevice(request.getCursors(place))) {
+          failed.put(place, error);
+          // Beyond the last id, so nothing moves, and the others keep their places.
+          rest.getCursorsBuilder(place).setSequenceId(Sight.OPEN);
+        }
+      }
+      keepTime();
+      Reply reply = cursors.commit(rest.build(), context);
+      CommitCursorsResponse.Builder told =
+          CommitCursorsResponse.newBuilder().mergeFrom(reply.bytes(), 0, reply.size());
+      failed.forEach(
+          (place, error) -> told.setResults(place, CursorResult.newBuilder().setError(error)));
+      return Reply.of(told.build());
+    }
   }
 
-  private void requireRoom(
+  private void requireRoomIn(
       String store, TimelineId timeline, Set<String> fresh, CallContext context) throws Exception {
     String devices = UserGate.permit(context).sub() + "/";
     ListCursorsRequest ask =

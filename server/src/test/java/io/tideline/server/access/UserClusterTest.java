@@ -1,5 +1,7 @@
 package io.tideline.server.access;
 
+import static io.grpc.Status.Code.OK;
+import static io.grpc.Status.Code.UNAVAILABLE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_UNAUTHENTICATED;
 import static io.tideline.server.access.Callers.access;
 import static io.tideline.server.access.Callers.assertRefused;
@@ -18,6 +20,7 @@ import io.grpc.stub.MetadataUtils;
 import io.tideline.lsm.testing.Seeds;
 import io.tideline.proto.v1.CommitCursorsRequest;
 import io.tideline.proto.v1.Cursor;
+import io.tideline.proto.v1.CursorResult;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.HeadsRequest;
@@ -25,6 +28,7 @@ import io.tideline.proto.v1.RevokeUserResponse;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TailResponse;
+import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
@@ -35,6 +39,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -50,6 +55,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class UserClusterTest {
   private static final String INBOXES = "inboxes";
+  private static final String ROOMS = "rooms";
   private static final StoreOptions ONE_COPY = StoreOptions.newBuilder().setReplicas(1).build();
 
   @TempDir private static Path directory;
@@ -66,7 +72,13 @@ final class UserClusterTest {
     TestIssuer.createPairs(node, TestIssuer.MEMBERSHIPS, ONE_COPY);
     app =
         TestIssuer.create(
-            node, "app", InstantSource.system(), own(INBOXES), member("dense"), member("manual"));
+            node,
+            "app",
+            InstantSource.system(),
+            own(INBOXES),
+            member(ROOMS),
+            member("dense"),
+            member("manual"));
   }
 
   @AfterAll
@@ -147,24 +159,59 @@ final class UserClusterTest {
 
   @Test
   @Order(Order.DEFAULT + 1)
-  void errorsTellHimNothingOfPartitions() {
-    HeadsRequest heads =
-        HeadsRequest.newBuilder().setStore(INBOXES).addTimelines(timeline("f")).build();
-    String holder =
-        cluster
-            .node(0)
-            .stores()
-            .describeStore(DescribeStoreRequest.newBuilder().setName(INBOXES).build())
-            .getPartitions(1)
-            .getReplicas(0)
-            .getNodeId();
+  void partitionThatIsAwayFailsOnlyItsOwnCursorsAndErrorsTellHimNothingOfIt() {
+    List<String> rooms = List.of("a", "b", "c");
+    cluster.node(0).createStore(ROOMS, ONE_COPY, "b", "c");
+    for (String room : rooms) {
+      cluster.node(0).append(ROOMS, room, "hello");
+      TestIssuer.join(cluster.node(0), "f", room, 0, null);
+    }
+    List<String> holders = holders(ROOMS);
+    String staying = holders(TestIssuer.MEMBERSHIPS).getFirst();
+    String holder = holders.stream().filter(id -> !id.equals(staying)).findFirst().orElseThrow();
+    assertThat(holders).anyMatch(id -> !id.equals(holder));
     int stopped = Integer.parseInt(holder.substring(1)) - 1;
     TestNode node = cluster.node((stopped + 1) % 3);
+    Channel user = callers.bearer(node, app.token("f"));
     cluster.stop(stopped);
 
+    List<UnaryOperator<String>> devices = List.of(_ -> "f/phone", room -> "f/" + room);
+    for (UnaryOperator<String> device : devices) {
+      CommitCursorsRequest.Builder commit = CommitCursorsRequest.newBuilder().setStore(ROOMS);
+      for (String room : rooms) {
+        commit
+            .addCursorsBuilder()
+            .setTimeline(timeline(room))
+            .setReader(device.apply(room))
+            .setSequenceId(1);
+      }
+      List<CursorResult> results =
+          CursorServiceGrpc.newBlockingStub(user).commitCursors(commit.build()).getResultsList();
+      for (int place = 0; place < rooms.size(); place++) {
+        boolean isAway = holders.get(place).equals(holder);
+        CursorResult result = results.get(place);
+        assertThat(result.getError().getCode()).isEqualTo((isAway ? UNAVAILABLE : OK).value());
+        assertThat(result.getError().toString()).doesNotContain(holder, "partition");
+        assertThat(result.getCursor().getSequenceId()).isEqualTo(isAway ? 0 : 1);
+      }
+    }
+    TimelineId away = timeline(rooms.get(holders.indexOf(holder)));
+    HeadsRequest heads = HeadsRequest.newBuilder().setStore(ROOMS).addTimelines(away).build();
     assertThatThrownBy(() -> timelines(node.channel()).heads(heads)).hasMessageContaining(holder);
-    assertThatThrownBy(() -> timelines(callers.bearer(node, app.token("f"))).heads(heads))
+    assertThatThrownBy(() -> timelines(user).heads(heads))
         .hasMessageStartingWith("UNAVAILABLE")
         .hasMessageNotContainingAny(holder, "partition");
+  }
+
+  /** The node of each partition. */
+  private static List<String> holders(String store) {
+    return cluster
+        .node(0)
+        .stores()
+        .describeStore(DescribeStoreRequest.newBuilder().setName(store).build())
+        .getPartitionsList()
+        .stream()
+        .map(partition -> partition.getReplicas(0).getNodeId())
+        .toList();
   }
 }

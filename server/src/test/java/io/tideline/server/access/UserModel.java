@@ -265,7 +265,7 @@ final class UserModel {
             .isEqualTo(twin.getCoverage());
       }
       if (ask.hasFromSequenceId()) {
-        assertToldOfHidden(talk, ask.build(), page.getCoverage());
+        assertToldOfHidden(talk, ask.build(), page);
       }
       if (ask.hasFromTimeMs() && !talk.hasChanges()) {
         // Times between his entries, where hidden ones lie, are all the same to him.
@@ -296,16 +296,23 @@ final class UserModel {
                             || odd.equals(entry.getMessage().getFieldsMap().get("text")))));
   }
 
-  private static void assertToldOfHidden(Talk talk, ScanRequest ask, Coverage coverage) {
+  /** What is gone lies below the first retained id, and what a page has does not. */
+  private static void assertToldOfHidden(Talk talk, ScanRequest ask, ScanResponse page) {
+    Coverage coverage = page.getCoverage();
     long end = Math.min(ask.hasToSequenceId() ? ask.getToSequenceId() : OPEN, talk.last() + 1);
     LongStream covered =
         ask.getDirection() == SCAN_DIRECTION_BACKWARD
             ? LongStream.range(coverage.getNextSequenceId() + 1, end)
             : LongStream.range(ask.getFromSequenceId(), coverage.getNextSequenceId());
-    if (!covered.allMatch(talk::has)) {
-      assertThat(coverage.getStatus())
-          .as("%s %s", talk.bounds(), ask)
-          .isEqualTo(COVERAGE_STATUS_TRIMMED);
+    String what = talk.bounds() + " " + ask + coverage;
+    long first = coverage.getFirstRetainedSequenceId();
+    boolean isTrimmed = coverage.getStatus() == COVERAGE_STATUS_TRIMMED;
+    assertThat(covered.filter(id -> !talk.has(id)))
+        .as(what)
+        .allMatch(id -> isTrimmed && id < first);
+    if (isTrimmed) {
+      assertThat(first).as(what).isGreaterThan(ask.getFromSequenceId());
+      assertThat(page.getEntriesList()).as(what).allMatch(entry -> entry.getSequenceId() >= first);
     }
   }
 

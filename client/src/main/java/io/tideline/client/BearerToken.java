@@ -10,6 +10,7 @@ import io.grpc.ForwardingClientCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.tideline.client.access.TokenSupplier;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -63,14 +64,14 @@ final class BearerToken {
     return "Bearer " + stripped;
   }
 
-  private String header() {
+  private Known present() {
     String token = tokens.get();
     Known known = last;
     if (known == null || !known.token().equals(token)) {
       known = new Known(token, headerOf(token));
       last = known;
     }
-    return known.header();
+    return known;
   }
 
   /** The same options, for a request that shows this token and not the client's own. */
@@ -99,13 +100,14 @@ final class BearerToken {
       MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
     Sent sent = new Sent();
     ClientCall<Q, R> call = next.newCall(method, options.withCallCredentials(sent));
-    if (method.getType() != MethodDescriptor.MethodType.SERVER_STREAMING) {
+    boolean isTail = method.getType() == MethodDescriptor.MethodType.SERVER_STREAMING;
+    if (!isTail && !(tokens instanceof TokenSupplier)) {
       return call;
     }
     return new ForwardingClientCall.SimpleForwardingClientCall<>(call) {
       @Override
       public void start(Listener<R> listener, Metadata headers) {
-        super.start(new Renewing<>(listener, sent), headers);
+        super.start(new Renewing<>(listener, sent, isTail), headers);
       }
     };
   }
@@ -114,13 +116,13 @@ final class BearerToken {
   private final class Sent extends CallCredentials {
 
     /** Null until it is sent. */
-    private volatile @Nullable String value;
+    private volatile @Nullable Known value;
 
     @Override
     public void applyRequestMetadata(RequestInfo info, Executor executor, MetadataApplier applier) {
-      String present;
+      Known present;
       try {
-        present = header();
+        present = present();
       } catch (RuntimeException e) {
         applier.fail(
             Status.UNAUTHENTICATED
@@ -130,13 +132,25 @@ final class BearerToken {
       }
       value = present;
       Metadata headers = new Metadata();
-      headers.put(AUTHORIZATION, present);
+      headers.put(AUTHORIZATION, present.header());
       applier.apply(headers);
     }
 
+    void tellRefused() {
+      Known shown = value;
+      if (shown != null && tokens instanceof TokenSupplier supplier) {
+        try {
+          supplier.refused(shown.token());
+        } catch (RuntimeException e) {
+          LOG.warn("the supplier failed when it was told that its token was refused", e);
+        }
+      }
+    }
+
     boolean isReplaced() {
+      Known shown = value;
       try {
-        return value != null && !header().equals(value);
+        return shown != null && !present().header().equals(shown.header());
       } catch (RuntimeException e) {
         LOG.warn("the supplier gave no token for a tail whose token has ended", e);
         return false;
@@ -144,20 +158,29 @@ final class BearerToken {
     }
   }
 
-  /** Tells the end of a token that has been replaced as a broken connection. */
+  /**
+   * Tells the supplier of a refusal, and a tail the end of a token that has been replaced as a
+   * broken connection.
+   */
   private static final class Renewing<R>
       extends ForwardingClientCallListener.SimpleForwardingClientCallListener<R> {
 
     private final Sent sent;
+    private final boolean isTail;
 
-    Renewing(ClientCall.Listener<R> listener, Sent sent) {
+    Renewing(ClientCall.Listener<R> listener, Sent sent, boolean isTail) {
       super(listener);
+      this.isTail = isTail;
       this.sent = sent;
     }
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      if (status.getCode() == Status.Code.UNAUTHENTICATED && sent.isReplaced()) {
+      boolean isRefused = status.getCode() == Status.Code.UNAUTHENTICATED;
+      if (isRefused) {
+        sent.tellRefused();
+      }
+      if (isRefused && isTail && sent.isReplaced()) {
         super.onClose(Status.UNAVAILABLE.withDescription("the token was replaced"), new Metadata());
       } else {
         super.onClose(status, trailers);

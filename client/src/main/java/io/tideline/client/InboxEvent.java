@@ -71,7 +71,8 @@ public sealed interface InboxEvent {
 
   /**
    * Entries of a conversation that the device did not have and that are gone from the conversation
-   * too: expired, trimmed or beyond retention.
+   * too: expired, trimmed or beyond retention. Or they are refused to the user, and the application
+   * no longer names the conversation as his.
    *
    * @param conversation the conversation
    * @param from first id that is gone

@@ -2,9 +2,11 @@ package io.tideline.client;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,8 +33,11 @@ final class InboxPage {
   /** The last inbox id that is done with. */
   private long handled;
 
-  /** What the application says; asked at most once. */
+  /** What the application says; asked again only if a read is refused or finds nothing. */
   private @Nullable Map<Identifier, Membership> memberships;
+
+  /** Conversations that the user may read no more. */
+  private final Set<Identifier> taken = new HashSet<>();
 
   /**
    * An entry of the page as the application understands it.
@@ -131,7 +136,9 @@ final class InboxPage {
       Identifier conversation = result.timeline().identifier();
       long position = known.getOrDefault(conversation, 0L);
       TimelineHead head = result.head();
-      if (head != null && head.lastSequenceId() < position) {
+      if (head != null
+          && head.lastSequenceId() < position
+          && positions.isBeyond(conversation, head.lastSequenceId(), memberships())) {
         events.add(new InboxEvent.Restarted(result.timeline(), position, head.lastSequenceId()));
         positions.forget(conversation);
         // Copies from before have the same ids: all is read from the conversation.
@@ -174,11 +181,21 @@ final class InboxPage {
       Entry copy = copies.get(InboxReference.copyOf(conversation, position + 1));
       if (copy == null) {
         long end = missingThrough(conversation, position, membership, id);
+        if (taken.contains(conversation)) {
+          events.add(new InboxEvent.Lost(conversation, position + 1, end));
+          positions.moveTo(conversation, end);
+          position = positions.seek(conversation, membership);
+          continue;
+        }
         Page page;
         try {
           page = gaps.read(conversation, position, end, room());
           sync.noteRead(conversation, position + 1);
         } catch (TidelineException e) {
+          if (isTaken(conversation, e)) {
+            taken.add(conversation);
+            continue;
+          }
           if (!sync.isLost(conversation, position + 1, e)) {
             throw e;
           }
@@ -189,8 +206,11 @@ final class InboxPage {
           continue;
         }
         if (page.coverage().nextSequenceId() == position + 1) {
-          // Those who read after a write that was acknowledged see it; so it was not written.
-          events.add(new InboxEvent.Unplaced(entry, reference, page.coverage().lastSequenceId()));
+          // Those who read after a write that was acknowledged see it; so it was not written. Or
+          // it came after he left, and his token is not shown it.
+          if (presentMemberships().getOrDefault(conversation, Membership.all()).includes(id)) {
+            events.add(new InboxEvent.Unplaced(entry, reference, page.coverage().lastSequenceId()));
+          }
           return true;
         }
         positions.read(
@@ -212,15 +232,30 @@ final class InboxPage {
     if (known != null && id <= known + 1) {
       return Membership.all();
     }
-    if (memberships == null) {
-      memberships = spec.conversations();
-    }
-    Membership told = memberships.get(conversation);
+    Membership told = memberships().get(conversation);
     if (told != null) {
       return told;
     }
     // Nobody says where it begins for the user: with the first that reached him.
     return known == null ? Membership.after(id - 1) : Membership.all();
+  }
+
+  private Map<Identifier, Membership> memberships() {
+    if (memberships == null) {
+      memberships = spec.conversations();
+    }
+    return memberships;
+  }
+
+  private Map<Identifier, Membership> presentMemberships() {
+    memberships = null;
+    return memberships();
+  }
+
+  /** A refusal alone may be a mistake in the policy, for which nothing must be given up. */
+  private boolean isTaken(Identifier conversation, TidelineException failure) {
+    return failure.code() == ErrorCode.PERMISSION_DENIED
+        && !presentMemberships().containsKey(conversation);
   }
 
   /**

@@ -232,7 +232,7 @@ public final class InboxSync {
       noteRead(conversation, after + 1);
       Long known = positions.get(conversation);
       long last = result.coverage().lastSequenceId();
-      if (known != null && last < known) {
+      if (known != null && positions.isBeyond(conversation, last, memberships)) {
         first.add(new InboxEvent.Restarted(result.timeline(), known, last));
         positions.forget(conversation);
         hasMore = true;

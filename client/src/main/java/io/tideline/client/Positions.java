@@ -23,6 +23,15 @@ final class Positions {
     return membership.seek(positions.getOrDefault(conversation, 0L));
   }
 
+  /**
+   * Whether the device has ids of the user above a conversation's last one. Others prove nothing: a
+   * copy may have been on its way as he left, and for his token the conversation ends before it.
+   */
+  boolean isBeyond(Identifier conversation, long last, Map<Identifier, Membership> memberships) {
+    long position = positions.getOrDefault(conversation, 0L);
+    return last < memberships.getOrDefault(conversation, Membership.all()).lastThrough(position);
+  }
+
   void moveTo(Identifier conversation, long sequenceId) {
     positions.put(conversation, sequenceId);
   }

@@ -120,7 +120,12 @@ public final class Scan implements Iterable<Entry> {
     if (!coverage.isTrimmed()) {
       return;
     }
-    Gap found = new Gap(spec.timeline(), asked.from(), coverage.firstRetainedSequenceId());
+    long first = coverage.firstRetainedSequenceId();
+    // Between two ranges of an end user: the scan goes on below the gap.
+    boolean isBetween =
+        spec.isBackward() && coverage.hasMore() && coverage.nextSequenceId() + 1 < first;
+    OptionalLong from = isBetween ? OptionalLong.of(coverage.nextSequenceId() + 1) : asked.from();
+    Gap found = new Gap(spec.timeline(), from, first);
     // Backward, the start of the range stays, and every page may tell of the same gap.
     if (!gaps.contains(found)) {
       gaps.add(found);

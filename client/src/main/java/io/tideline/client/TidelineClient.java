@@ -80,7 +80,9 @@ public final class TidelineClient implements AutoCloseable {
 
   /**
    * The same connection with another token for each call and tail made through the returned object:
-   * for a program that reads for many end users, each with his own rights and limits.
+   * for a program that reads for many end users, each with his own rights and limits. Closing it,
+   * or what is made from it, does nothing: close its tails, and at the end the client that was
+   * built.
    *
    * @param tokens as for {@link TidelineClientBuilder#token(Supplier)}
    * @throws IllegalStateException if the client has no TLS
@@ -654,11 +656,14 @@ public final class TidelineClient implements AutoCloseable {
 
   /**
    * Drains the batching appenders, lets calls on their way finish for some seconds, then ends all
-   * connections and threads. Closes what {@link #withDeadline} and {@link #withRetryPolicy}
-   * returned as well. Idempotent.
+   * connections and threads. A client and what its {@code with} methods returned are closed
+   * together; but on one of {@link #withToken} this does nothing, for other users share the
+   * connection. Idempotent.
    */
   @Override
   public void close() {
-    core.close();
+    if (settings.token() == null) {
+      core.close();
+    }
   }
 }

@@ -70,7 +70,8 @@ public final class TidelineClientBuilder {
    * token ends or is revoked go on from their positions, if there is another one by then.
    *
    * @param tokens asked for each request, by any thread; must not block. If it throws, the call
-   *     fails as UNAUTHENTICATED
+   *     fails as UNAUTHENTICATED. A {@link io.tideline.client.access.TokenSupplier} is also told of
+   *     refusals
    */
   public TidelineClientBuilder token(Supplier<String> tokens) {
     this.tokens = Objects.requireNonNull(tokens, "tokens");

@@ -38,6 +38,10 @@ final class UnreadCheck {
     private final Unread ids;
     private final @Nullable Membership membership;
     private long position;
+
+    /** How many of the ids that the server has counted lie before the position, at least. */
+    private long passed;
+
     private int read;
     private long counted;
     private @Nullable TidelineException error;
@@ -47,8 +51,8 @@ final class UnreadCheck {
       this.membership = filter.membership(timeline);
       long counting = ids.lastSequenceId() - ids.count();
       // For an end user a node leaves out the ids between his memberships, so the cursor is lower.
-      boolean mayHaveGaps = membership != null || ids.cursorSequenceId() != 0;
-      this.position = seek(mayHaveGaps ? Math.min(counting, ids.cursorSequenceId()) : counting);
+      // Without a cursor it is higher where ids are negative.
+      this.position = seek(Math.min(counting, ids.cursorSequenceId()));
     }
 
     private long seek(long after) {
@@ -64,7 +68,8 @@ final class UnreadCheck {
       if (position >= last) {
         return 0;
       }
-      return membership == null ? last - position : membership.count(position, last);
+      long left = membership == null ? last - position : membership.count(position, last);
+      return Math.max(0, Math.min(left, ids.count() - passed));
     }
 
     void add(SyncResult page) {
@@ -78,10 +83,12 @@ final class UnreadCheck {
               .filter(entry -> entry.sequenceId() <= ids.lastSequenceId())
               .filter(entry -> filter.counts(page.timeline().identifier(), entry))
               .count();
-      position =
-          page.coverage().hasMore()
-              ? seek(Math.max(position, page.coverage().nextSequenceId() - 1))
-              : Membership.NONE;
+      Coverage coverage = page.coverage();
+      long covered = Math.max(position, coverage.nextSequenceId() - 1);
+      // What is said to be trimmed may be hidden, and then was not counted.
+      long gone = Math.max(position, coverage.firstRetainedSequenceId() - 1);
+      passed += Math.max(0, covered - gone);
+      position = coverage.hasMore() ? seek(covered) : Membership.NONE;
     }
 
     UnreadResult result(TimelineKey timeline) {

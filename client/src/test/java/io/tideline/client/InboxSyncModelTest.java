@@ -14,12 +14,14 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Random sends, copies that arrive late, twice, never or unreadable, trims, failing calls, a user
- * who leaves and comes back, and devices that stop anywhere: each device gets of each conversation
- * what belongs to the user, once, in order, and is told of all it does not get.
+ * who leaves and comes back or is struck out, with his own token or an account's, and devices that
+ * stop anywhere: each device gets of each conversation what belongs to the user, once, in order,
+ * and is told of all it does not get.
  */
 class InboxSyncModelTest {
 
@@ -37,6 +39,9 @@ class InboxSyncModelTest {
 
   /** Written after the user had left, by senders who had looked up the members before. */
   private final Map<String, Set<Long>> strays = new HashMap<>();
+
+  /** Conversations of which his membership was deleted; for good. */
+  private final Set<String> struckOut = new HashSet<>();
 
   private final List<Copy> onTheirWay = new ArrayList<>();
   private long inboxLast;
@@ -111,6 +116,11 @@ class InboxSyncModelTest {
     private void add(Identifier conversation, long id, String text) {
       TreeMap<Long, String> have = stored.computeIfAbsent(conversation, c -> new TreeMap<>());
       long last = have.isEmpty() ? 0 : have.lastKey();
+      if (struckOut.contains(InboxWorld.name(conversation))) {
+        assertThat(id).as("seed %d: id of %s", seed, conversation).isGreaterThan(last);
+        have.put(id, text);
+        return;
+      }
       long next = world.memberships.get(conversation).seek(last) + 1;
       if (id != next) {
         assertThat(id)
@@ -122,9 +132,13 @@ class InboxSyncModelTest {
     }
   }
 
-  @Test
-  void everyDeviceGetsEveryConversationOnceAndInOrder() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void everyDeviceGetsEveryConversationOnceAndInOrder(boolean withHisToken) {
     try (InboxWorld world = new InboxWorld()) {
+      if (withHisToken) {
+        world.readAsUser();
+      }
       List<Device> devices =
           List.of(
               new Device(world, 3, false),
@@ -135,6 +149,11 @@ class InboxSyncModelTest {
       for (int step = 0; step < STEPS; step++) {
         if (step % (STEPS / CONVERSATIONS) == 0) {
           begin(world);
+        }
+        if (withHisToken && step == STEPS / 2) {
+          String name = anyConversation();
+          struckOut.add(name);
+          world.memberships.remove(conversation(name));
         }
         step(world);
         Device device = devices.get(random.nextInt(devices.size()));
@@ -170,6 +189,9 @@ class InboxSyncModelTest {
   /** The user leaves, asks to come back, or is back: each takes its time. */
   private void comeOrGo(InboxWorld world) {
     String name = anyConversation();
+    if (struckOut.contains(name)) {
+      return;
+    }
     List<ConversationRange> ranges =
         new ArrayList<>(world.memberships.get(conversation(name)).ranges());
     Long asked = joining.remove(name);
@@ -185,8 +207,8 @@ class InboxSyncModelTest {
     world.memberships.put(conversation(name), new Membership(ranges));
   }
 
-  private static boolean isMember(InboxWorld world, String name) {
-    return world.memberships.get(conversation(name)).isPresent();
+  private boolean isMember(InboxWorld world, String name) {
+    return !struckOut.contains(name) && world.memberships.get(conversation(name)).isPresent();
   }
 
   private long append(InboxWorld world, String name) {
@@ -264,6 +286,9 @@ class InboxSyncModelTest {
   private void check(InboxWorld world, Device device) {
     texts.forEach(
         (name, sent) -> {
+          if (struckOut.contains(name)) {
+            return;
+          }
           TreeMap<Long, String> have =
               device.stored.getOrDefault(conversation(name), new TreeMap<>());
           Membership his = world.memberships.get(conversation(name));

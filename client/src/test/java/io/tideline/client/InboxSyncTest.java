@@ -82,6 +82,50 @@ class InboxSyncTest {
   }
 
   @Test
+  void aConversationThatIsHersNoMoreHoldsUpNoOther() {
+    world.readAsUser();
+    world.send("a", "one");
+    assertThat(pullAll()).containsExactly("a1=one");
+    world.append("a", "the sender died");
+    world.send("a", "three");
+    world.notice("a", world.append("a", "too large to copy"));
+    world.send("b", "other");
+    world.memberships.remove(conversation("a"));
+
+    assertThat(pullAll()).containsExactly("lost a2..2", "a3=three", "lost a4..4", "b1=other");
+    assertThat(scans()).hasSize(1);
+  }
+
+  @Test
+  void nothingIsGivenUpOfAConversationThatIsRefusedThoughItIsHers() {
+    world.notice("a", world.append("a", "one"));
+    world
+        .server
+        .faults()
+        .next(
+            "Scan",
+            Fault.refuse(
+                Status.Code.PERMISSION_DENIED, ErrorReason.ERROR_REASON_PERMISSION_DENIED));
+
+    assertThatThrownBy(device::pull).isInstanceOf(TidelineException.class);
+    assertThat(pullAll()).containsExactly("a1=one*");
+  }
+
+  @Test
+  void aCopyFromAfterSheLeftIsNoSignOfARestart() {
+    world.readAsUser();
+    world.append("a", "slow");
+    world.send("a", "ana left");
+    world.memberships.put(conversation("a"), Membership.of(new ConversationRange(0, 2)));
+    world.send("a", "on its way");
+    assertThat(pullAll()).containsExactly("a1=slow*", "a2=ana left", "a3=on its way");
+
+    world.copy("a", 1, "slow");
+
+    assertThat(pullAll()).isEmpty();
+  }
+
+  @Test
   void aNoticeBringsTheConversationsEntry() {
     world.send("a", "one");
     world.notice("a", world.append("a", "too large to copy"));

@@ -67,6 +67,11 @@ final class InboxWorld implements AutoCloseable {
     client.trim(TimelineKey.of("conversations", conversation), through);
   }
 
+  /** From now on conversations are read with her token; see {@link UserView}. */
+  void readAsUser() {
+    UserView.script(server.services(), "conversations", memberships);
+  }
+
   InboxSync device(InboxState state, int limit) {
     InboxSyncSpec spec =
         InboxSyncSpec.builder(INBOX, "conversations")

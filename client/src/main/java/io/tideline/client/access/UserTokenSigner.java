@@ -36,6 +36,9 @@ public final class UserTokenSigner {
   /** A token's times are whole seconds: one of a single second might end as it is made. */
   private static final Duration TTL_MIN = Duration.ofSeconds(2);
 
+  /** A refused token is handed out for so long: refusals must not cost a signature each. */
+  private static final Duration REFUSED_KEPT = Duration.ofSeconds(1);
+
   private static final Pattern KID = Pattern.compile("[\\w-]{1,32}\\.[\\w-]{1,32}");
 
   private final String clusterId;
@@ -101,8 +104,10 @@ public final class UserTokenSigner {
 
   /**
    * Always has a valid token of a user, for a client that runs where the key is. It signs the first
-   * one now, and the next when half of a token's time is over.
+   * one now, and the next when half of a token's time is over, or a second after one was refused.
+   * So it keeps a revoked user out only for as long as the revocation reaches, 30 seconds.
    *
+   * @return a {@link TokenSupplier}: give it to the client as it is, or it hears of no refusal
    * @throws IllegalArgumentException as {@link #sign(String, Duration)}
    */
   public Supplier<String> renewing(String user, Duration ttl) {
@@ -180,7 +185,7 @@ public final class UserTokenSigner {
   /** A token, and the times between which it is handed out. */
   private record Held(String token, Instant from, Instant until) {}
 
-  private final class Renewing implements Supplier<String> {
+  private final class Renewing implements TokenSupplier {
     private final String user;
     private final Duration ttl;
 
@@ -203,6 +208,15 @@ public final class UserTokenSigner {
         held = present;
       }
       return present.token();
+    }
+
+    @Override
+    public void refused(String token) {
+      Held present = held;
+      Instant until = clock.instant().plus(REFUSED_KEPT);
+      if (present.token().equals(token) && until.isBefore(present.until())) {
+        held = new Held(token, present.from(), until);
+      }
     }
   }
 

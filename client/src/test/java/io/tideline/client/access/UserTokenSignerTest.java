@@ -64,6 +64,23 @@ class UserTokenSignerTest {
   }
 
   @Test
+  void supplierSignsAnewASecondAfterTheFirstRefusalOfItsPresentToken() {
+    TokenSupplier tokens = (TokenSupplier) signer.renewing("ana", TTL);
+    String first = tokens.get();
+
+    tokens.refused(first);
+    now = now.plusMillis(999);
+    tokens.refused(first);
+    assertThat(tokens.get()).isEqualTo(first);
+    now = now.plusMillis(1);
+    String second = tokens.get();
+    assertThat(second).isNotEqualTo(first);
+    tokens.refused(first);
+    now = now.plusSeconds(60);
+    assertThat(tokens.get()).isEqualTo(second);
+  }
+
+  @Test
   void whatNoNodeWouldTakeIsRefusedAtOnce() {
     refused(() -> signer.sign("", TTL), "user is empty");
     refused(() -> signer.renewing("ana", Duration.ofSeconds(1)), "below 2 s");

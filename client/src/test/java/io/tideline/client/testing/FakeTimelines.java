@@ -154,7 +154,7 @@ public final class FakeTimelines {
     return line.entries.get((int) id - 1);
   }
 
-  synchronized TimelineHead head(TimelineId timeline) {
+  public synchronized TimelineHead head(TimelineId timeline) {
     if (!lines.containsKey(timeline)) {
       return TimelineHead.newBuilder().setTimeline(timeline).build();
     }

@@ -2,6 +2,7 @@ package io.tideline.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineClientBuilder;
@@ -150,6 +151,23 @@ class CertsCommandsTest {
       assertThat(client.admin().nodeStatus().nodeId()).isEqualTo("node-1");
     } finally {
       server.stop();
+    }
+  }
+
+  @Test
+  void s7BrokenKeyLeavesTheOldOneInUseAndTheClusterDegraded() throws Exception {
+    certs(ExitCode.OK, "create node-1=localhost");
+    Path own = certs.resolve("nodes/node-1");
+    try (TidelineServer server =
+        TidelineServer.start(config(0).with("tls.directory=" + own, "tls.reload_ms=200ms"))) {
+      String health =
+          "cluster health --certs " + admin + " -e " + server.info().address().grpcAddress();
+
+      Files.writeString(own.resolve("tls.key"), "");
+
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .untilAsserted(() -> assertThat(run(null, health)).contains("DEGRADED", "has no key"));
     }
   }
 

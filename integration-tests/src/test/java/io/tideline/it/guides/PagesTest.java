@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What can be checked of the documents without a node. {@link PagesIT} runs their blocks. */
@@ -73,6 +74,7 @@ class PagesTest {
       if (page.ownTest(block).equals(Optional.of(GuidesIT.class.getSimpleName()))) {
         checks.add(() -> isOfAGuide(page, block));
       }
+      block.ownTest().ifPresent(test -> checks.add(() -> isNamedBy(page, block, test)));
       checks.add(
           () ->
               page.ownTest(block)
@@ -84,6 +86,30 @@ class PagesTest {
     assertThat(Checkout.test(test).contains(Path.of(page.name()).getFileName() + "\""))
         .as("%s reads %s", test, page)
         .isTrue();
+  }
+
+  /** A block right after a file of the same test runs that file, and needs no name. */
+  private static void isNamedBy(Page page, Block block, String test) {
+    List<Block> blocks = page.blocks();
+    String which =
+        "%s takes this block of %s (CONTRIBUTING.md, \"by=\"):%n%s"
+            .formatted(test, page, block.text());
+    assertThat(blocks)
+        .as(which)
+        .filteredOn(other -> nameOf(other).equals(nameOf(block)))
+        .hasSize(1);
+    Block before = blocks.get(Math.max(0, blocks.indexOf(block) - 1));
+    boolean runsAFile =
+        block.file().isEmpty()
+            && !before.file().isEmpty()
+            && before.ownTest().equals(block.ownTest());
+    assertThat(runsAFile || Checkout.test(test).contains('"' + nameOf(block) + '"'))
+        .as(which)
+        .isTrue();
+  }
+
+  private static String nameOf(Block block) {
+    return block.file().isEmpty() ? block.text().lines().findFirst().orElse("") : block.file();
   }
 
   private static void hasKind(Page page, Block block) {
@@ -103,10 +129,18 @@ class PagesTest {
         .doesNotContainPattern("(?m)^ *(\\$|(\\S*/)?tideline|mvn|" + PROGRAMS + ") ");
   }
 
-  private static void isOfAGuide(Page page, Block block) {
+  private void isOfAGuide(Page page, Block block) {
     String which =
         "this block of %s (CONTRIBUTING.md, \"Guides\"):%n%s".formatted(page, block.text());
     assertThat(block.marks()).as(which).allMatch(GUIDE_MARK.asMatchPredicate());
+    if (block.marks().contains("long")) {
+      for (Command command : Command.of(block)) {
+        assertThat(command.program()).as(which).matches("tideline|mvn|" + PROGRAMS);
+        if (command.program().equals("tideline")) {
+          tideline.parse(command);
+        }
+      }
+    }
     if (block.language().equals("text")) {
       assertThat(block.text()).as(which).containsPattern("[^…\\s]");
     } else if (!block.language().equals("sh")) {
@@ -217,6 +251,10 @@ class PagesTest {
         "<!-- Run by GuidesIT -->\n```sh serves\ntideline dev\ntideline stor list\n```",
         "<!-- Run by GuidesIT -->\nIn `bash`:\n\n```bash\ntideline stor list\n```",
         "<!-- Run by GuidesIT -->\n```text\n…\n```",
+        "<!-- Run by GuidesIT -->\n```sh long\ntideline stor list\n```",
+        "<!-- Run by GuidesIT -->\n```sh long\ntidelin store list\n```",
+        "<!-- Run by GuidesIT -->\n```sh serves long\ntideline dev --set http.origin=*\n```",
+        "```sh by=GuidesIT\ntideline stor list\n```",
       })
   void nothingOnAPageEscapes(String text) {
     Page page = new Page("docs/http.md", text);
@@ -228,6 +266,18 @@ class PagesTest {
               Assertions.assertAll(checks);
             })
         .isInstanceOf(AssertionError.class);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "docs/guides/day-2.md, PackagesIT, sudo systemctl frobnicate tideline",
+    "docs/guides/day-2.md, PackagesIT, sudo apt-get install ./tideline_*.deb",
+    "docs/end-users.md, UserTokenLibrariesIT, node other.mjs"
+  })
+  void aBlockCannotBeLeftToATestThatDoesNotKnowIt(String name, String test, String command) {
+    checkBlocks(
+        new Page(name, Page.read(name).text() + "\n```sh by=" + test + "\n" + command + "\n```\n"));
+    assertThatThrownBy(this::checkAll).hasMessageContaining(command);
   }
 
   private void checkAll() {

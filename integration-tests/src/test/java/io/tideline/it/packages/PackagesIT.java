@@ -37,6 +37,7 @@ class PackagesIT {
   private static final Page THREE_MACHINES = Page.read("docs/guides/three-machines.md");
   private static final Page DAY_TWO = Page.read("docs/guides/day-2.md");
 
+  private static final String INSTALL = "sudo apt-get install ./tideline_*.deb";
   private static final String DEMO = "tideline demo --exit";
   private static final String WRITE =
       """
@@ -78,7 +79,7 @@ class PackagesIT {
   void theDebRunsBySystemdAndLeavesNothingBehind() throws IOException {
     try (Machine machine = machineWith("tideline_*.deb")) {
       String before = machine.run(FILES);
-      assertThat(machine.run(block(THREE_MACHINES, "apt-get install")))
+      assertThat(machine.run(block(THREE_MACHINES, INSTALL)))
           .contains("Tideline is installed")
           .doesNotContain("without the cache");
       assertThat(machine.run(NODE_PID)).as("installing starts nothing").isEqualTo("0\n");
@@ -92,7 +93,7 @@ class PackagesIT {
 
       assertThat(machine.run("dpkg --install ./tideline_*.deb")).contains("Tideline is upgraded");
       assertThat(machine.run(NODE_PID).strip()).as("an upgrade restarts nothing").isEqualTo(pid);
-      machine.run(block(DAY_TWO, "apt-get install"));
+      machine.run(block(DAY_TWO, INSTALL));
       assertThat(machine.run(NODE_PID).strip()).isNotEqualTo(pid);
       assertThat(machine.run(READ)).contains("hello").doesNotContain("WARN");
       machine.run("systemctl kill --signal KILL tideline");

@@ -63,7 +63,8 @@ final class UserTokenFuzzTest {
     long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(Long.getLong("fuzz.seconds", 0));
 
     long read = 0;
-    for (long round = 0; round < ROUNDS_MIN || System.nanoTime() - endNanos < 0; round++) {
+    long round = 0;
+    for (; round < ROUNDS_MIN || System.nanoTime() - endNanos < 0; round++) {
       String text = random.nextInt(4) == 0 ? mutate(good, random) : mutateInside(good, random);
       UserToken.Signed signed;
       try {
@@ -84,6 +85,7 @@ final class UserTokenFuzzTest {
             .isFalse();
       }
     }
+    System.out.printf("%d inputs, %d as far as the signature%n", round, read);
     assertThat(read).as("mutations that got as far as the signature").isGreaterThan(500);
   }
 

@@ -2,6 +2,7 @@ package io.tideline.server.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
@@ -24,6 +25,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -60,6 +62,9 @@ final class SameAsGrpcTest {
       ListMeta {$S}
       SearchMessages {$S}
       SearchMeta {$S}
+      Aggregate {$S,"metrics":[{"function":"METRIC_FUNCTION_MAX","field":"n"}]}
+      FanOut {"messageKey":"f","message":$M,"inboxStore":$N,"inboxes":[$I]}
+      AlterStore {"name":$N,"options":{"ttlMs":86400000},"updateFields":["ttl_ms"]}
       CommitCursors {$S,"cursors":[{$T,"reader":"ana","sequenceId":1}]}
       GetCursors {$S,"reader":"ana","timelines":[$I]}
       ListCursors {$S,$T}
@@ -68,6 +73,7 @@ final class SameAsGrpcTest {
       Trim {$S,$T,"throughSequenceId":1}
       DeleteMeta {$S,$T}
       DeleteTimeline {$S,$T}
+      DropStore {"name":$N}
       """;
 
   private static final String MESSAGE =
@@ -109,6 +115,9 @@ final class SameAsGrpcTest {
             .as("%s as %s", line, codec)
             .isEqualTo(lasting((Message) expected).toString());
       }
+      if (method.getName().equals("CreateStore")) {
+        List.of("store_grpc", "store_json", "store_proto").forEach(SameAsGrpcTest::awaitIndexes);
+      }
     }
   }
 
@@ -135,6 +144,16 @@ final class SameAsGrpcTest {
       }
     }
     assertThat(refusals).isGreaterThan(2 * Contract.METHODS.size());
+  }
+
+  private static void awaitIndexes(String store) {
+    for (String name : List.of("SearchMessages", "SearchMeta")) {
+      MethodDescriptor search = Contract.method(name);
+      await()
+          .atMost(Caller.PATIENCE)
+          .pollDelay(Duration.ZERO)
+          .until(() -> byGrpc(search, request(search, " {$S}", store)) instanceof Message);
+    }
   }
 
   private static Message request(MethodDescriptor method, String line, String store)

@@ -45,6 +45,14 @@ final class ServerMainTest {
   }
 
   @Test
+  void s1OpenNodeOnAllAddressesExitsWith78AndNamesBothWaysOut() throws Exception {
+    Path data = directory.resolve("data");
+    Process process = start("--data", data.toString(), "--set", "network.bind_address=0.0.0.0");
+    assertThat(exitCode(process)).isEqualTo(78);
+    assertThat(output()).contains("tideline certs create", "security.mode: open");
+  }
+
+  @Test
   void signalIsAnOrderlyStop() throws Exception {
     Path data = directory.resolve("data");
     Path ready = data.resolve(ReadyFile.NAME);

@@ -13,6 +13,7 @@ import io.tideline.server.access.AuditLog.Room;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The permit of a call to a node that is not open. */
@@ -29,7 +30,7 @@ final class CheckedPermit implements Permit {
   private volatile @Nullable Begun audited;
 
   /** The request of a call about content that needs a line only if one of its stores says so. */
-  private volatile @Nullable Message unaudited;
+  private volatile @Nullable Supplier<Message> unaudited;
 
   /** The last that was let pass, so that a call counts once however often it is checked. */
   private volatile Offences.@Nullable Kind passed;
@@ -143,21 +144,24 @@ final class CheckedPermit implements Permit {
 
   @Override
   public void accept(Message request, int requestBytes) {
-    if (rule.audience() == MethodRule.Audience.NODES) {
-      return;
+    if (rule.audience() != MethodRule.Audience.NODES) {
+      accept(rule.isAboutAStore() ? rule.storeOf(request) : "", () -> request, requestBytes);
     }
+  }
+
+  @Override
+  public void accept(String store, Supplier<Message> request, int requestBytes) {
     Standing standing = door.standingOf(caller);
-    String store = rule.isAboutAStore() ? rule.storeOf(request) : "";
     door.usage().takeBytes(standing.account(), requestBytes);
     // All of it again: a caller may begin a call, and send its request after he has lost a right.
     require(standing, rule.need(), store);
     switch (rule.need()) {
-      case NEED_MANAGE -> auditChange(request, store, Room.MANAGE);
-      case NEED_OPERATE -> auditChange(request, store, Room.OPERATE);
-      case NEED_SECURE -> auditChange(request, store, Room.SECURE);
+      case NEED_MANAGE -> auditChange(request.get(), store, Room.MANAGE);
+      case NEED_OPERATE -> auditChange(request.get(), store, Room.OPERATE);
+      case NEED_SECURE -> auditChange(request.get(), store, Room.SECURE);
       case NEED_READ, NEED_APPEND, NEED_EDIT -> {
         if (standing.account().getKind() == AccountKind.ACCOUNT_KIND_PERSON) {
-          audited = door.audit().begin(newLine(store).withTimelinesOf(request), Room.CONTENT);
+          audited = door.audit().begin(newLine(store).withTimelinesOf(request.get()), Room.CONTENT);
         } else if (!isOfANode()) {
           unaudited = request;
         }
@@ -173,8 +177,9 @@ final class CheckedPermit implements Permit {
   }
 
   private synchronized void auditAfterAll() {
-    Message request = unaudited;
-    if (request != null) {
+    Supplier<Message> waiting = unaudited;
+    if (waiting != null) {
+      Message request = waiting.get();
       audited =
           door.audit().begin(newLine(rule.storeOf(request)).withTimelinesOf(request), Room.CONTENT);
       unaudited = null;

@@ -4,6 +4,7 @@ import com.google.protobuf.Message;
 import io.tideline.proto.v1.Grant;
 import io.tideline.proto.v1.Need;
 import java.util.List;
+import java.util.function.Supplier;
 
 /** Allows everything and counts nothing. */
 final class OpenPermit implements Permit {
@@ -24,6 +25,9 @@ final class OpenPermit implements Permit {
 
   @Override
   public void accept(Message request, int requestBytes) {}
+
+  @Override
+  public void accept(String store, Supplier<Message> request, int requestBytes) {}
 
   @Override
   public void requireStore(String store) {}

@@ -4,6 +4,7 @@ import com.google.protobuf.Message;
 import io.tideline.proto.v1.Grant;
 import io.tideline.proto.v1.Need;
 import java.util.List;
+import java.util.function.Supplier;
 
 /**
  * What one call may do. Each question is answered by the accounts as they are at that moment;
@@ -31,6 +32,15 @@ public interface Permit {
 
   /** The request is there, and nothing was done yet: requires the right on the store it names. */
   void accept(Message request, int requestBytes);
+
+  /**
+   * As above, of a request about a store's content that was not parsed.
+   *
+   * @param request makes one with its store and timelines, if the audit log needs that
+   */
+  default void accept(String store, Supplier<Message> request, int requestBytes) {
+    accept(request.get(), requestBytes);
+  }
 
   /** Requires the method's right on a store, whether it exists or not. */
   void requireStore(String store);

@@ -1,6 +1,8 @@
 package io.tideline.server.identifier;
 
 import com.google.protobuf.UnsafeByteOperations;
+import io.tideline.proto.v1.IdentifierField;
+import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.IdentifierValue;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -63,14 +65,14 @@ public final class IdentifierCodec {
   /** Enough to recognise an identifier; the longest have some kilobytes. */
   private static final int DESCRIBED_CHARACTERS_MAX = 100;
 
-  private static final int TAG_BYTES = 0x01;
-  private static final int TAG_STRING = 0x02;
-  private static final int TAG_INT64_ZERO = 0x14;
+  static final int TAG_BYTES = 0x01;
+  static final int TAG_STRING = 0x02;
+  static final int TAG_INT64_ZERO = 0x14;
 
-  private static final int TERMINATOR = 0x00;
-  private static final int ESCAPE = 0x01;
-  private static final int ESCAPED_00 = 0x01;
-  private static final int ESCAPED_01 = 0x02;
+  static final int TERMINATOR = 0x00;
+  static final int ESCAPE = 0x01;
+  static final int ESCAPED_00 = 0x01;
+  static final int ESCAPED_01 = 0x02;
 
   private IdentifierCodec() {}
 
@@ -94,20 +96,53 @@ public final class IdentifierCodec {
    * @throws IdentifierTooLargeException as {@link #encode}
    */
   public static byte[] encodePrefix(List<IdentifierValue> fields) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream(32);
+    IdentifierWriter out = new IdentifierWriter();
     for (IdentifierValue field : fields) {
       switch (field.getKindCase()) {
-        case STRING_VALUE ->
-            writeEscaped(out, TAG_STRING, field.getStringValue().getBytes(StandardCharsets.UTF_8));
-        case INT64_VALUE -> writeInt64(out, field.getInt64Value());
-        case BYTES_VALUE -> writeEscaped(out, TAG_BYTES, field.getBytesValue().toByteArray());
+        case STRING_VALUE -> {
+          byte[] utf8 = field.getStringValue().getBytes(StandardCharsets.UTF_8);
+          out.putText(utf8, 0, utf8.length);
+        }
+        case INT64_VALUE -> out.putInt64(field.getInt64Value());
+        case BYTES_VALUE -> {
+          byte[] value = field.getBytesValue().toByteArray();
+          out.putBytes(value, 0, value.length);
+        }
         case KIND_NOT_SET -> throw new IllegalArgumentException("a field without a value");
       }
     }
-    if (out.size() > ENCODED_BYTES_MAX) {
-      throw new IdentifierTooLargeException(out.size());
+    return out.take();
+  }
+
+  /** Whether a key made by {@link #encode} has the fields of a schema: as many, of those types. */
+  public static boolean isOf(byte[] key, List<IdentifierField> schema) {
+    int offset = 0;
+    for (int i = 0; i < schema.size(); i++) {
+      if (offset == key.length || typeOf(key[offset]) != schema.get(i).getType()) {
+        return false;
+      }
+      offset = fieldEnd(key, offset);
     }
-    return out.toByteArray();
+    return offset == key.length;
+  }
+
+  private static IdentifierType typeOf(int tag) {
+    return switch (tag) {
+      case TAG_BYTES -> IdentifierType.IDENTIFIER_TYPE_BYTES;
+      case TAG_STRING -> IdentifierType.IDENTIFIER_TYPE_STRING;
+      default -> IdentifierType.IDENTIFIER_TYPE_INT64;
+    };
+  }
+
+  private static int fieldEnd(byte[] key, int start) {
+    if (typeOf(key[start]) == IdentifierType.IDENTIFIER_TYPE_INT64) {
+      return start + 1 + Math.abs(key[start] - TAG_INT64_ZERO);
+    }
+    int last = start;
+    while (key[last] != TERMINATOR) {
+      last++;
+    }
+    return last + 1;
   }
 
   /**
@@ -174,38 +209,8 @@ public final class IdentifierCodec {
     };
   }
 
-  private static void writeEscaped(ByteArrayOutputStream out, int tag, byte[] value) {
-    if (value.length == 0) {
-      throw new IllegalArgumentException("text and bytes of an identifier must not be empty");
-    }
-    out.write(tag);
-    for (byte b : value) {
-      switch (b) {
-        case 0 -> {
-          out.write(ESCAPE);
-          out.write(ESCAPED_00);
-        }
-        case 1 -> {
-          out.write(ESCAPE);
-          out.write(ESCAPED_01);
-        }
-        default -> out.write(b);
-      }
-    }
-    out.write(TERMINATOR);
-  }
-
-  private static void writeInt64(ByteArrayOutputStream out, long value) {
-    int count = byteCount(value);
-    out.write(TAG_INT64_ZERO + (value < 0 ? -count : count));
-    long bits = value < 0 ? ~magnitude(value) : value;
-    for (int shift = 8 * (count - 1); shift >= 0; shift -= 8) {
-      out.write((int) (bits >>> shift));
-    }
-  }
-
   /** Bytes of the magnitude, 0 for zero. The magnitude of Long.MIN_VALUE fits 8 bytes unsigned. */
-  private static int byteCount(long value) {
+  static int byteCount(long value) {
     return (Long.SIZE - Long.numberOfLeadingZeros(magnitude(value)) + 7) / 8;
   }
 

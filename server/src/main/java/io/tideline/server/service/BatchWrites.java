@@ -1,11 +1,9 @@
 package io.tideline.server.service;
 
-import com.google.protobuf.ByteString;
 import io.tideline.manager.StoreDescriptor;
-import io.tideline.proto.v1.BatchAppendItem;
 import io.tideline.proto.v1.BatchAppendRequest;
-import io.tideline.proto.v1.BatchAppendResponse;
-import io.tideline.proto.v1.BatchAppendResult;
+import io.tideline.proto.v1.IdentifierField;
+import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
 import io.tideline.server.replica.Partition;
@@ -13,11 +11,10 @@ import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.service.Marshallers.Reply;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -27,8 +24,6 @@ import java.util.concurrent.CompletableFuture;
  * whole with the first refusal, so that callers back off as they do for a single append.
  */
 final class BatchWrites {
-
-  private static final FieldPath ITEMS = FieldPath.of("items");
 
   private final Stores stores;
   private final TimelineValidator validator;
@@ -44,133 +39,124 @@ final class BatchWrites {
   private static final long RESULT_BYTES = 256;
 
   /** The items of one partition, and where they stand in the request. */
-  private record Group(List<Integer> places, List<Command.Append> commands) {
-    Group() {
-      this(new ArrayList<>(), new ArrayList<>());
-    }
+  private static final class Group {
+    final List<Integer> places = new ArrayList<>();
+    final List<Command.Append> commands = new ArrayList<>();
   }
 
-  Reply append(BatchAppendRequest request, CallContext context) throws Exception {
-    validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore(), context);
+  /** A group that is being written. */
+  private record Write(
+      Group group,
+      Partition partition,
+      CompletableFuture<WriteOutcome<List<AppendResult>>> outcome) {}
+
+  /**
+   * @param messageBytesMax as {@link MessageValidator#bytesMax}
+   */
+  static RequestReader<Batch> reader(int messageBytesMax) {
+    return RequestReader.<BatchAppendRequest, Batch>of(
+        BatchAppendRequest.getDefaultInstance(),
+        Batch.Parsed::new,
+        (bytes, context) -> {
+          PlainBatch batch = PlainBatch.read(bytes, messageBytesMax);
+          if (batch != null) {
+            context.permit().accept(batch.store(), batch::audited, bytes.length);
+          }
+          return batch;
+        });
+  }
+
+  Reply append(Batch batch, CallContext context) throws Exception {
+    batch.validate(validator);
+    StoreDescriptor store = stores.require(batch.store(), context);
     TimelineWrites.requireAppends(store);
-    context.reserve(RESULT_BYTES * request.getItemsCount());
-    BatchAppendResult[] results = new BatchAppendResult[request.getItemsCount()];
+    context.reserve(RESULT_BYTES * batch.count());
+    context.refuseIfOver();
+    Collection<Group> groups = group(batch, store);
+    // A request that was held up may have been repeated elsewhere, and its keys forgotten since.
+    context.refuseIfOver();
+
+    BatchReply reply = new BatchReply(batch.count());
     List<Failure> refusals = new ArrayList<>();
-    Map<Partition, Group> groups = group(request, store, context, results, refusals);
+    List<Write> writes = new ArrayList<>();
+    for (Group group : groups) {
+      Partition partition;
+      try {
+        partition = stores.route(store, group.commands.getFirst().timeline());
+      } catch (FailureException unusable) {
+        refusals.add(unusable.failure());
+        reply.failed(unusable.failure(), group.places);
+        continue;
+      }
+      writes.add(
+          new Write(group, partition, context.writesTo(partition).appendBatch(group.commands)));
+    }
 
-    Map<Partition, CompletableFuture<WriteOutcome<List<AppendResult>>>> writes =
-        new LinkedHashMap<>();
-    groups.forEach(
-        (partition, group) ->
-            writes.put(partition, context.writesTo(partition).appendBatch(group.commands())));
-
-    if (groups.size() > 1) {
+    if (writes.size() > 1) {
       context.keepTimeToAnswer();
     }
     boolean anythingWritten = false;
-    for (Map.Entry<Partition, Group> entry : groups.entrySet()) {
-      Partition partition = entry.getKey();
-      List<Integer> places = entry.getValue().places();
-      switch (context.awaitPart(Objects.requireNonNull(writes.get(partition)))) {
+    for (Write write : writes) {
+      switch (context.awaitPart(write.outcome())) {
         case WriteOutcome.Applied<List<AppendResult>> applied -> {
           anythingWritten = true;
-          ByteString token = TimelineWrites.token(partition, applied.position());
-          for (int i = 0; i < places.size(); i++) {
-            int place = places.get(i);
-            results[place] =
-                result(
-                    applied.result().get(i),
-                    ITEMS.index(place),
-                    store,
-                    request.getItems(place),
-                    token);
-          }
+          tell(write, applied, store, reply);
         }
         case WriteOutcome.Refused<List<AppendResult>> refused -> {
           Failure failure = Outcomes.toFailure(refused.refusal()).withStore(store.name());
           refusals.add(failure);
-          fail(results, places, failure);
+          reply.failed(failure, write.group().places);
         }
         case WriteOutcome.Unknown<List<AppendResult>> unknown -> {
           anythingWritten = true;
-          fail(results, places, Outcomes.unknown(unknown.why()).withStore(store.name()));
+          reply.failed(
+              Outcomes.unknown(unknown.why()).withStore(store.name()), write.group().places);
         }
       }
     }
     if (!anythingWritten) {
       throw refusals.getFirst().toException();
     }
-    return Reply.of(BatchAppendResponse.newBuilder().addAllResults(List.of(results)).build());
+    return reply.toReply();
   }
 
-  /** What each partition gets; notes the results of items whose partition cannot be used. */
-  private Map<Partition, Group> group(
-      BatchAppendRequest request,
-      StoreDescriptor store,
-      CallContext context,
-      BatchAppendResult[] results,
-      List<Failure> refusals) {
-    Map<Partition, Group> groups = new LinkedHashMap<>();
-    for (int place = 0; place < request.getItemsCount(); place++) {
-      context.refuseIfOver();
-      BatchAppendItem item = request.getItems(place);
-      byte[] key =
-          Identifiers.encode(
-              ITEMS.index(place).field("timeline"),
-              item.hasTimeline(),
-              item.getTimeline(),
-              store.schema());
-      stores.refuseIfStale(store, key, request.getRoute());
-      Partition partition;
-      try {
-        partition = stores.route(store, key);
-      } catch (FailureException unusable) {
-        refusals.add(unusable.failure());
-        fail(results, List.of(place), unusable.failure());
-        continue;
+  /** What each partition gets, in the order of their first items. */
+  private Collection<Group> group(Batch batch, StoreDescriptor store) {
+    Map<Long, Group> groups = new LinkedHashMap<>();
+    List<IdentifierField> schema = store.schema();
+    for (int place = 0; place < batch.count(); place++) {
+      Command.Append command = batch.command(place, schema, clock);
+      long partitionId = store.partitionOf(command.timeline()).partitionId();
+      Group group = groups.get(partitionId);
+      if (group == null) {
+        stores.refuseIfStale(store, command.timeline(), batch.route());
+        group = new Group();
+        groups.put(partitionId, group);
       }
-      Group group = groups.computeIfAbsent(partition, p -> new Group());
-      group.places().add(place);
-      group
-          .commands()
-          .add(
-              TimelineWrites.command(
-                  key,
-                  item.getMessage(),
-                  item.getMessageKey(),
-                  item.hasExpectedLastSequenceId()
-                      ? OptionalLong.of(item.getExpectedLastSequenceId())
-                      : OptionalLong.empty(),
-                  TimelineWrites.firstAttemptMillis(
-                      clock, item.getFirstAttemptTimeMs(), request.getSendTimeMs())));
+      group.places.add(place);
+      group.commands.add(command);
     }
-    return groups;
+    return groups.values();
   }
 
-  private static BatchAppendResult result(
-      AppendResult result,
-      FieldPath path,
+  private static void tell(
+      Write write,
+      WriteOutcome.Applied<List<AppendResult>> applied,
       StoreDescriptor store,
-      BatchAppendItem item,
-      ByteString token) {
-    return switch (result) {
-      case AppendResult.Appended appended ->
-          BatchAppendResult.newBuilder().setOk(TimelineWrites.response(appended, token)).build();
-      case AppendResult refused ->
-          BatchAppendResult.newBuilder()
-              .setError(
-                  ErrorMapper.toItemError(
-                      TimelineWrites.toFailure(refused, path, store, item.getTimeline())))
-              .build();
-    };
-  }
-
-  private static void fail(BatchAppendResult[] results, List<Integer> places, Failure failure) {
-    BatchAppendResult failed =
-        BatchAppendResult.newBuilder().setError(ErrorMapper.toItemError(failure)).build();
-    for (int place : places) {
-      results[place] = failed;
+      BatchReply reply) {
+    byte[] token = TimelineWrites.token(write.partition(), applied.position()).toByteArray();
+    Group group = write.group();
+    for (int i = 0; i < group.places.size(); i++) {
+      int place = group.places.get(i);
+      AppendResult result = applied.result().get(i);
+      if (result instanceof AppendResult.Appended appended) {
+        reply.appended(place, appended, token);
+      } else {
+        TimelineId timeline = Identifiers.decode(group.commands.get(i).timeline());
+        reply.failed(
+            TimelineWrites.toFailure(result, Batch.ITEMS.index(place), store, timeline),
+            List.of(place));
+      }
     }
   }
 }

@@ -7,9 +7,6 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SHUTTING_DOWN;
 
 import com.google.common.io.ByteStreams;
 import com.google.common.primitives.Ints;
-import com.google.protobuf.DiscardUnknownFieldsParser;
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.Message;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Grpc;
@@ -236,11 +233,10 @@ public final class CallRunner {
    * @param isRepeatable whether a request that was refused for want of a leader has done nothing,
    *     and may be handled again; see {@link CallContext#waitsOut}
    */
-  <Q extends Message> ServerCallHandler<InputStream, InputStream> unary(
-      String method, Q prototype, Handler<Q> handler, boolean isRepeatable, Manner manner) {
-    ObjectSize objects = ObjectSize.of(prototype.getDescriptorForType());
+  <Q> ServerCallHandler<InputStream, InputStream> unary(
+      String method, RequestReader<Q> reader, Handler<Q> handler, boolean isRepeatable, Manner manner) {
     Served<Q> served =
-        new Served<>(method, prototype, objects, handler, isRepeatable, manner, new AtOnceOdds());
+        new Served<>(method, reader, handler, isRepeatable, manner, new AtOnceOdds());
     return (call, headers) -> {
       // Two, so that a second message is seen and refused rather than waited for.
       call.request(2);
@@ -277,15 +273,14 @@ public final class CallRunner {
   /** A unary method. */
   private record Served<Q>(
       String method,
-      Q prototype,
-      ObjectSize objects,
+      RequestReader<Q> reader,
       Handler<Q> handler,
       boolean isRepeatable,
       Manner manner,
       AtOnceOdds odds) {}
 
   /** One call; gRPC calls back one method at a time. */
-  private final class UnaryListener<Q extends Message> extends ServerCall.Listener<InputStream> {
+  private final class UnaryListener<Q> extends ServerCall.Listener<InputStream> {
     private final Served<Q> served;
     private final ServerCall<InputStream, InputStream> call;
     private final RpcMetrics.Call measured;
@@ -423,7 +418,7 @@ public final class CallRunner {
         // Nobody but the parser needs them any more.
         request = null;
         accepted =
-            accept(served.prototype(), served.objects(), bytes, tooManyRequests, context, arriving);
+            accept(served.reader(), bytes, tooManyRequests, context, arriving);
         context.accepted();
       }
       return accepted;
@@ -463,7 +458,9 @@ public final class CallRunner {
     int bytesMax = arriving == null ? Limits.REQUEST_BYTES_MAX : arriving.bytesMax();
     try {
       if (request instanceof KnownLength && request.available() <= bytesMax) {
-        return request.readNBytes(request.available());
+        byte[] bytes = new byte[request.available()];
+        ByteStreams.readFully(request, bytes);
+        return bytes;
       }
       return ByteStreams.toByteArray(ByteStreams.limit(request, bytesMax + 1L));
     } catch (IOException e) {
@@ -472,9 +469,8 @@ public final class CallRunner {
   }
 
   /** The request of a call that may begin; takes its memory. */
-  private <Q extends Message> Q accept(
-      Q prototype,
-      ObjectSize objects,
+  private <Q> Q accept(
+      RequestReader<Q> reader,
       byte @Nullable [] bytes,
       boolean tooManyRequests,
       CallContext context,
@@ -505,38 +501,26 @@ public final class CallRunner {
     if (bytes.length > ORDINARY_BYTES_MAX) {
       context.beginHeavyWork();
     }
-    context.reserve(objects.measure(bytes, bytes.length));
-    try {
-      // Fields it does not know would be kept, each of five bytes in three hundred of heap.
-      @SuppressWarnings("unchecked")
-      Q request =
-          (Q) DiscardUnknownFieldsParser.wrap(prototype.getParserForType()).parseFrom(bytes);
-      context.permit().accept(request, bytes.length);
-      return request;
-    } catch (InvalidProtocolBufferException e) {
-      throw WireDiagnosis.of(prototype.getDescriptorForType(), bytes).toException();
-    }
+    return reader.read(bytes, context);
   }
 
-  <Q extends Message> ServerCallHandler<InputStream, InputStream> streaming(
-      String method, Q prototype, StreamHandler<Q> handler) {
-    ObjectSize objects = ObjectSize.of(prototype.getDescriptorForType());
+  <Q> ServerCallHandler<InputStream, InputStream> streaming(
+      String method, RequestReader<Q> reader, StreamHandler<Q> handler) {
     return (call, headers) -> {
       call.request(2);
       Permit permit = AccessGuard.permit();
       StreamListener<Q> listener =
           new StreamListener<>(
-              method, prototype, objects, handler, call, permit, isForwarded(headers, permit));
+              method, reader, handler, call, permit, isForwarded(headers, permit));
       listener.arriving.onRefused(() -> listener.close(listener.arriving.failure()));
       return listener;
     };
   }
 
   /** One call that is answered by a stream. */
-  private final class StreamListener<Q extends Message> extends ServerCall.Listener<InputStream>
+  private final class StreamListener<Q> extends ServerCall.Listener<InputStream>
       implements Outbound {
-    private final Q prototype;
-    private final ObjectSize objects;
+    private final RequestReader<Q> reader;
     private final StreamHandler<Q> handler;
     private final ServerCall<InputStream, InputStream> call;
     private final RpcMetrics.Call measured;
@@ -557,15 +541,13 @@ public final class CallRunner {
 
     StreamListener(
         String method,
-        Q prototype,
-        ObjectSize objects,
+        RequestReader<Q> reader,
         StreamHandler<Q> handler,
         ServerCall<InputStream, InputStream> call,
         Permit permit,
         boolean forwarded) {
       this.permit = permit;
-      this.prototype = prototype;
-      this.objects = objects;
+      this.reader = reader;
       this.handler = handler;
       this.call = call;
       this.forwarded = forwarded;
@@ -588,7 +570,7 @@ public final class CallRunner {
       requestSize = request == null ? 0 : request.length;
       CallContext context = newContext(Context.current().getDeadline());
       try {
-        Q accepted = accept(prototype, objects, request, tooManyRequests, context, arriving);
+        Q accepted = accept(reader, request, tooManyRequests, context, arriving);
         call.sendHeaders(new Metadata());
         stream = handler.open(accepted, context, this);
         permit.answered(Status.Code.OK.name(), 0);

@@ -21,6 +21,17 @@ final class Identifiers {
   /** The encoded form of a whole identifier. */
   static byte[] encode(
       FieldPath path, boolean present, TimelineId timeline, List<IdentifierField> schema) {
+    validate(path, present, timeline, schema);
+    try {
+      return IdentifierCodec.encode(timeline.getFieldsList());
+    } catch (IdentifierTooLargeException e) {
+      throw tooLarge(path, e);
+    }
+  }
+
+  /** Refuses a whole identifier that has not the fields of the schema. */
+  static void validate(
+      FieldPath path, boolean present, TimelineId timeline, List<IdentifierField> schema) {
     if (!present || timeline.getFieldsCount() == 0) {
       Check.required(false, path, "give " + describe(schema));
     }
@@ -28,11 +39,6 @@ final class Identifiers {
       throw wrongArity(path, timeline.getFieldsCount(), schema, describe(schema));
     }
     validate(path.field("fields"), timeline.getFieldsList(), schema);
-    try {
-      return IdentifierCodec.encode(timeline.getFieldsList());
-    } catch (IdentifierTooLargeException e) {
-      throw tooLarge(path, e);
-    }
   }
 
   /** The encoded form of the leading fields of identifiers. */

@@ -58,7 +58,13 @@ final class ServiceTable {
     return on(method, handler, forUsers, Manner.AT_ONCE);
   }
 
-  private static Reply refuseUser(Message request, CallContext context) {
+  /** The same for a method whose handler takes something else than its message. */
+  <Q> ServiceTable on(
+      MethodDescriptor<?, ?> method, RequestReader<Q> reader, CallRunner.Handler<Q> handler) {
+    return on(method, reader, handler, ServiceTable::refuseUser, Manner.ORDINARY);
+  }
+
+  private static Reply refuseUser(Object request, CallContext context) {
     throw UserGate.permit(context).notForUsers();
   }
 
@@ -73,12 +79,21 @@ final class ServiceTable {
       CallRunner.Handler<Q> handler,
       CallRunner.Handler<Q> forUsers,
       Manner manner) {
+    return on(method, reader(method), handler, forUsers, manner);
+  }
+
+  private <Q> ServiceTable on(
+      MethodDescriptor<?, ?> method,
+      RequestReader<Q> reader,
+      CallRunner.Handler<Q> handler,
+      CallRunner.Handler<Q> forUsers,
+      Manner manner) {
     requireInContract(method);
     CallRunner.Handler<Q> either =
         (request, context) -> (context.isOfAUser() ? forUsers : handler).handle(request, context);
     handlers.put(
         method.getFullMethodName(),
-        runner.unary(shortName(method), prototype(method), either, isRepeatable, manner));
+        runner.unary(shortName(method), reader, either, isRepeatable, manner));
     return this;
   }
 
@@ -101,7 +116,7 @@ final class ServiceTable {
         (request, context, out) ->
             (context.isOfAUser() ? forUsers : handler).open(request, context, out);
     handlers.put(
-        method.getFullMethodName(), runner.streaming(shortName(method), prototype(method), either));
+        method.getFullMethodName(), runner.streaming(shortName(method), reader(method), either));
     return this;
   }
 
@@ -133,7 +148,7 @@ final class ServiceTable {
   private ServerCallHandler<InputStream, InputStream> unimplemented(MethodDescriptor<?, ?> method) {
     return runner.unary(
         shortName(method),
-        prototype(method),
+        reader(method),
         (request, context) -> {
           throw Failure.of(
                   ERROR_REASON_NOT_IMPLEMENTED,
@@ -154,12 +169,12 @@ final class ServiceTable {
   }
 
   @SuppressWarnings("unchecked")
-  private static <Q extends Message> Q prototype(MethodDescriptor<?, ?> method) {
+  private static <Q extends Message> RequestReader<Q> reader(MethodDescriptor<?, ?> method) {
     var marshaller = (MethodDescriptor.PrototypeMarshaller<?>) method.getRequestMarshaller();
     Object prototype = marshaller.getMessagePrototype();
     if (prototype == null) {
       throw new IllegalArgumentException(method.getFullMethodName() + " has no request type");
     }
-    return (Q) prototype;
+    return RequestReader.of((Q) prototype);
   }
 }

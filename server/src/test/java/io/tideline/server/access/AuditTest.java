@@ -21,6 +21,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.grpc.Channel;
 import io.tideline.proto.v1.AccountKind;
+import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.FanOutRequest;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.IdentifierValue;
@@ -236,6 +237,43 @@ final class AuditTest {
             line -> assertThat(line).contains("/Scan", "[\"watched\"],\"timelines\":[[\"c\"]]"),
             line -> assertThat(line).contains("/Tail", "[\"watched\"]", "idle"),
             line -> assertThat(line).contains("/FanOut", "\"usual\"", "\"watched\"", "ana"));
+  }
+
+  @Test
+  void batchesNeedTheirRightAndAreAuditedWithTheirTimelines() throws Exception {
+    Path data = directory.resolve("data");
+    try (Callers callers = new Callers(directory);
+        TestNode node = callers.start(data, InstantSource.system())) {
+      node.createStore("usual", SequenceMode.SEQUENCE_MODE_DENSE);
+      node.createStore("watched", StoreOptions.newBuilder().setAuditAll(true).build());
+      String person =
+          account(node, "ana", AccountKind.ACCOUNT_KIND_PERSON, on("usual", RIGHT_APPEND));
+      var ana = timelines(callers.bearer(node, person));
+      var chat = timelines(callers.bearer(node, service(node, "chat", on("*", RIGHT_APPEND))));
+      var _ = ana.batchAppend(batch("usual"));
+      var _ = chat.batchAppend(batch("usual"));
+      var _ = chat.batchAppend(batch("watched"));
+      assertThatThrownBy(() -> ana.batchAppend(batch("watched")))
+          .hasMessageContaining("PERMISSION_DENIED");
+    }
+
+    String timelines = ",\"timelines\":[[\"a\"],[\"b\"]]";
+    assertThat(lines(data.resolve(AuditLog.DIRECTORY)))
+        .filteredOn(line -> line.contains("/BatchAppend") && line.contains("\"OK\""))
+        .satisfiesExactlyInAnyOrder(
+            line -> assertThat(line).contains("\"ana\"", "[\"usual\"]" + timelines),
+            line -> assertThat(line).contains("\"chat\"", "[\"watched\"]" + timelines));
+  }
+
+  private static BatchAppendRequest batch(String store) {
+    BatchAppendRequest.Builder batch = BatchAppendRequest.newBuilder().setStore(store);
+    for (String name : List.of("a", "b")) {
+      batch
+          .addItemsBuilder()
+          .setTimeline(TestNode.timeline(name))
+          .setMessage(TestNode.message(CONTENT));
+    }
+    return batch.build();
   }
 
   private static Begun begin(AuditLog log, Room room) {

@@ -30,6 +30,15 @@ final class ApplyContext implements AutoCloseable {
 
     static final Head NONE = new Head(false, 0, TimelineHead.NOTHING_TRIMMED, 0, 0);
 
+    static Head of(TimelineHead stored) {
+      return new Head(
+          true,
+          stored.lastSequenceId(),
+          stored.trimmedThrough(),
+          stored.epoch(),
+          stored.lastAppendMillis());
+    }
+
     Head withLast(long sequenceId) {
       return new Head(
           true,
@@ -49,6 +58,22 @@ final class ApplyContext implements AutoCloseable {
 
     Head withTrim(long through) {
       return new Head(exists, lastSequenceId, Math.max(trimmedThrough, through), epoch, lastMillis);
+    }
+  }
+
+  /** A timeline whose head was looked up, so that a command need not do so again. */
+  static final class Timeline {
+    private final byte[] key;
+    private Head head;
+
+    private Timeline(byte[] key, Head head) {
+      this.key = key;
+      this.head = head;
+    }
+
+    /** After the commands so far. */
+    Head head() {
+      return head;
     }
   }
 
@@ -73,7 +98,7 @@ final class ApplyContext implements AutoCloseable {
   /** What {@link Retention} has read for this entry, in bytes. */
   long countedBytes;
 
-  private final Map<ByteKey, Head> heads = new HashMap<>();
+  private final Map<ByteKey, Timeline> timelines;
   private final Map<ByteKey, DedupRecord> dedups = new HashMap<>();
   private final Map<ByteKey, Optional<MetaRecord>> metas = new HashMap<>();
   private final Map<ByteKey, CursorRecord> cursors = new HashMap<>();
@@ -95,14 +120,18 @@ final class ApplyContext implements AutoCloseable {
   private @Nullable PartitionState state;
   private int ordinal;
 
-  /** */
+  /**
+   * @param commands how many the entry has
+   */
   ApplyContext(
       LogPosition position,
       long now,
       long stamp,
       ReadView view,
       WriteBatch out,
-      @Nullable PartitionState state) {
+      @Nullable PartitionState state,
+      int commands) {
+    this.timelines = HashMap.newHashMap(commands);
     this.position = position;
     this.now = now;
     this.stamp = stamp;
@@ -165,33 +194,27 @@ final class ApplyContext implements AutoCloseable {
     return seal;
   }
 
-  Head head(byte[] timeline) throws IOException {
+  Timeline timeline(byte[] timeline) throws IOException {
     ByteKey key = new ByteKey(timeline);
-    Head head = heads.get(key);
-    if (head == null) {
-      head =
-          view.head(timeline)
-              .map(
-                  h ->
-                      new Head(
-                          true,
-                          h.lastSequenceId(),
-                          h.trimmedThrough(),
-                          h.epoch(),
-                          h.lastAppendMillis()))
-              .orElse(Head.NONE);
-      heads.put(key, head);
+    Timeline known = timelines.get(key);
+    if (known == null) {
+      known = new Timeline(timeline, view.head(timeline).map(Head::of).orElse(Head.NONE));
+      timelines.put(key, known);
     }
-    return head;
+    return known;
   }
 
-  void setHead(byte[] timeline, Head head) {
-    heads.put(new ByteKey(timeline), head);
+  Head head(byte[] timeline) throws IOException {
+    return timeline(timeline).head;
+  }
+
+  void setHead(byte[] timeline, Head head) throws IOException {
+    timeline(timeline).head = head;
   }
 
   /** What an append to a timeline bears: times rise with the ids. */
-  long appendMillis(byte[] timeline) throws IOException {
-    return Math.max(stamp, head(timeline).lastMillis());
+  long appendMillis(Timeline timeline) {
+    return Math.max(stamp, timeline.head.lastMillis());
   }
 
   /**
@@ -199,8 +222,8 @@ final class ApplyContext implements AutoCloseable {
    *
    * @return the id given to it
    */
-  long append(byte[] timeline, int kind, byte[] value) throws IOException {
-    Head head = head(timeline);
+  long append(Timeline timeline, int kind, byte[] value) {
+    Head head = timeline.head;
     long last = head.lastSequenceId();
     long sequenceId =
         state().options().sequenceMode() == SequenceMode.SEQUENCE_MODE_DENSE
@@ -210,8 +233,8 @@ final class ApplyContext implements AutoCloseable {
       throw new IllegalStateException(
           "sequence id " + sequenceId + " is not above the last, " + last);
     }
-    out.append(timeline, sequenceId, appendMillis(timeline), kind, value);
-    setHead(timeline, head.withLast(sequenceId));
+    out.append(timeline.key, sequenceId, appendMillis(timeline), kind, value);
+    timeline.head = head.withLast(sequenceId);
     return sequenceId;
   }
 

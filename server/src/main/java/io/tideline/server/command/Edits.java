@@ -52,7 +52,7 @@ final class Edits {
     }
     if (!replace.announceOnce()) {
       return new EditResult.Done(
-          context.append(timeline, announcement.kind(), announcement.value()));
+          context.append(context.timeline(timeline), announcement.kind(), announcement.value()));
     }
     byte[] key = DedupRecord.editKey(timeline, DedupRecord.EDIT_REPLACED, replace.sequenceId());
     DedupRecord first = context.dedup(key);
@@ -170,7 +170,7 @@ final class Edits {
     long sequenceId =
         announcement == null
             ? 0
-            : context.append(timeline, announcement.kind(), announcement.value());
+            : context.append(context.timeline(timeline), announcement.kind(), announcement.value());
     remember(context, key, sequenceId, previous, 0);
     return sequenceId;
   }

@@ -128,7 +128,7 @@ public final class TimelineStateMachine implements StateMachine {
     LogPosition last = view.state().position();
     LogPosition next = new LogPosition(last.index() + 1, last.term());
     try (ApplyContext context =
-        new ApplyContext(next, now, now, view, new WriteBatch().clear(next), state)) {
+        new ApplyContext(next, now, now, view, new WriteBatch().clear(next), state, commands.size())) {
       var unused = applyAll(context, commands);
     }
   }
@@ -145,7 +145,7 @@ public final class TimelineStateMachine implements StateMachine {
     List<CommandResult> results;
     PartitionState newState;
     SealRecord newSeal;
-    try (ApplyContext context = new ApplyContext(position, now, stamp, engine.view(), out, state)) {
+    try (ApplyContext context = new ApplyContext(position, now, stamp, engine.view(), out, state, batch.commands().size())) {
       noteStamp(context, batch.timeMillis());
       results = applyAll(context, batch.commands());
       newState = context.stateOrNull();
@@ -245,9 +245,8 @@ public final class TimelineStateMachine implements StateMachine {
     if (context.state().options().sequenceMode() == SequenceMode.SEQUENCE_MODE_MANUAL) {
       return new AppendResult.IdRequired();
     }
-    byte[] timeline = append.timeline();
     boolean hasKey = append.hasMessageKey();
-    byte[] dedupKey = hasKey ? DedupRecord.key(timeline, append.messageKey()) : NO_KEY;
+    byte[] dedupKey = hasKey ? DedupRecord.key(append.timeline(), append.messageKey()) : NO_KEY;
     if (hasKey) {
       AppendResult known =
           knownResult(context, dedupKey, fingerprint, append.firstAttemptTimeMillis());
@@ -255,7 +254,8 @@ public final class TimelineStateMachine implements StateMachine {
         return known;
       }
     }
-    long last = context.head(timeline).lastSequenceId();
+    ApplyContext.Timeline timeline = context.timeline(append.timeline());
+    long last = timeline.head().lastSequenceId();
     OptionalLong expectedLast = append.expectedLastSequenceId();
     if (expectedLast.isPresent() && expectedLast.getAsLong() != last) {
       return new AppendResult.ConditionFailed(expectedLast.getAsLong(), last);

@@ -23,6 +23,16 @@ public final class BinaryWriter {
     bytes = new byte[Math.max(expectedBytes, INITIAL_BYTES)];
   }
 
+  /** Bytes that {@link #putLength} writes. */
+  static int lengthSize(int value) {
+    return (Integer.SIZE - Integer.numberOfLeadingZeros(value | 1) + 6) / 7;
+  }
+
+  /** Bytes that {@link #putBytes} writes. */
+  static int size(byte[] value) {
+    return lengthSize(value.length) + value.length;
+  }
+
   public int size() {
     return size;
   }

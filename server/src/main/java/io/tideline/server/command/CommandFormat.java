@@ -70,7 +70,7 @@ public final class CommandFormat {
       write(out, command);
     }
     out.putInt(crc(out.backing(), out.size()));
-    return out.toByteArray();
+    return out.size() == out.backing().length ? out.backing() : out.toByteArray();
   }
 
   /**
@@ -285,6 +285,16 @@ public final class CommandFormat {
     out.putBytes(c.value());
   }
 
+  /** What {@link #writeAppend} writes: three single bytes, and the fields. */
+  private static int size(Command.Append c) {
+    return 3
+        + BinaryWriter.size(c.timeline())
+        + (c.hasMessageKey() ? BinaryWriter.size(c.messageKey()) : 0)
+        + (c.expectedLastSequenceId().isPresent() ? Long.BYTES : 0)
+        + (c.firstAttemptTimeMillis() != 0 ? Long.BYTES : 0)
+        + BinaryWriter.size(c.value());
+  }
+
   private static void writeFanOut(BinaryWriter out, Command.FanOut c) {
     boolean hasFirstAttempt = c.firstAttemptTimeMillis() != 0;
     out.putByte(FAN_OUT)
@@ -449,10 +459,12 @@ public final class CommandFormat {
     return value == 1;
   }
 
+  /** Exact for appends, so that a batch of them need not be copied to be cut to size. */
   private static int estimate(CommandBatch batch) {
-    long bytes = HEADER_BYTES + 5 + CRC_BYTES;
+    long bytes = 1 + Long.BYTES + BinaryWriter.lengthSize(batch.commands().size()) + CRC_BYTES;
+    bytes += batch.lagMillis() == 0 ? 0 : Long.BYTES;
     for (Command command : batch.commands()) {
-      bytes += encodedBound(command);
+      bytes += command instanceof Command.Append append ? size(append) : encodedBound(command);
     }
     return Math.toIntExact(bytes);
   }

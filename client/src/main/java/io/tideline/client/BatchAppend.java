@@ -1,6 +1,5 @@
 package io.tideline.client;
 
-import io.tideline.proto.v1.BatchAppendItem;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -55,7 +54,7 @@ final class BatchAppend implements Caller.Call {
             "items of stores " + store + " and " + other + "; append to one store per call");
       }
     }
-    List<BatchAppendItem> wire = items.stream().map(WireEntries::toBatchItem).toList();
+    List<byte[]> wire = items.stream().map(WireBatches::item).toList();
     return new BatchAppend(
         caller,
         items,

@@ -1,11 +1,8 @@
 package io.tideline.client;
 
 import io.grpc.Status;
-import io.tideline.proto.v1.BatchAppendItem;
-import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.BatchAppendResponse;
 import io.tideline.proto.v1.BatchAppendResult;
-import io.tideline.proto.v1.TimelineServiceGrpc;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CancellationException;
@@ -39,19 +36,15 @@ final class BatchCall {
    * cancelled.
    */
   static CompletableFuture<Replies> send(
-      Caller caller, List<AppendItem> items, List<BatchAppendItem> wire, CallSettings settings) {
+      Caller caller, List<AppendItem> items, List<byte[]> wire, CallSettings settings) {
     String store = items.get(0).timeline().store();
     // As repeatable, the verdict tells of each item whether trying again may help; what that means
     // for
     // an item without a key is decided below.
     CompletableFuture<BatchAppendResponse> call =
         caller.call(
-            TimelineServiceGrpc.getBatchAppendMethod(),
-            BatchAppendRequest.newBuilder()
-                .setStore(store)
-                .addAllItems(wire)
-                .setSendTimeMs(caller.clock().epochMillis())
-                .build(),
+            WireBatches.METHOD,
+            WireBatches.request(store, wire, caller.clock().epochMillis()),
             WriteKind.REPEATABLE,
             store,
             items.get(0).timeline(),

@@ -153,7 +153,7 @@ final class FanOutCall {
       return BatchCall.send(
           caller,
           unsettled,
-          unsettled.stream().map(WireEntries::toBatchItem).toList(),
+          unsettled.stream().map(WireBatches::item).toList(),
           roundSettings);
     }
     FanOutRequest.Builder request =

@@ -1,7 +1,6 @@
 package io.tideline.client;
 
 import io.grpc.Status;
-import io.tideline.proto.v1.BatchAppendItem;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +18,7 @@ final class PendingAppend {
   static final long OVERHEAD_BYTES = 256;
 
   final AppendItem item;
-  final BatchAppendItem wire;
+  final byte[] wire;
   final CompletableFuture<AppendResult> future = new CompletableFuture<>();
 
   /** Order of {@code add}, over all timelines. */
@@ -52,17 +51,17 @@ final class PendingAppend {
 
   PendingAppend(AppendItem item) {
     this.item = item;
-    this.wire = WireEntries.toBatchItem(item);
+    this.wire = WireBatches.item(item);
   }
 
   /** Encoded bytes it adds to a batch: itself, a tag and a length. */
   int wireBytes() {
-    return wire.getSerializedSize() + 1 + Integer.BYTES;
+    return wire.length + 1 + Integer.BYTES;
   }
 
   /** Memory it is accounted for. */
   long cost() {
-    return wire.getSerializedSize() + OVERHEAD_BYTES;
+    return wire.length + OVERHEAD_BYTES;
   }
 
   /** The failure as the application is told it. */

@@ -139,6 +139,11 @@ public sealed interface Value {
       return value.clone();
     }
 
+    /** For who does not change them. */
+    byte[] uncopied() {
+      return value;
+    }
+
     @Override
     public boolean equals(Object other) {
       return other instanceof Bytes that && Arrays.equals(value, that.value);

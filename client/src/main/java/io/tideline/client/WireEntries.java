@@ -2,7 +2,6 @@ package io.tideline.client;
 
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.AppendResponse;
-import io.tideline.proto.v1.BatchAppendItem;
 import io.tideline.proto.v1.ScanDirection;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.SyncPosition;
@@ -100,17 +99,6 @@ final class WireEntries {
     item.expectedLastSequenceId().ifPresent(out::setExpectedLastSequenceId);
     item.firstAttemptTime()
         .ifPresent(time -> out.setFirstAttemptTimeMs(time.toEpochMilli()).setSendTimeMs(now));
-    return out.build();
-  }
-
-  static BatchAppendItem toBatchItem(AppendItem item) {
-    BatchAppendItem.Builder out =
-        BatchAppendItem.newBuilder()
-            .setTimeline(WireValues.toWire(item.timeline().identifier()))
-            .setMessage(WireValues.toWire(item.message()));
-    item.messageKey().ifPresent(out::setMessageKey);
-    item.expectedLastSequenceId().ifPresent(out::setExpectedLastSequenceId);
-    item.firstAttemptTime().ifPresent(time -> out.setFirstAttemptTimeMs(time.toEpochMilli()));
     return out.build();
   }
 

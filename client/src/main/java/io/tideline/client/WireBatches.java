@@ -1,0 +1,230 @@
+package io.tideline.client;
+
+import static com.google.protobuf.CodedOutputStream.computeBoolSize;
+import static com.google.protobuf.CodedOutputStream.computeByteArraySize;
+import static com.google.protobuf.CodedOutputStream.computeDoubleSize;
+import static com.google.protobuf.CodedOutputStream.computeInt64Size;
+import static com.google.protobuf.CodedOutputStream.computeSInt64Size;
+import static com.google.protobuf.CodedOutputStream.computeStringSize;
+import static com.google.protobuf.CodedOutputStream.computeUInt32SizeNoTag;
+import static io.tideline.proto.v1.BatchAppendItem.EXPECTED_LAST_SEQUENCE_ID_FIELD_NUMBER;
+import static io.tideline.proto.v1.BatchAppendItem.FIRST_ATTEMPT_TIME_MS_FIELD_NUMBER;
+import static io.tideline.proto.v1.BatchAppendItem.MESSAGE_FIELD_NUMBER;
+import static io.tideline.proto.v1.BatchAppendItem.MESSAGE_KEY_FIELD_NUMBER;
+import static io.tideline.proto.v1.BatchAppendItem.TIMELINE_FIELD_NUMBER;
+import static io.tideline.proto.v1.BatchAppendRequest.ITEMS_FIELD_NUMBER;
+import static io.tideline.proto.v1.BatchAppendRequest.SEND_TIME_MS_FIELD_NUMBER;
+import static io.tideline.proto.v1.BatchAppendRequest.STORE_FIELD_NUMBER;
+import static io.tideline.proto.v1.Value.BOOL_VALUE_FIELD_NUMBER;
+import static io.tideline.proto.v1.Value.BYTES_VALUE_FIELD_NUMBER;
+import static io.tideline.proto.v1.Value.DOUBLE_VALUE_FIELD_NUMBER;
+import static io.tideline.proto.v1.Value.INT64_VALUE_FIELD_NUMBER;
+import static io.tideline.proto.v1.Value.STRING_VALUE_FIELD_NUMBER;
+
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.WireFormat;
+import io.grpc.MethodDescriptor;
+import io.tideline.proto.v1.BatchAppendResponse;
+import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.TimelineId;
+import io.tideline.proto.v1.TimelineServiceGrpc;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Encodes batches of appends to the bytes that protobuf would write, without its objects: an item
+ * that waits is one array instead of some fifteen objects.
+ */
+final class WireBatches {
+
+  /** BatchAppend, with a request of {@link #request}. */
+  static final MethodDescriptor<byte[], BatchAppendResponse> METHOD =
+      TimelineServiceGrpc.getBatchAppendMethod()
+          .toBuilder(
+              new Encoded(), TimelineServiceGrpc.getBatchAppendMethod().getResponseMarshaller())
+          .build();
+
+  private static final int FIELDS = io.tideline.proto.v1.Message.FIELDS_FIELD_NUMBER;
+
+  // A map is a repeated message of these two.
+  private static final int NAME = 1;
+  private static final int VALUE = 2;
+
+  private WireBatches() {}
+
+  private static final class Encoded implements MethodDescriptor.Marshaller<byte[]> {
+    @Override
+    public InputStream stream(byte[] request) {
+      return new ByteArrayInputStream(request);
+    }
+
+    @Override
+    public byte[] parse(InputStream request) {
+      try {
+        return request.readAllBytes();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  /**
+   * A {@code BatchAppendRequest}.
+   *
+   * @param items of {@link #item}
+   */
+  static byte[] request(String store, List<byte[]> items, long sendMillis) {
+    int size =
+        computeStringSize(STORE_FIELD_NUMBER, store)
+            + computeInt64Size(SEND_TIME_MS_FIELD_NUMBER, sendMillis);
+    for (byte[] item : items) {
+      size = Math.addExact(size, fieldSize(item.length));
+    }
+    byte[] bytes = new byte[size];
+    CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+    try {
+      out.writeString(STORE_FIELD_NUMBER, store);
+      for (byte[] item : items) {
+        out.writeByteArray(ITEMS_FIELD_NUMBER, item);
+      }
+      out.writeInt64(SEND_TIME_MS_FIELD_NUMBER, sendMillis);
+    } catch (IOException e) {
+      throw new AssertionError("writing to memory failed", e);
+    }
+    out.checkNoSpaceLeft();
+    return bytes;
+  }
+
+  /** A {@code BatchAppendItem}. */
+  static byte[] item(AppendItem item) {
+    List<Value> timeline = item.timeline().identifier().values();
+    Map<String, Value> fields = item.message().fields();
+    String key = item.messageKey().orElse("");
+    long firstMillis = item.firstAttemptTime().orElse(Instant.EPOCH).toEpochMilli();
+    boolean hasLast = item.expectedLastSequenceId().isPresent();
+    long last = item.expectedLastSequenceId().orElse(0);
+    int timelineSize = timelineSize(timeline);
+    int messageSize = messageSize(fields);
+    int size =
+        fieldSize(timelineSize)
+            + fieldSize(messageSize)
+            + (key.isEmpty() ? 0 : computeStringSize(MESSAGE_KEY_FIELD_NUMBER, key))
+            + (hasLast ? computeSInt64Size(EXPECTED_LAST_SEQUENCE_ID_FIELD_NUMBER, last) : 0)
+            + (firstMillis == 0
+                ? 0
+                : computeInt64Size(FIRST_ATTEMPT_TIME_MS_FIELD_NUMBER, firstMillis));
+    byte[] bytes = new byte[size];
+    CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+    try {
+      begin(out, TIMELINE_FIELD_NUMBER, timelineSize);
+      writeTimeline(out, timeline);
+      begin(out, MESSAGE_FIELD_NUMBER, messageSize);
+      writeMessage(out, fields);
+      if (!key.isEmpty()) {
+        out.writeString(MESSAGE_KEY_FIELD_NUMBER, key);
+      }
+      if (hasLast) {
+        out.writeSInt64(EXPECTED_LAST_SEQUENCE_ID_FIELD_NUMBER, last);
+      }
+      if (firstMillis != 0) {
+        out.writeInt64(FIRST_ATTEMPT_TIME_MS_FIELD_NUMBER, firstMillis);
+      }
+    } catch (IOException e) {
+      throw new AssertionError("writing to memory failed", e);
+    }
+    out.checkNoSpaceLeft();
+    return bytes;
+  }
+
+  /** A field of an identifier is as long as such a value of a message. */
+  private static int timelineSize(List<Value> timeline) {
+    int size = 0;
+    for (int i = 0; i < timeline.size(); i++) {
+      size += fieldSize(valueSize(timeline.get(i)));
+    }
+    return size;
+  }
+
+  private static void writeTimeline(CodedOutputStream out, List<Value> timeline)
+      throws IOException {
+    for (int i = 0; i < timeline.size(); i++) {
+      Value value = timeline.get(i);
+      begin(out, TimelineId.FIELDS_FIELD_NUMBER, valueSize(value));
+      if (value instanceof Value.Text v) {
+        out.writeString(IdentifierValue.STRING_VALUE_FIELD_NUMBER, v.value());
+      } else if (value instanceof Value.Int64 v) {
+        out.writeSInt64(IdentifierValue.INT64_VALUE_FIELD_NUMBER, v.value());
+      } else {
+        out.writeByteArray(
+            IdentifierValue.BYTES_VALUE_FIELD_NUMBER, ((Value.Bytes) value).uncopied());
+      }
+    }
+  }
+
+  private static int messageSize(Map<String, Value> fields) {
+    int size = 0;
+    for (Map.Entry<String, Value> field : fields.entrySet()) {
+      size +=
+          fieldSize(
+              computeStringSize(NAME, field.getKey()) + fieldSize(valueSize(field.getValue())));
+    }
+    return size;
+  }
+
+  private static void writeMessage(CodedOutputStream out, Map<String, Value> fields)
+      throws IOException {
+    for (Map.Entry<String, Value> field : fields.entrySet()) {
+      int valueSize = valueSize(field.getValue());
+      begin(out, FIELDS, computeStringSize(NAME, field.getKey()) + fieldSize(valueSize));
+      out.writeString(NAME, field.getKey());
+      begin(out, VALUE, valueSize);
+      writeValue(out, field.getValue());
+    }
+  }
+
+  private static int valueSize(Value value) {
+    if (value instanceof Value.Text v) {
+      return computeStringSize(STRING_VALUE_FIELD_NUMBER, v.value());
+    } else if (value instanceof Value.Bytes v) {
+      return computeByteArraySize(BYTES_VALUE_FIELD_NUMBER, v.uncopied());
+    } else if (value instanceof Value.Int64 v) {
+      return computeSInt64Size(INT64_VALUE_FIELD_NUMBER, v.value());
+    } else if (value instanceof Value.Bool v) {
+      return computeBoolSize(BOOL_VALUE_FIELD_NUMBER, v.value());
+    } else if (value instanceof Value.Float64 v) {
+      return computeDoubleSize(DOUBLE_VALUE_FIELD_NUMBER, v.value());
+    }
+    return WireValues.toWire(value).getSerializedSize();
+  }
+
+  private static void writeValue(CodedOutputStream out, Value value) throws IOException {
+    if (value instanceof Value.Text v) {
+      out.writeString(STRING_VALUE_FIELD_NUMBER, v.value());
+    } else if (value instanceof Value.Bytes v) {
+      out.writeByteArray(BYTES_VALUE_FIELD_NUMBER, v.uncopied());
+    } else if (value instanceof Value.Int64 v) {
+      out.writeSInt64(INT64_VALUE_FIELD_NUMBER, v.value());
+    } else if (value instanceof Value.Bool v) {
+      out.writeBool(BOOL_VALUE_FIELD_NUMBER, v.value());
+    } else if (value instanceof Value.Float64 v) {
+      out.writeDouble(DOUBLE_VALUE_FIELD_NUMBER, v.value());
+    } else {
+      WireValues.toWire(value).writeTo(out);
+    }
+  }
+
+  /** Of a message of so many bytes, as a field with a number below 16. */
+  private static int fieldSize(int messageSize) {
+    return 1 + computeUInt32SizeNoTag(messageSize) + messageSize;
+  }
+
+  private static void begin(CodedOutputStream out, int field, int messageSize) throws IOException {
+    out.writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+    out.writeUInt32NoTag(messageSize);
+  }
+}

@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -78,7 +77,7 @@ public final class BatchingAppender implements AutoCloseable {
   private final Deque<AppendQueue> rotation = new ArrayDeque<>();
 
   /** Not settled, in the order of add and therefore of deadlines. */
-  private final Set<PendingAppend> pending = new LinkedHashSet<>();
+  private final PendingAppends pending = new PendingAppends();
 
   /** Decided, and not all told yet. */
   private final Set<Answers> telling = new HashSet<>();
@@ -241,7 +240,8 @@ public final class BatchingAppender implements AutoCloseable {
 
   /** For the first of: a linger that ends while a batch may be sent, and a delivery timeout. */
   private void setTimer() {
-    long wake = pending.isEmpty() ? AppendQueue.NEVER : pending.iterator().next().deadlineNanos;
+    PendingAppend oldest = pending.oldest();
+    long wake = oldest == null ? AppendQueue.NEVER : oldest.deadlineNanos;
     for (AppendQueue queue : rotation) {
       wake = Math.min(wake, queue.dueNanos());
     }
@@ -406,11 +406,9 @@ public final class BatchingAppender implements AutoCloseable {
    */
   private void expire(Actions actions) {
     long now = now();
-    while (!pending.isEmpty()) {
-      PendingAppend oldest = pending.iterator().next();
-      if (oldest.deadlineNanos > now) {
-        break;
-      }
+    for (PendingAppend oldest = pending.oldest();
+        oldest != null && oldest.deadlineNanos <= now;
+        oldest = pending.oldest()) {
       TidelineException expired = oldest.expired(options.deliveryTimeout());
       stopAt(expired.failure());
       giveUp(oldest, expired, actions);
@@ -446,7 +444,7 @@ public final class BatchingAppender implements AutoCloseable {
     try {
       queues.values().forEach(queue -> queue.flushThrough(nextSequence - 1));
       sendDue(actions);
-      pending.forEach(item -> open.add(item.future));
+      pending.toList().forEach(item -> open.add(item.future));
       telling.forEach(answers -> answers.addOpenTo(open));
     } finally {
       lock.unlock();
@@ -519,7 +517,7 @@ public final class BatchingAppender implements AutoCloseable {
   }
 
   private void abandon(Failure reason, Actions actions) {
-    for (PendingAppend item : List.copyOf(pending)) {
+    for (PendingAppend item : pending.toList()) {
       boolean unknown = item.maybeWritten || item.inFlight;
       giveUp(item, item.exception(reason.withVerdict(false, unknown)), actions);
     }

@@ -19,8 +19,12 @@ public final class Identifier implements Comparable<Identifier> {
 
   private final List<Value> values;
 
+  /** Kept, for an appender looks a timeline up several times for each item. */
+  private final int hash;
+
   private Identifier(List<Value> values) {
     this.values = values;
+    this.hash = values.hashCode();
   }
 
   /**
@@ -72,7 +76,7 @@ public final class Identifier implements Comparable<Identifier> {
 
   @Override
   public int hashCode() {
-    return values.hashCode();
+    return hash;
   }
 
   /** Like {@code ("group", 42)}. */

@@ -49,6 +49,10 @@ final class PendingAppend {
   /** Why the last attempt failed. */
   @Nullable Failure lastFailure;
 
+  // Its neighbours in PendingAppends.
+  @Nullable PendingAppend older;
+  @Nullable PendingAppend newer;
+
   PendingAppend(AppendItem item) {
     this.item = item;
     this.wire = WireBatches.item(item);

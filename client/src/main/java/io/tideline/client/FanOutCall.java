@@ -151,10 +151,7 @@ final class FanOutCall {
     if (open.size() == 1 && isConversation(first + open.get(0))) {
       // No inbox is left: the server knows the message by its key from either call.
       return BatchCall.send(
-          caller,
-          unsettled,
-          unsettled.stream().map(WireBatches::item).toList(),
-          roundSettings);
+          caller, unsettled, unsettled.stream().map(WireBatches::item).toList(), roundSettings);
     }
     FanOutRequest.Builder request =
         FanOutRequest.newBuilder()

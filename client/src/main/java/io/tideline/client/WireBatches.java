@@ -44,8 +44,7 @@ final class WireBatches {
 
   /** BatchAppend, with a request of {@link #request}. */
   static final MethodDescriptor<byte[], BatchAppendResponse> METHOD =
-      TimelineServiceGrpc.getBatchAppendMethod()
-          .toBuilder(
+      TimelineServiceGrpc.getBatchAppendMethod().toBuilder(
               new Encoded(), TimelineServiceGrpc.getBatchAppendMethod().getResponseMarshaller())
           .build();
 

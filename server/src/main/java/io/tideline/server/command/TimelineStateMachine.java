@@ -128,7 +128,8 @@ public final class TimelineStateMachine implements StateMachine {
     LogPosition last = view.state().position();
     LogPosition next = new LogPosition(last.index() + 1, last.term());
     try (ApplyContext context =
-        new ApplyContext(next, now, now, view, new WriteBatch().clear(next), state, commands.size())) {
+        new ApplyContext(
+            next, now, now, view, new WriteBatch().clear(next), state, commands.size())) {
       var unused = applyAll(context, commands);
     }
   }
@@ -145,7 +146,9 @@ public final class TimelineStateMachine implements StateMachine {
     List<CommandResult> results;
     PartitionState newState;
     SealRecord newSeal;
-    try (ApplyContext context = new ApplyContext(position, now, stamp, engine.view(), out, state, batch.commands().size())) {
+    try (ApplyContext context =
+        new ApplyContext(
+            position, now, stamp, engine.view(), out, state, batch.commands().size())) {
       noteStamp(context, batch.timeMillis());
       results = applyAll(context, batch.commands());
       newState = context.stateOrNull();

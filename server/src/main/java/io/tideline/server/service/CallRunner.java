@@ -234,7 +234,11 @@ public final class CallRunner {
    *     and may be handled again; see {@link CallContext#waitsOut}
    */
   <Q> ServerCallHandler<InputStream, InputStream> unary(
-      String method, RequestReader<Q> reader, Handler<Q> handler, boolean isRepeatable, Manner manner) {
+      String method,
+      RequestReader<Q> reader,
+      Handler<Q> handler,
+      boolean isRepeatable,
+      Manner manner) {
     Served<Q> served =
         new Served<>(method, reader, handler, isRepeatable, manner, new AtOnceOdds());
     return (call, headers) -> {
@@ -417,8 +421,7 @@ public final class CallRunner {
         byte[] bytes = request;
         // Nobody but the parser needs them any more.
         request = null;
-        accepted =
-            accept(served.reader(), bytes, tooManyRequests, context, arriving);
+        accepted = accept(served.reader(), bytes, tooManyRequests, context, arriving);
         context.accepted();
       }
       return accepted;
@@ -510,8 +513,7 @@ public final class CallRunner {
       call.request(2);
       Permit permit = AccessGuard.permit();
       StreamListener<Q> listener =
-          new StreamListener<>(
-              method, reader, handler, call, permit, isForwarded(headers, permit));
+          new StreamListener<>(method, reader, handler, call, permit, isForwarded(headers, permit));
       listener.arriving.onRefused(() -> listener.close(listener.arriving.failure()));
       return listener;
     };

@@ -214,7 +214,10 @@ public final class GrpcServices {
     UserSyncs userSyncs = new UserSyncs(gate, validator, sync, reads);
     return new ServiceTable(TimelineServiceGrpc.getServiceDescriptor(), runner, true)
         .on(TimelineServiceGrpc.getAppendMethod(), writes::append)
-        .on(TimelineServiceGrpc.getBatchAppendMethod(), BatchWrites.reader(messages.bytesMax()), batches::append)
+        .on(
+            TimelineServiceGrpc.getBatchAppendMethod(),
+            BatchWrites.reader(messages.bytesMax()),
+            batches::append)
         .on(TimelineServiceGrpc.getFanOutMethod(), fanOuts::fanOut)
         .on(TimelineServiceGrpc.getPutMethod(), writes::put)
         .on(TimelineServiceGrpc.getTrimMethod(), writes::trim)

@@ -105,7 +105,9 @@ final class WrittenIsToldTest {
       request.addItems(
           BatchAppendItem.newBuilder().setTimeline(timeline("c" + i)).setMessage(message("m")));
     }
-    Reply reply = new BatchWrites(stores, validator, clock).append(new Batch.Parsed(request.build()), context);
+    Reply reply =
+        new BatchWrites(stores, validator, clock)
+            .append(new Batch.Parsed(request.build()), context);
     assertThat(BatchAppendResponse.parseFrom(bytes(reply)).getResultsList())
         .hasSize(ITEMS)
         .allMatch(result -> result.hasOk());

@@ -61,6 +61,7 @@
     <!-- What JRaft ${jraft.version} is built with; declared because our transport names its classes. -->
     <bolt.version>1.6.12</bolt.version>
     <caffeine.version>3.3.1</caffeine.version>
+    <cassandra-driver.version>4.19.4</cassandra-driver.version>
     <!-- What gRPC and JRaft are overridden to: JRaft alone would bring 3.3.7, which needs sun.misc.Unsafe. -->
     <disruptor.version>4.0.0</disruptor.version>
     <!-- Held below newest: for later releases protoc-gen-grpc-java is not published for all our platforms,
@@ -72,9 +73,11 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.22.4</jackson.version>
     <jctools.version>4.0.7</jctools.version>
+    <jedis.version>8.0.2</jedis.version>
     <jetty.version>12.1.15</jetty.version>
     <jraft.version>1.4.1</jraft.version>
     <jspecify.version>1.0.1</jspecify.version>
+    <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <logback.version>1.6.6</logback.version>
     <lucene.version>10.6.0</lucene.version>
     <lz4.version>1.13.0</lz4.version>
@@ -440,6 +443,57 @@
         <groupId>org.rocksdb</groupId>
         <artifactId>rocksdbjni</artifactId>
         <version>${rocksdbjni.version}</version>
+      </dependency>
+      <!-- The clients of the peers in `bench peers`; for tools/lab only, too. -->
+      <dependency>
+        <groupId>io.lettuce</groupId>
+        <artifactId>lettuce-core</artifactId>
+        <version>${lettuce.version}</version>
+        <exclusions>
+          <!-- It runs on gRPC's Netty. -->
+          <exclusion>
+            <groupId>io.netty</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.cassandra</groupId>
+        <artifactId>java-driver-core</artifactId>
+        <version>${cassandra-driver.version}</version>
+        <exclusions>
+          <!-- As Lettuce. -->
+          <exclusion>
+            <groupId>io.netty</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+          <!-- For a native clock and for metrics, which are not used. -->
+          <exclusion>
+            <groupId>com.github.jnr</groupId>
+            <artifactId>jnr-posix</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>io.dropwizard.metrics</groupId>
+            <artifactId>metrics-core</artifactId>
+          </exclusion>
+          <!-- Lettuce brings a newer one. -->
+          <exclusion>
+            <groupId>org.reactivestreams</groupId>
+            <artifactId>reactive-streams</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>redis.clients</groupId>
+        <artifactId>jedis</artifactId>
+        <version>${jedis.version}</version>
+        <exclusions>
+          <!-- Lettuce brings a newer one. -->
+          <exclusion>
+            <groupId>redis.clients.authentication</groupId>
+            <artifactId>redis-authx-core</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
 
       <!-- Not ours by choice: the newest of what the libraries above ask for. -->

@@ -67,10 +67,13 @@ final class Checkout {
   }
 
   private static void maven(Command command) {
-    for (String word : String.join(" ", command.arguments()).replace("-pl ", "-pl=").split(" ")) {
+    String line = String.join(" ", command.arguments());
+    for (String word : line.replaceAll("(?<!\\S)(-pl|-f) ", "$1=").split(" ")) {
       String[] nameAndValue = word.split("=", 2);
       if (word.startsWith("-pl=")) {
         inPom("<module>" + nameAndValue[1] + "</module>");
+      } else if (word.startsWith("-f=")) {
+        assertThat(CHECKOUT.resolve(nameAndValue[1]).resolve("pom.xml")).isRegularFile();
       } else if (word.startsWith("-P")) {
         Stream.of(word.substring(2).split(",")).forEach(id -> inPom("<id>" + id + "</id>"));
       } else if (word.startsWith("-Dtest=") || word.startsWith("-Dit.test=")) {

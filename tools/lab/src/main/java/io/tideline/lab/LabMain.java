@@ -7,6 +7,7 @@ import io.tideline.lab.bench.cluster.EchoNode;
 import io.tideline.lab.bench.engine.EngineBenchCommand;
 import io.tideline.lab.bench.fanout.FanOutBenchCommand;
 import io.tideline.lab.bench.idle.IdleBenchCommand;
+import io.tideline.lab.bench.peers.PeersBenchCommand;
 import io.tideline.lab.bench.replication.CatchUpBenchCommand;
 import io.tideline.lab.bench.replication.CreateBenchCommand;
 import io.tideline.lab.bench.replication.FailoverBenchCommand;
@@ -50,6 +51,7 @@ public final class LabMain {
         .addSubcommand(new ClusterBenchCommand(context))
         .addSubcommand(new FanOutBenchCommand(context))
         .addSubcommand(new SyncBenchCommand(context))
+        .addSubcommand(new PeersBenchCommand(context))
         .addSubcommand(new SecurityBenchCommand(context))
         .addSubcommand(new SearchBenchCommand(context))
         .addSubcommand(new FailoverBenchCommand(context))

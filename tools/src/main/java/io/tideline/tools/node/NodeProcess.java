@@ -45,8 +45,13 @@ public final class NodeProcess implements AutoCloseable {
    */
   public static NodeProcess start(JavaLaunch launch, List<String> arguments, Path log)
       throws IOException {
+    return start(launch.command(arguments), log);
+  }
+
+  /** The same for a server that is any program. */
+  public static NodeProcess start(List<String> command, Path log) throws IOException {
     Process process =
-        new ProcessBuilder(launch.command(arguments))
+        new ProcessBuilder(command)
             .redirectErrorStream(true)
             .redirectInput(ProcessBuilder.Redirect.from(new java.io.File("/dev/null")))
             .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))

@@ -40,7 +40,8 @@ public final class BenchStore {
     return messages;
   }
 
-  private static String name(int number) {
+  /** Name of a timeline within the store. */
+  public static String name(int number) {
     return "t%08d".formatted(number);
   }
 

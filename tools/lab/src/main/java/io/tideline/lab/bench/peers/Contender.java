@@ -1,0 +1,33 @@
+package io.tideline.lab.bench.peers;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The client of one system. Ids count from 1 in each timeline. Calls do not wait; their futures
+ * complete when all of the reply is handed over, or fail.
+ *
+ * <p>Threading: thread-safe. Callers are numbered from 0, and each has one call under way. Of those
+ * with batches there are {@link Shape#batches}.
+ */
+interface Contender extends AutoCloseable {
+
+  /**
+   * Appends an entry to each of these timelines, in order, and completes when all are on disk.
+   *
+   * @param ids those that the entries will have; a system that gives ids itself must give these
+   */
+  CompletableFuture<?> append(int caller, int[] timelines, long[] ids);
+
+  /** One request for the newest {@link Shape#PULL_ENTRIES} entries, the newest first. */
+  CompletableFuture<?> newest(int caller, Rows.Expected reply);
+
+  /** One request for up to {@link Shape#PULL_ENTRIES} entries after an id, the oldest first. */
+  CompletableFuture<?> after(int caller, long id, Rows.Expected reply);
+
+  /** The same for many timelines, all different, in one round trip. */
+  CompletableFuture<?> afterEach(int caller, long id, List<Rows.Expected> replies);
+
+  @Override
+  void close();
+}

@@ -1,0 +1,137 @@
+package io.tideline.lab.bench.peers;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The calls that one system gets. Callers draw their timelines from the same seeds for all systems.
+ *
+ * <p>Of {@code n} callers that append, caller {@code c} has the timelines {@code c, c + n, …} to
+ * itself. So it knows every id beforehand, in whatever order the batches of all arrive.
+ */
+final class Load {
+
+  private final Contender contender;
+  private final Rows rows;
+  private final Shape shape;
+
+  /** By timeline; of its caller alone while appends run, and only read while none do. */
+  private final long[] lastIds;
+
+  Load(Contender contender, Rows rows, Shape shape) {
+    this.contender = contender;
+    this.rows = rows;
+    this.shape = shape;
+    this.lastIds = new long[shape.timelines()];
+  }
+
+  /** Callers that end when each timeline has its entries: the first of all, the second of all, … */
+  List<Turn.Caller> filling() {
+    return IntStream.range(0, shape.batches()).mapToObj(this::filler).toList();
+  }
+
+  private Turn.Caller filler(int caller) {
+    int own = ownTimelines(caller);
+    long all = (long) own * shape.entries();
+    return new Turn.Caller() {
+      private long sent;
+
+      @Override
+      public Turn.@Nullable Call next() {
+        if (sent == all) {
+          return null;
+        }
+        int[] timelines = new int[(int) Math.min(shape.batchAppends(), all - sent)];
+        Arrays.setAll(timelines, i -> ownTimeline(caller, (int) ((sent + i) % own)));
+        sent += timelines.length;
+        return append(caller, timelines);
+      }
+    };
+  }
+
+  /** Callers that end when they have pulled each timeline once. */
+  List<Turn.Caller> readingBack() {
+    AtomicInteger next = new AtomicInteger();
+    return IntStream.range(0, shape.inFlight())
+        .<Turn.Caller>mapToObj(
+            caller ->
+                () -> {
+                  int timeline = next.getAndIncrement();
+                  return timeline < shape.timelines() ? pull(caller, timeline) : null;
+                })
+        .toList();
+  }
+
+  /** Callers that never end. Those that read must come before any that append. */
+  List<Turn.Caller> callers(Workload workload) {
+    int callers =
+        switch (workload) {
+          case PULL, POLL -> shape.inFlight();
+          case BATCHED_PULL, APPEND -> shape.batches();
+        };
+    return IntStream.range(0, callers).mapToObj(number -> caller(workload, number)).toList();
+  }
+
+  private Turn.Caller caller(Workload workload, int number) {
+    SplittableRandom random = new SplittableRandom(number);
+    return switch (workload) {
+      case PULL -> () -> pull(number, random.nextInt(shape.timelines()));
+      case POLL -> () -> poll(number, random.nextInt(shape.timelines()));
+      case BATCHED_PULL -> () -> pullMany(number, random);
+      case APPEND -> () -> appendMany(number, random);
+    };
+  }
+
+  private Turn.Call pull(int caller, int timeline) {
+    Rows.Expected reply = rows.newest(timeline, lastIds[timeline]);
+    return new Turn.Call(1, contender.newest(caller, reply).thenRun(reply::requireAll));
+  }
+
+  private Turn.Call poll(int caller, int timeline) {
+    long last = lastIds[timeline];
+    Rows.Expected reply = rows.after(timeline, last, last);
+    return new Turn.Call(1, contender.after(caller, last, reply).thenRun(reply::requireAll));
+  }
+
+  private Turn.Call pullMany(int caller, SplittableRandom random) {
+    int after = shape.entries() - Shape.PULL_ENTRIES;
+    List<Rows.Expected> replies = new ArrayList<>(Shape.BATCH_PULLS);
+    random
+        .ints(0, shape.timelines())
+        .distinct()
+        .limit(Shape.BATCH_PULLS)
+        .forEach(timeline -> replies.add(rows.after(timeline, after, lastIds[timeline])));
+    CompletableFuture<?> answered = contender.afterEach(caller, after, replies);
+    return new Turn.Call(
+        replies.size(), answered.thenRun(() -> replies.forEach(Rows.Expected::requireAll)));
+  }
+
+  private Turn.Call appendMany(int caller, SplittableRandom random) {
+    int own = ownTimelines(caller);
+    int[] timelines = new int[shape.batchAppends()];
+    Arrays.setAll(timelines, _ -> ownTimeline(caller, random.nextInt(own)));
+    return append(caller, timelines);
+  }
+
+  private Turn.Call append(int caller, int[] timelines) {
+    long[] ids = new long[timelines.length];
+    for (int i = 0; i < ids.length; i++) {
+      ids[i] = ++lastIds[timelines[i]];
+    }
+    return new Turn.Call(ids.length, contender.append(caller, timelines, ids));
+  }
+
+  private int ownTimelines(int caller) {
+    return Math.ceilDiv(shape.timelines() - caller, shape.batches());
+  }
+
+  private int ownTimeline(int caller, int index) {
+    return caller + index * shape.batches();
+  }
+}

@@ -1,0 +1,308 @@
+package io.tideline.lab.bench.peers;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.WorkDirectory;
+import io.tideline.tools.cli.Column;
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.Json;
+import io.tideline.tools.cli.Output;
+import io.tideline.tools.cli.ToolContext;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code tideline bench peers}. */
+@Command(
+    name = "peers",
+    description = "Measure the same pulls and durable appends on Tideline, Redis and Cassandra.",
+    footer = {
+      "",
+      "Starts one server of each on this machine and fills them alike. For each workload they warm",
+      "up and then take turns, while the others are halted. Every reply is checked. A ratio is",
+      "Tideline's rate divided by the peer's. A peer that is not installed is skipped, with a hint.",
+      "Takes six minutes. Linux only.",
+      "",
+      "Examples:",
+      "  tideline bench peers",
+      "  tideline bench peers --peers redis --workloads pull,append --output json",
+      "  tideline bench peers --peers none --workloads poll --jvm-option=-XX:+UseParallelGC",
+    })
+public final class PeersBenchCommand extends LabCommand {
+
+  private static final String REDIS = "redis";
+  private static final String CASSANDRA = "cassandra";
+  private static final List<String> PEERS = List.of(REDIS, CASSANDRA);
+
+  /** Their names and last ids are in the client's heap. */
+  private static final int TIMELINES_MAX = 10_000_000;
+
+  /** A batch of pulls then still fits the 1 MiB that a reply of Tideline has unless told. */
+  private static final int VALUE_BYTES_MAX = 1_000;
+
+  /** Below the 1,024 requests that a connection of Cassandra's driver takes. */
+  private static final int IN_FLIGHT_MAX = 1_000;
+
+  /** The most that a call of Tideline takes. */
+  private static final int BATCH_MAX = 1_000;
+
+  /** As in the other benchmarks. */
+  private static final int PARTITIONS_MAX = 1_000;
+
+  private static final List<Column> COLUMNS =
+      List.of(
+          Column.text("WORKLOAD", "workload"),
+          Column.text("SYSTEM", "system"),
+          Column.number("PER SECOND", "per_second"),
+          decimal("RATIO", "ratio"),
+          decimal("P50 MS", "p50_ms"),
+          decimal("P99 MS", "p99_ms"),
+          decimal("SERVER CPU US", "server_cpu_us"),
+          decimal("OF IT JIT", "compiling_cpu_us"),
+          decimal("CLIENT CPU US", "client_cpu_us"));
+
+  @Option(
+      names = "--peers",
+      paramLabel = "NAME",
+      split = ",",
+      defaultValue = "redis,cassandra",
+      description = "Systems beside Tideline, or none (default: ${DEFAULT-VALUE}).")
+  private List<String> peerNames;
+
+  @Option(
+      names = "--workloads",
+      paramLabel = "NAME",
+      split = ",",
+      defaultValue = "pull,poll,batched-pull,append",
+      description = "What is measured, always in this order (default: ${DEFAULT-VALUE}).")
+  private List<Workload> workloads;
+
+  @Option(
+      names = "--warm-up",
+      paramLabel = "SECONDS",
+      defaultValue = "18",
+      description =
+          "For each workload and system; a third of it for Redis (default: ${DEFAULT-VALUE}).")
+  private double warmUpSeconds;
+
+  @Option(
+      names = "--seconds",
+      paramLabel = "SECONDS",
+      defaultValue = "3",
+      description = "Length of a turn (default: ${DEFAULT-VALUE}).")
+  private double seconds;
+
+  @Option(
+      names = "--rounds",
+      paramLabel = "N",
+      defaultValue = "3",
+      description = "Turns for each workload and system (default: ${DEFAULT-VALUE}).")
+  private int rounds;
+
+  @Option(
+      names = "--timelines",
+      paramLabel = "N",
+      defaultValue = "10000",
+      description = "Timelines, read and written with equal chance (default: ${DEFAULT-VALUE}).")
+  private int timelines;
+
+  @Option(
+      names = "--entries",
+      paramLabel = "N",
+      defaultValue = "30",
+      description = "Entries of each timeline while it is read (default: ${DEFAULT-VALUE}).")
+  private int entries;
+
+  @Option(
+      names = "--value",
+      paramLabel = "BYTES",
+      defaultValue = "200",
+      description = "Bytes of an entry's one field, random (default: ${DEFAULT-VALUE}).")
+  private int valueBytes;
+
+  @Option(
+      names = "--in-flight",
+      paramLabel = "N",
+      defaultValue = "64",
+      description = "Single pulls or polls under way (default: ${DEFAULT-VALUE}).")
+  private int inFlight;
+
+  @Option(
+      names = "--calls",
+      paramLabel = "N",
+      defaultValue = "8",
+      description = "Batches of appends or of 50 pulls under way (default: ${DEFAULT-VALUE}).")
+  private int batches;
+
+  @Option(
+      names = "--batch",
+      paramLabel = "N",
+      defaultValue = "1000",
+      description = "Appends of a batch (default: ${DEFAULT-VALUE}).")
+  private int batchAppends;
+
+  @Option(
+      names = "--message-keys",
+      arity = "1",
+      paramLabel = "true|false",
+      defaultValue = "false",
+      description =
+          "Whether each of Tideline's appends has a key that makes it safe to repeat, as it has in"
+              + " the client if nothing else is said (default: ${DEFAULT-VALUE}).")
+  private boolean messageKeys;
+
+  @Option(
+      names = "--partitions",
+      paramLabel = "P",
+      defaultValue = "1",
+      description = "Partitions of Tideline's store (default: ${DEFAULT-VALUE}).")
+  private int partitions;
+
+  @Option(
+      names = "--set",
+      paramLabel = "KEY=VALUE",
+      description = "A key of the configuration of Tideline's node; repeat.")
+  private List<String> settings = new ArrayList<>();
+
+  @Option(
+      names = "--jvm-option",
+      paramLabel = "OPTION",
+      description = "Further option for the JVM of Tideline's node, as of a profiler; repeat.")
+  private List<String> jvmOptions = new ArrayList<>();
+
+  @Option(
+      names = "--cassandra",
+      paramLabel = "DIR",
+      description =
+          "The jars of Cassandra 5, as in lib of an installation (default: where '"
+              + CassandraPeer.FETCH
+              + "' puts them).")
+  private @Nullable Path cassandraJars;
+
+  @Option(
+      names = "--cassandra-java",
+      paramLabel = "DIR",
+      description = "The home of a Java 17 or 11 for Cassandra (default: one in /usr/lib/jvm).")
+  private @Nullable Path cassandraJava;
+
+  @Option(
+      names = "--directory",
+      paramLabel = "DIR",
+      description =
+          "Where the servers keep data and logs; must be empty (default: a temporary one, removed).")
+  private @Nullable Path directory;
+
+  public PeersBenchCommand(ToolContext context) {
+    super(context);
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    checkOptions();
+    Output output = output();
+    Report report = new Report(PEERS, asked());
+    Map<String, Peer> peers = installedPeers(output, report);
+    Shape shape = new Shape(timelines, entries, valueBytes, inFlight, batches, batchAppends);
+    Contest contest =
+        new Contest(
+            duration(warmUpSeconds), duration(seconds), rounds, context.nanoClock(), this::tell);
+    try (WorkDirectory where = new WorkDirectory(context, directory);
+        Servers servers = new Servers(where, shape, context.nanoClock())) {
+      tell("starting " + Servers.TIDELINE + " ...");
+      contest.enter(servers.startTideline(settings, jvmOptions, partitions, messageKeys));
+      for (Map.Entry<String, Peer> peer : peers.entrySet()) {
+        tell("starting " + peer.getKey() + " " + peer.getValue().version() + " ...");
+        contest.enter(servers.start(peer.getKey(), peer.getValue()));
+      }
+      for (Workload workload : EnumSet.copyOf(workloads)) {
+        report.add(workload, contest.measure(workload));
+      }
+    }
+    if (output.isJson()) {
+      output.done("", report.json());
+    } else {
+      output.list(COLUMNS, report.rows(), "");
+    }
+    return ExitCode.OK;
+  }
+
+  private void checkOptions() throws IOException {
+    require(
+        peerNames.equals(List.of("none")) || PEERS.containsAll(peerNames),
+        "--peers " + String.join(",", peerNames) + " is neither none nor some of " + PEERS);
+    require(!workloads.isEmpty(), "--workloads names none of " + List.of(Workload.values()));
+    require(warmUpSeconds >= 0, "--warm-up " + warmUpSeconds + " is negative");
+    require(seconds > 0, "--seconds " + seconds + " is not above 0");
+    require(rounds >= 1, "--rounds " + rounds + " is below 1");
+    requireInRange("--timelines", timelines, Shape.BATCH_PULLS, TIMELINES_MAX);
+    require(
+        entries >= Shape.PULL_ENTRIES,
+        "--entries " + entries + " is below the " + Shape.PULL_ENTRIES + " of a pull");
+    requireInRange("--value", valueBytes, 1, VALUE_BYTES_MAX);
+    requireInRange("--in-flight", inFlight, 1, IN_FLIGHT_MAX);
+    requireInRange("--calls", batches, 1, Math.min(IN_FLIGHT_MAX, timelines));
+    requireInRange("--batch", batchAppends, 1, BATCH_MAX);
+    requireInRange("--partitions", partitions, 1, Math.min(PARTITIONS_MAX, timelines));
+    if (directory != null && Files.isDirectory(directory)) {
+      try (Stream<Path> files = Files.list(directory)) {
+        require(files.findAny().isEmpty(), "--directory " + directory + " is not empty");
+      }
+    }
+  }
+
+  private Map<String, Peer> installedPeers(Output output, Report report) throws IOException {
+    Map<String, Peer> peers = new LinkedHashMap<>();
+    for (String name : PEERS.stream().filter(peerNames::contains).toList()) {
+      try {
+        Peer peer =
+            name.equals(REDIS)
+                ? RedisPeer.find(context.environment().getOrDefault("PATH", ""))
+                : findCassandra();
+        peers.put(name, peer);
+        report.version(name, peer.version());
+      } catch (Peer.NotInstalledException missing) {
+        String why = String.valueOf(missing.getMessage());
+        output.warn("skipping " + name + ": " + why);
+        report.skipped(name, why);
+      }
+    }
+    return peers;
+  }
+
+  private Peer findCassandra() throws IOException, Peer.NotInstalledException {
+    Path fetched = Path.of(System.getProperty("tideline.home", ""), CassandraPeer.FETCHED);
+    return CassandraPeer.find(
+        (cassandraJars == null ? fetched : cassandraJars).toAbsolutePath(),
+        cassandraJava == null ? CassandraPeer.installedJavaHomes() : List.of(cassandraJava));
+  }
+
+  private ObjectNode asked() {
+    return Json.object()
+        .put("processors", Runtime.getRuntime().availableProcessors())
+        .put("timelines", timelines)
+        .put("entries", entries)
+        .put("value_bytes", valueBytes)
+        .put("in_flight", inFlight)
+        .put("calls", batches)
+        .put("batch", batchAppends)
+        .put("message_keys", messageKeys)
+        .put("partitions", partitions)
+        .put("warm_up_seconds", warmUpSeconds)
+        .put("seconds", seconds)
+        .put("rounds", rounds);
+  }
+
+  private static Duration duration(double seconds) {
+    return Duration.ofNanos(Math.round(seconds * 1e9));
+  }
+}

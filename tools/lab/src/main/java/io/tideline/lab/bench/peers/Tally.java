@@ -1,0 +1,78 @@
+package io.tideline.lab.bench.peers;
+
+import static io.tideline.lab.LabCommand.rounded;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.lab.bench.ProcessSample;
+import io.tideline.tools.cli.Json;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.HdrHistogram.Histogram;
+
+/**
+ * The measured turns of one system under one workload. Figures are of all turns together: a median
+ * would leave out the turn in which a flush or a merge fell.
+ */
+final class Tally {
+
+  /** What Linux leaves of "C1 CompilerThread0" and "C2 CompilerThread0" ends with this. */
+  private static final String COMPILER = " CompilerThre";
+
+  private final List<Long> ratesOfTurns = new ArrayList<>();
+  private final Histogram latencyMicros = new Histogram(3);
+  private final Map<String, Long> threadCpuMillis = new TreeMap<>();
+  private long operations;
+  private long nanos;
+  private long serverCpuMillis;
+  private long clientCpuNanos;
+
+  void add(Turn.Result turn, ProcessSample before, ProcessSample after, long clientNanos) {
+    ratesOfTurns.add(Math.round(turn.operations() * 1e9 / turn.nanos()));
+    latencyMicros.add(turn.latencyMicros());
+    after
+        .threadCpuMillisSince(before)
+        .forEach((thread, millis) -> threadCpuMillis.merge(thread, millis, Long::sum));
+    operations += turn.operations();
+    nanos += turn.nanos();
+    serverCpuMillis += after.cpuMillis() - before.cpuMillis();
+    clientCpuNanos += clientNanos;
+  }
+
+  double perSecond() {
+    return operations * 1e9 / nanos;
+  }
+
+  long perSecondInLastTurn() {
+    return ratesOfTurns.getLast();
+  }
+
+  ObjectNode json() {
+    ObjectNode json =
+        Json.object()
+            .put("per_second", Math.round(perSecond()))
+            .put("p50_ms", rounded(latencyMicros.getValueAtPercentile(50) / 1e3))
+            .put("p99_ms", rounded(latencyMicros.getValueAtPercentile(99) / 1e3))
+            .put("server_cpu_us", microsEach(serverCpuMillis))
+            .put("compiling_cpu_us", microsEach(compilingMillis()))
+            .put("client_cpu_us", microsEach(clientCpuNanos / 1e6));
+    ArrayNode turns = json.putArray("turns_per_second");
+    ratesOfTurns.forEach(turns::add);
+    ObjectNode threads = json.putObject("thread_cpu_us");
+    threadCpuMillis.forEach((thread, millis) -> threads.put(thread, microsEach(millis)));
+    return json;
+  }
+
+  private long compilingMillis() {
+    return threadCpuMillis.entrySet().stream()
+        .filter(thread -> thread.getKey().endsWith(COMPILER))
+        .mapToLong(Map.Entry::getValue)
+        .sum();
+  }
+
+  private double microsEach(double millis) {
+    return rounded(millis * 1e3 / operations);
+  }
+}

@@ -1,0 +1,114 @@
+package io.tideline.lab.bench.peers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tideline.tools.cli.Json;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+
+@EnabledOnOs(OS.LINUX)
+@Timeout(60)
+class ContestTest {
+
+  private static final Shape SHAPE = new Shape(50, 20, 8, 1, 1, 1_000);
+
+  private final List<Process> servers = new ArrayList<>();
+  private final List<Reins> reins = new ArrayList<>();
+  private final StringBuilder polled = new StringBuilder();
+  private long nanos;
+
+  @AfterEach
+  void end() {
+    reins.forEach(Reins::close);
+    servers.forEach(Process::destroyForcibly);
+  }
+
+  @Test
+  void systemsTakeTurnsWhileTheOthersAreHaltedAndTheRatioIsOursByTheirs()
+      throws IOException, InterruptedException {
+    Contest contest = new Contest(Duration.ZERO, Duration.ofMillis(4), 2, () -> nanos, _ -> {});
+    contest.enter(entrant("tideline", Duration.ofMillis(1)));
+    contest.enter(entrant("redis", Duration.ofMillis(4)));
+    Report report = new Report(List.of("redis"), Json.object());
+
+    report.add(Workload.POLL, contest.measure(Workload.POLL));
+
+    // Each warms up; then a turn is one call more than is measured.
+    assertThat(polled).hasToString("tr" + "tttttrr".repeat(2));
+    assertThat(report.json().at("/results/0/per_second").asLong()).isEqualTo(1_000);
+    assertThat(report.json().path("poll_ratio_redis").asDouble()).isEqualTo(4);
+  }
+
+  private Entrant entrant(String name, Duration poll) throws IOException {
+    Process server = new ProcessBuilder("cat").start();
+    servers.add(server);
+    reins.add(new Reins(server.pid()));
+    Load load = new Load(new Polled(name, server, poll), new Rows(SHAPE.valueBytes()), SHAPE);
+    return new Entrant(name, true, server.pid(), reins.getLast(), load);
+  }
+
+  /** A signal takes a moment to arrive. */
+  private void awaitOnlyRunning(Process own) {
+    while (!servers.stream().allMatch(server -> isHalted(server) != server.equals(own))) {
+      assertThat(Thread.interrupted()).as("still waiting for the others to be halted").isFalse();
+      Thread.yield();
+    }
+  }
+
+  private static boolean isHalted(Process server) {
+    try {
+      return Files.readString(Path.of("/proc/" + server.pid() + "/stat")).contains(") T ");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private final class Polled implements Contender {
+    private final String name;
+    private final Process server;
+    private final Duration poll;
+
+    Polled(String name, Process server, Duration poll) {
+      this.name = name;
+      this.server = server;
+      this.poll = poll;
+    }
+
+    @Override
+    public CompletableFuture<?> append(int caller, int[] timelines, long[] ids) {
+      return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public CompletableFuture<?> after(int caller, long id, Rows.Expected reply) {
+      awaitOnlyRunning(server);
+      polled.append(name.charAt(0));
+      nanos += poll.toNanos();
+      return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public CompletableFuture<?> newest(int caller, Rows.Expected reply) {
+      throw new AssertionError("only polls are measured");
+    }
+
+    @Override
+    public CompletableFuture<?> afterEach(int caller, long id, List<Rows.Expected> replies) {
+      throw new AssertionError("only polls are measured");
+    }
+
+    @Override
+    public void close() {}
+  }
+}

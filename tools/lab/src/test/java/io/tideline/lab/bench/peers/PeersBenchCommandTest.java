@@ -1,0 +1,79 @@
+package io.tideline.lab.bench.peers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.Json;
+import io.tideline.tools.cli.TestSurroundings;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
+
+@Tag("slow")
+class PeersBenchCommandTest {
+
+  private static final String TINY =
+      "--seconds 0.02 --rounds 2 --warm-up 0 --timelines 50 --in-flight 4 --calls 3 --batch 100"
+          + " --jvm-option=-XX:TieredStopAtLevel=1 --output json ";
+
+  private static final List<String> WORKLOADS = List.of("pull", "poll", "batched_pull", "append");
+
+  @Test
+  void peersThatAreNotInstalledAreSkippedByName() {
+    TestSurroundings surroundings = new TestSurroundings(false, Map.of("PATH", "nowhere"));
+
+    ObjectNode report = run(surroundings, "--cassandra nowhere");
+
+    assertThat(surroundings.err()).contains("skipping redis", "skipping cassandra");
+    assertThat(report.at("/skipped/redis").asText()).contains("apt-get install redis-server");
+    assertThat(report.at("/skipped/cassandra").asText()).contains(CassandraPeer.FETCH);
+    for (String workload : WORKLOADS) {
+      assertThat(report.path(workload + "_ratio_redis").isNull()).as(workload).isTrue();
+      assertThat(report.path(workload + "_ratio_cassandra").isNull()).as(workload).isTrue();
+    }
+    assertThat(Json.objects(report, "results"))
+        .hasSameSizeAs(WORKLOADS)
+        .allSatisfy(
+            row -> {
+              assertThat(row.path("system").asText()).isEqualTo("tideline");
+              assertThat(row.path("per_second").asLong()).isPositive();
+              assertThat(row.path("turns_per_second")).hasSize(2);
+            });
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"redis", "cassandra"})
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void aPeerAnswersAllWorkloadsRightly(String peer) {
+    ObjectNode report =
+        run(
+            new TestSurroundings(false, System.getenv()),
+            "--peers " + peer + " --cassandra ../../" + CassandraPeer.FETCHED);
+
+    assumeFalse(report.path("skipped").has(peer), report.path("skipped").toString());
+    for (String workload : WORKLOADS) {
+      assertThat(report.path(workload + "_ratio_" + peer).isNumber()).as(workload).isTrue();
+    }
+  }
+
+  private static ObjectNode run(TestSurroundings surroundings, String arguments) {
+    List<ProcessHandle> before = ProcessHandle.current().children().toList();
+
+    int exitCode =
+        new CommandLine(new PeersBenchCommand(surroundings.contextWithRunningClock()))
+            .setCaseInsensitiveEnumValuesAllowed(true)
+            .setErr(surroundings.context().err())
+            .execute((TINY + arguments).split(" "));
+
+    assertThat(exitCode).as(surroundings.err()).isEqualTo(ExitCode.OK);
+    assertThat(ProcessHandle.current().children().toList()).isSubsetOf(before);
+    return Json.parseObject(surroundings.out());
+  }
+}

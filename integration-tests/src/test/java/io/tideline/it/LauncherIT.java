@@ -15,6 +15,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -106,6 +108,22 @@ class LauncherIT {
 
     assertThat(result.exitCode()).isEqualTo(USAGE);
     assertThat(result.output()).contains("imprt").contains("import").contains("--help");
+  }
+
+  /** Through a script, for this JVM may itself be unable to pass such an argument on. */
+  @ParameterizedTest
+  @CsvSource({"C, 'józef'", "not_INSTALLED, Set LC_ALL"})
+  @EnabledOnOs(OS.LINUX)
+  void argumentsAreNeverGarbledByALocale(String locale, String said) throws IOException {
+    Path script =
+        Files.writeString(
+            nodes.directory().resolve("in-locale"),
+            "LC_ALL=%s exec bash '%s' józef%n".formatted(locale, launcher.script()));
+
+    Cli.Result result = launcher.at(script).run();
+
+    assertThat(result.exitCode()).isEqualTo(USAGE);
+    assertThat(result.output()).contains(said);
   }
 
   @Test

@@ -45,6 +45,7 @@ import io.tideline.tools.transfer.ImportCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 import picocli.AutoComplete;
 import picocli.CommandLine;
@@ -98,7 +99,10 @@ public final class Main implements Runnable {
     ToolContext context = ToolContext.ofProcess();
     int exitCode;
     try {
-      exitCode = commandLine(context, lab.apply(context), List.of(args)).execute(args);
+      exitCode =
+          areGarbled(args, context)
+              ? ExitCode.USAGE
+              : commandLine(context, lab.apply(context), List.of(args)).execute(args);
       context.out().flush();
     } catch (Throwable defect) {
       // Commands' exceptions have their handler; this is what none may handle: an Error.
@@ -107,6 +111,24 @@ public final class Main implements Runnable {
     }
     context.err().flush();
     System.exit(exitCode);
+  }
+
+  /**
+   * Says so if they are. The JVM decodes arguments by the locale and replaces what that lacks:
+   * another text would be stored, or another user be revoked, without a word.
+   */
+  private static boolean areGarbled(String[] args, ToolContext context) {
+    String encoding = System.getProperty("sun.jnu.encoding", "");
+    if (encoding.equals("UTF-8") || Stream.of(args).noneMatch(arg -> arg.contains("\uFFFD"))) {
+      return false;
+    }
+    context
+        .err()
+        .printf(
+            "error: an argument has characters that the locale's encoding, %s, lacks; nothing was"
+                + " done%n  Set LC_ALL to a locale with UTF-8 that 'locale -a' lists.%n",
+            encoding);
+    return true;
   }
 
   /** Runs a command of the shipped command line, and returns its exit code. */

@@ -87,6 +87,8 @@ class AccessCommandsTest {
         ExitCode.CONFIG,
         "dev --secure --set http.port=0 --set node.id=node-2 --data " + dev + taken);
     assertThat(dev.resolve("certs/nodes/node-2/tls.crt")).exists();
+    String doctor = "doctor --quick --set grpc.port=0 --set raft.port=0 --set http.port=0 --data ";
+    assertThat(admin(ExitCode.OK, doctor + dev)).contains(dev.resolve("data").toString());
   }
 
   @Test
@@ -109,9 +111,15 @@ class AccessCommandsTest {
   void accountGetsATokenLogsInAndLosesItsRights() throws Exception {
     assertThat(admin(ExitCode.OK, "account create ana writer:im_* edit:log"))
         .contains("ana has writer:im_* edit:log.");
-    String token = admin(ExitCode.OK, "token create ana --ttl 1d").lines().findFirst().get();
+    Path file = directory.resolve("ana.token");
+    admin(ExitCode.FAILED, "token create nobody --out " + file);
+    String said = admin(ExitCode.OK, "token create ana --ttl 1d --out " + file);
+    admin(ExitCode.CANNOT_CREATE, "token create ana --out " + file);
+    String token = Files.readString(file).strip();
     assertThat(token).matches("tl_[0-9a-f]{84}");
-    Path file = Files.writeString(directory.resolve("ana.token"), token + "\n");
+    assertThat(said).doesNotContain(token);
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+        .isEqualTo("rw-------");
     String login = "login " + address + " --token-file " + file;
 
     assertThat(run("ana", ExitCode.USAGE, login)).contains("no TLS");

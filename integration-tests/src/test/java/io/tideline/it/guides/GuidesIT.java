@@ -36,7 +36,7 @@ class GuidesIT {
       export TIDELINE_ENDPOINT=10.0.0.1:7420 TIDELINE_CERTS=certs/accounts/admin
       tideline store create im_rooms --id name:string --timeout 1m
       tideline account create chat 'writer:im_*' --service
-      tideline token create chat > chat.token
+      tideline token create chat --out chat.token
       ```
       """;
 

@@ -14,8 +14,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -91,7 +89,6 @@ final class NewKeyOptions {
     }
   }
 
-  /** Readable by its owner alone, from the first byte on. */
   private Path write(String kid, String pem) {
     if (!KID.matcher(kid).matches()) {
       throw new ToolException(
@@ -102,14 +99,7 @@ final class NewKeyOptions {
     Path file =
         Objects.requireNonNullElse(directory, Path.of("")).resolve(kid + IssuerKeyFlags.SUFFIX);
     try {
-      if (file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-        Files.createFile(
-            file,
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-      } else {
-        Files.createFile(file);
-      }
-      return Files.writeString(file, pem, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+      return SecretFiles.fill(SecretFiles.create(file), pem);
     } catch (FileAlreadyExistsException e) {
       throw new ToolException(
           ExitCode.CANNOT_CREATE,

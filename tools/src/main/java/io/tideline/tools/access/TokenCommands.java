@@ -1,5 +1,6 @@
 package io.tideline.tools.access;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.AccessClient;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.access.Account;
@@ -17,6 +18,9 @@ import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.data.ConnectionOptions;
 import io.tideline.tools.data.IssuerKeyFlags;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +54,7 @@ public final class TokenCommands {
         "An account may have five, so that one can be replaced without a pause.",
         "",
         "Examples:",
-        "  tideline token create chat > chat.token",
+        "  tideline token create chat --out chat.token",
         "  tideline token list",
         "  tideline token sign ana --issuer-key app.1.pem",
       })
@@ -62,10 +66,10 @@ public final class TokenCommands {
       description = "Make a token and print it. It cannot be shown again.",
       footer = {
         "",
-        "Standard output gets the token alone.",
+        "Without --out, standard output gets the token alone.",
         "",
         "Examples:",
-        "  tideline token create chat > chat.token",
+        "  tideline token create chat --out chat.token",
         "  tideline token create ana --ttl 30d --note laptop",
       })
   public static final class Create extends AccessCommand {
@@ -82,16 +86,49 @@ public final class TokenCommands {
     @Option(names = "--note", paramLabel = "TEXT", description = "What uses it.")
     private String note = "";
 
+    @Option(
+        names = "--out",
+        paramLabel = "FILE",
+        description = "Write it to this new file, which only you can read, and do not print it.")
+    private @Nullable Path out;
+
     public Create(ToolContext context) {
       super(context);
     }
 
     @Override
     void run(AccessClient access, Output output) {
-      NewToken made = access.createToken(name, note, ttl);
-      output.done(made.token(), AccessJson.of(name, made.info()).put("token", made.token()));
+      NewToken made = out == null ? access.createToken(name, note, ttl) : createIn(out, access);
+      ObjectNode json = AccessJson.of(name, made.info());
+      if (out == null) {
+        output.done(made.token(), json.put("token", made.token()));
+      } else {
+        output.done("The token is in " + out + ".", json.put("file", out.toString()));
+      }
       output.note("This is token " + made.info().id() + " of " + name + ". Keep it secret.");
       AccessJson.warnOfSilent(output, made.silentNodeIds());
+    }
+
+    /** The file first: an account shall have no token that nobody has got. */
+    private NewToken createIn(Path file, AccessClient access) {
+      try {
+        SecretFiles.create(file);
+        NewToken made;
+        try {
+          made = access.createToken(name, note, ttl);
+        } catch (RuntimeException refused) {
+          Files.delete(file);
+          throw refused;
+        }
+        SecretFiles.fill(file, made.token() + "\n");
+        return made;
+      } catch (IOException e) {
+        throw new ToolException(
+            ExitCode.CANNOT_CREATE,
+            file + " cannot be written (" + e.getClass().getSimpleName() + ")",
+            "Name with --out a new file in a directory of yours.",
+            e);
+      }
     }
   }
 

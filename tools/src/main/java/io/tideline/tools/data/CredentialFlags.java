@@ -48,13 +48,13 @@ public final class CredentialFlags {
       throw new ToolException(
           ExitCode.NO_INPUT,
           "the file of --token-file cannot be read (" + e.getClass().getSimpleName() + ")",
-          "Name a file that has the token; 'tideline token create ACCOUNT > FILE' makes one.");
+          "Name a file that has the token; 'tideline token create ACCOUNT --out FILE' makes one.");
     }
     if (token.isEmpty()) {
       throw new ToolException(
           ExitCode.NO_INPUT,
           tokenFile + " is empty",
-          "'tideline token create ACCOUNT > FILE' puts a token there.");
+          "'tideline token create ACCOUNT --out FILE' makes a new file with a token.");
     }
     return token;
   }

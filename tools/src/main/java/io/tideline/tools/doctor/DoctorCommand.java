@@ -124,6 +124,9 @@ public final class DoctorCommand implements Callable<Integer> {
         && DevDirectory.nodesOf(DevDirectory.DEFAULT) == 1) {
       data = DevDirectory.DEFAULT;
     }
+    if (data != null) {
+      data = DevDirectory.dataOf(data);
+    }
     Output output = outputOptions.output(context);
     List<Finding> findings = new ArrayList<>();
     for (Check check : checks()) {

@@ -47,8 +47,16 @@ public final class DevDirectory {
     if (Files.exists(portsFile(directory))) {
       return Files.readAllLines(portsFile(directory)).size();
     }
-    Path data = Files.exists(certificates(directory)) ? secureData(directory) : directory;
-    return Files.exists(data.resolve(ReplicaHost.LOG_DIRECTORY)) ? 1 : 0;
+    return Files.exists(dataOf(directory).resolve(ReplicaHost.LOG_DIRECTORY)) ? 1 : 0;
+  }
+
+  /** The data of a single node: the directory itself, unless that is of {@code dev --secure}. */
+  public static Path dataOf(Path directory) {
+    boolean isOfSecureDev =
+        Files.exists(certificates(directory))
+            && !Files.exists(portsFile(directory))
+            && !Files.exists(directory.resolve(ReplicaHost.LOG_DIRECTORY));
+    return isOfSecureDev ? secureData(directory) : directory;
   }
 
   /** Other nodes would begin empty beside the data, as if all stores were gone. */

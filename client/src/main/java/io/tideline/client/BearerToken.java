@@ -12,6 +12,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.tideline.client.access.TokenSupplier;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -40,11 +41,17 @@ final class BearerToken {
   /** What RFC 6750 allows. */
   private static final Pattern FORM = Pattern.compile("[A-Za-z0-9._~+/=-]+");
 
+  /** So often a tail tries another token. A signer has a new one each time, if its key is wrong. */
+  private static final int REPLACEMENTS_MAX = 3;
+
   /** A token and its header, which is made once. */
   private record Known(String token, String header) {}
 
   private final Supplier<String> tokens;
   private volatile @Nullable Known last;
+
+  /** How many tokens, one after the other, were refused to tails since one was let in. */
+  private final AtomicInteger refusedInTurn = new AtomicInteger();
 
   BearerToken(Supplier<String> tokens) {
     this.tokens = tokens;
@@ -118,6 +125,9 @@ final class BearerToken {
     /** Null until it is sent. */
     private volatile @Nullable Known value;
 
+    /** Noted before, so that a thousand tails that are refused together count as one. */
+    private final int refusedBefore = refusedInTurn.get();
+
     @Override
     public void applyRequestMetadata(RequestInfo info, Executor executor, MetadataApplier applier) {
       Known present;
@@ -147,7 +157,18 @@ final class BearerToken {
       }
     }
 
-    boolean isReplaced() {
+    void noteLetIn() {
+      refusedInTurn.set(0);
+    }
+
+    boolean mayTryAnother(boolean wasLetIn) {
+      if (!wasLetIn) {
+        refusedInTurn.accumulateAndGet(refusedBefore + 1, Math::max);
+      }
+      return (wasLetIn || refusedBefore < REPLACEMENTS_MAX) && isReplaced();
+    }
+
+    private boolean isReplaced() {
       Known shown = value;
       try {
         return shown != null && !present().header().equals(shown.header());
@@ -167,6 +188,7 @@ final class BearerToken {
 
     private final Sent sent;
     private final boolean isTail;
+    private boolean wasLetIn;
 
     Renewing(ClientCall.Listener<R> listener, Sent sent, boolean isTail) {
       super(listener);
@@ -175,12 +197,19 @@ final class BearerToken {
     }
 
     @Override
+    public void onHeaders(Metadata headers) {
+      wasLetIn = true;
+      sent.noteLetIn();
+      super.onHeaders(headers);
+    }
+
+    @Override
     public void onClose(Status status, Metadata trailers) {
       boolean isRefused = status.getCode() == Status.Code.UNAUTHENTICATED;
       if (isRefused) {
         sent.tellRefused();
       }
-      if (isRefused && isTail && sent.isReplaced()) {
+      if (isRefused && isTail && sent.mayTryAnother(wasLetIn)) {
         super.onClose(Status.UNAVAILABLE.withDescription("the token was replaced"), new Metadata());
       } else {
         super.onClose(status, trailers);

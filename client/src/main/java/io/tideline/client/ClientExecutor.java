@@ -92,7 +92,8 @@ final class ClientExecutor implements Executor, AutoCloseable {
       pool.execute(this::work);
     } catch (OutOfMemoryError noThread) {
       LOG.warn("cannot start a thread for an answer; retrying", noThread);
-      var unused = timer.schedule(this::startThread, NO_THREAD_MILLIS, TimeUnit.MILLISECONDS);
+      isThreadComing.set(false); // The timer may be gone: the next task tries, too.
+      var unused = timer.schedule(this::callThread, NO_THREAD_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 

@@ -16,7 +16,11 @@ public final class MemoryOnly {
   /** Stands for no attempt; never runs. */
   private static final MemoryOnly NONE = new MemoryOnly();
 
+  /** Some hundred microseconds. */
+  private static final int SKIPPED_ROWS_MAX = 2_000;
+
   private boolean hasMissed;
+  private int skippedRows;
 
   /** Ends an attempt. Nothing is wrong, so it has no stack trace. */
   public static final class Miss extends RuntimeException {
@@ -30,14 +34,21 @@ public final class MemoryOnly {
   /**
    * Makes the attempt.
    *
-   * @throws Miss if the read would have waited, even if the read has caught that
+   * @throws Miss if the read would have waited, even if it has caught or wrapped that
    */
   public <T, X extends Throwable> T call(ScopedValue.CallableOp<T, X> read) throws X {
-    T result = ScopedValue.where(ATTEMPT, this).call(read);
-    if (hasMissed) {
-      throw new Miss();
+    try {
+      T result = ScopedValue.where(ATTEMPT, this).call(read);
+      if (hasMissed) {
+        throw new Miss();
+      }
+      return result;
+    } catch (Exception e) {
+      if (hasMissed && !(e instanceof Miss)) {
+        throw new Miss();
+      }
+      throw e;
     }
-    return result;
   }
 
   /** Whether this thread makes an attempt. */
@@ -57,6 +68,17 @@ public final class MemoryOnly {
    */
   public static void beforeWaiting() {
     if (isAttempt()) {
+      throw giveUp();
+    }
+  }
+
+  /**
+   * Notes a row that is passed over, which no limit of the caller's counts.
+   *
+   * @throws Miss if this thread makes an attempt, and they are many
+   */
+  public static void skipsRow() {
+    if (isAttempt() && ++ATTEMPT.get().skippedRows > SKIPPED_ROWS_MAX) {
       throw giveUp();
     }
   }

@@ -497,4 +497,42 @@ class EngineTest {
     assertThat(engine.flush().get().position().index()).isEqualTo(index);
     assertThat(engine.flushAdvised()).isFalse();
   }
+
+  @Test
+  void anAttemptReadsNoFileAndPassesOverFewRows() throws Exception {
+    engine.close();
+    engine = Engine.open(DIRECTORY, OPTIONS.withMemtableBytes(2 << 20), resources);
+    for (long id = 1; id <= 3_000; id++) {
+      append(T, id, 1);
+    }
+    assertThat(new MemoryOnly().call(() -> ids(T))).hasSize(3_000);
+    for (long id = 2; id < 3_000; id++) {
+      engine.apply(batch().delete(T, id));
+    }
+    for (Direction direction : Direction.values()) {
+      assertThatThrownBy(() -> new MemoryOnly().call(() -> ids(T, 0, 4_000, direction)))
+          .isInstanceOf(MemoryOnly.Miss.class);
+    }
+
+    engine.flush().get();
+    reopen();
+    assertThatThrownBy(() -> new MemoryOnly().call(() -> ids(T, 1, 2, Direction.FORWARD)))
+        .isInstanceOf(MemoryOnly.Miss.class);
+    assertThat(ids(T, 1, 2, Direction.FORWARD)).containsExactly(1L);
+    assertThat(new MemoryOnly().call(() -> ids(T, 1, 2, Direction.FORWARD))).containsExactly(1L);
+  }
+
+  @Test
+  void anAttemptHasMissedWhateverBecomesOfTheException() {
+    assertThatThrownBy(
+            () ->
+                new MemoryOnly()
+                    .call(
+                        () -> {
+                          throw new IOException(MemoryOnly.giveUp());
+                        }))
+        .isInstanceOf(MemoryOnly.Miss.class);
+    assertThatThrownBy(() -> new MemoryOnly().call(MemoryOnly::giveUp))
+        .isInstanceOf(MemoryOnly.Miss.class);
+  }
 }

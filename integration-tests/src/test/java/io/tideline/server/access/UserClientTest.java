@@ -6,10 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tideline.client.AppendItem;
 import io.tideline.client.Entry;
 import io.tideline.client.Gap;
+import io.tideline.client.Identifier;
 import io.tideline.client.Message;
 import io.tideline.client.Scan;
 import io.tideline.client.ScanSpec;
+import io.tideline.client.Tail;
+import io.tideline.client.TailSpec;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
 import io.tideline.client.TlsOptions;
 import io.tideline.client.Unread;
@@ -65,6 +69,18 @@ final class UserClientTest {
             .addresses(node.server().info().address().grpcAddress())
             .tls(TlsOptions.folder(callers.certificates().account("admin")))
             .build();
+  }
+
+  @Test
+  void aTailWhoseTokensAreAllRefusedSaysSo() {
+    UserTokenSigner wrong =
+        UserTokenSigner.of(
+            node.server().info().clusterId(), "app.9", IssuerKeyPair.generate().privatePem());
+    TidelineClient device = gateway.withToken(() -> wrong.sign("ana", Duration.ofMinutes(5)));
+    try (Tail tail = device.tail(TailSpec.builder(TALKS).after(Identifier.of("a"), 0).build())) {
+      assertThatThrownBy(() -> tail.next(Duration.ofSeconds(20)))
+          .isInstanceOf(TidelineException.class);
+    }
   }
 
   @AfterAll

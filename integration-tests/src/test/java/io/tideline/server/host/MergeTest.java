@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.manager.CatalogImage;
 import io.tideline.manager.PartitionDescriptor;
@@ -256,7 +257,13 @@ class MergeTest {
   }
 
   private static boolean isReadable(Partition partition, Freshness freshness) throws Exception {
-    ReadOutcome outcome = partition.read(freshness).get(10, TimeUnit.SECONDS);
+    ReadOutcome outcome;
+    try {
+      // As the services do. A view that is not closed then fails the stop of the cluster.
+      outcome = new MemoryOnly().call(() -> partition.read(freshness).resultNow());
+    } catch (MemoryOnly.Miss wouldWait) {
+      outcome = partition.read(freshness).get(10, TimeUnit.SECONDS);
+    }
     if (outcome instanceof ReadOutcome.Ready(var view)) {
       view.close();
       return true;

@@ -91,7 +91,11 @@ public interface Partition {
     return false;
   }
 
-  /** A view that shows at least what {@code freshness} asks for. */
+  /**
+   * A view that shows at least what {@code freshness} asks for.
+   *
+   * @throws io.tideline.lsm.MemoryOnly.Miss within an attempt, unless the future is done
+   */
   CompletableFuture<ReadOutcome> read(Freshness freshness);
 
   /** A view that shows at least every write acknowledged before this call. */

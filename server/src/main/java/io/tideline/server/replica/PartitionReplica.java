@@ -7,6 +7,7 @@ import io.tideline.lsm.EngineSnapshot;
 import io.tideline.lsm.EngineState;
 import io.tideline.lsm.KeyRange;
 import io.tideline.lsm.LogPosition;
+import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.Pressure;
 import io.tideline.lsm.RangeHash;
 import io.tideline.lsm.ScrubStatus;
@@ -548,7 +549,9 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   /** As {@link Partition#read(Freshness)}. */
   public CompletableFuture<ReadOutcome> read(Freshness freshness) {
     wakefulness.wake();
-    return sealedReads.confirm(reads.read(freshness));
+    return MemoryOnly.isAttempt()
+        ? sealedReads.confirmAtOnce(reads.readAtOnce(freshness))
+        : sealedReads.confirm(reads.read(freshness));
   }
 
   /** Why nothing can be read or written here any more, null if it can. */

@@ -77,9 +77,6 @@ final class ReplicaReads {
     if (refusal != null) {
       return refused(refusal);
     }
-    if (MemoryOnly.isAttempt()) {
-      return CompletableFuture.completedFuture(readAtOnce(freshness));
-    }
     return switch (freshness) {
       case Freshness.Linearizable(long index) -> readIndexed(linearizable, index);
       case Freshness.Lease _ -> readIndexed(leased, 0);
@@ -87,8 +84,12 @@ final class ReplicaReads {
     };
   }
 
-  /** Asks nobody, and waits not even for a lock. */
-  private ReadOutcome readAtOnce(Freshness freshness) {
+  /**
+   * Asks nobody, and waits not even for a lock.
+   *
+   * @throws MemoryOnly.Miss also in place of a refusal, for what follows those may wait
+   */
+  ReadView readAtOnce(Freshness freshness) {
     boolean isFresh =
         switch (freshness) {
           case Freshness.Linearizable(long index) ->
@@ -97,10 +98,10 @@ final class ReplicaReads {
           case Freshness.Applied(long index) ->
               engineIndex() >= index && group.behindMillisAtOnce() <= stalenessMillisMax;
         };
-    if (!isFresh) {
-      throw MemoryOnly.giveUp();
+    if (isFresh && view(0) instanceof ReadOutcome.Ready(ReadView view)) {
+      return view;
     }
-    return view(0);
+    throw MemoryOnly.giveUp();
   }
 
   private CompletableFuture<ReadOutcome> readApplied(long index) {

@@ -1,5 +1,6 @@
 package io.tideline.server.replica;
 
+import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.ReadView;
 import io.tideline.server.command.StateMachine;
 import java.util.Optional;
@@ -29,6 +30,19 @@ final class SealedReads {
    */
   CompletableFuture<ReadOutcome> confirm(CompletableFuture<ReadOutcome> read) {
     return read.isDone() && !isSealed() ? read : read.thenCompose(this::confirm);
+  }
+
+  /**
+   * The same within an attempt.
+   *
+   * @throws MemoryOnly.Miss if the catalog would have to be asked
+   */
+  CompletableFuture<ReadOutcome> confirmAtOnce(ReadView view) {
+    if (isSealed()) {
+      view.close();
+      throw MemoryOnly.giveUp();
+    }
+    return CompletableFuture.completedFuture(new ReadOutcome.Ready(view));
   }
 
   private CompletableFuture<ReadOutcome> confirm(ReadOutcome outcome) {

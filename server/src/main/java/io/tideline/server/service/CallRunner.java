@@ -345,9 +345,9 @@ public final class CallRunner {
     }
 
     private void answerAtOnce(CallThreads threads) {
-      long start = System.nanoTime();
+      long start = ClusterClock.MONOTONIC_NANOS.getAsLong();
       boolean isAnswered = answer(this::runAtOnce);
-      served.odds().note(isAnswered, System.nanoTime() - start);
+      served.odds().note(isAnswered, ClusterClock.MONOTONIC_NANOS.getAsLong() - start);
       if (isAnswered) {
         answeredAtOnce.increment();
       } else {

@@ -109,6 +109,7 @@ final class Stores {
   void refuseIfStale(StoreDescriptor store, byte[] timeline, RouteHint hint) {
     PartitionDescriptor descriptor = store.partitionOf(timeline);
     if (isStale(hint, descriptor)) {
+      MemoryOnly.beforeWaiting(); // To name the leader takes a lock of Raft.
       throw Failure.of(
               ERROR_REASON_STALE_EPOCH,
               "the route hint names partition "
@@ -142,6 +143,7 @@ final class Stores {
   }
 
   private Failure unavailable(StoreDescriptor store, PartitionDescriptor descriptor) {
+    MemoryOnly.beforeWaiting();
     return catalog
         .failure(descriptor.partitionId())
         .map(failure -> failed(failure).withPartition(protos.partition(store.name(), descriptor)))

@@ -108,7 +108,7 @@ public final class Engine implements Closeable {
     shared =
         new EngineView.Shared(
             resources.headCache(),
-            resources.headCache().newEngineNumber(),
+            jobs.engineNumber(),
             hashSeed,
             jobs.filterCounters(),
             this::suspect);

@@ -10,6 +10,7 @@ import io.tideline.lsm.version.Table;
 import io.tideline.lsm.version.Version;
 import io.tideline.lsm.view.EngineView;
 import io.tideline.lsm.view.FilterCounters;
+import io.tideline.lsm.view.HeadCache;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -38,6 +39,8 @@ final class EngineJobs {
   private final AtomicLong bytesFlushed = new AtomicLong();
   private final AtomicLong rowsExpired = new AtomicLong();
   private final AtomicLong rowsTrimmed = new AtomicLong();
+  private final HeadCache heads;
+  private final long engineNumber;
   private BooleanSupplier cancelled = () -> false;
   private volatile Consumer<LogPosition> gate = position -> {};
 
@@ -52,6 +55,8 @@ final class EngineJobs {
     this.engineId = engineId;
     this.versions = versions;
     this.deadTables = deadTables;
+    heads = resources.headCache();
+    engineNumber = heads.newEngineNumber();
     output = new TableOutput(directory, options, resources, engineId, versions, deadTables);
     compactor = new Compactor(options, versions, output, bytes -> pace(resources, bytes));
   }
@@ -70,6 +75,11 @@ final class EngineJobs {
     return engineId;
   }
 
+  /** Names this engine in the {@link HeadCache}. */
+  long engineNumber() {
+    return engineNumber;
+  }
+
   Compactor compactor() {
     return compactor;
   }
@@ -86,6 +96,7 @@ final class EngineJobs {
       versions.installFlush(frozen, List.of());
       return;
     }
+    heads.advance(engineNumber, memtable);
     output.requireSpace(memtable.bytes() / 4); // Compressed.
     Retention retention =
         new Retention(frozen.state().expireBeforeMillis(), frozen.state().timeMillis(), false);

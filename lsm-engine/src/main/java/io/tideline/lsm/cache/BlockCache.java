@@ -16,6 +16,10 @@ import org.jspecify.annotations.Nullable;
  * after their eviction until the last reader lets go, so memory may exceed the bound by what is
  * pinned.
  *
+ * <p>Telling Caffeine of a use costs more than all else in a hit, and matters only for what it
+ * evicts. So a block that is found on its {@link Shelf} is reported once in a <em>round</em>, which
+ * ends when a share of the budget has been loaded anew: the more misses, the more it is told.
+ *
  * <p>Threading: safe for many threads.
  */
 public final class BlockCache implements AutoCloseable {
@@ -31,12 +35,15 @@ public final class BlockCache implements AutoCloseable {
   /** Stored blocks up to this size are read into a kept buffer. */
   private static final int BUFFER_BYTES = 128 << 10;
 
-  private record Key(long table, int block) {}
+  /** Rounds while the whole budget is loaded anew: Caffeine counts up to 15 uses of a block. */
+  private static final int ROUNDS = 32;
+
+  private record Key(Shelf shelf, int block) {}
 
   private final NativeMemory memory = new NativeMemory();
   private final Cache<Key, PinnedBlock> blocks;
   private final ArrayBlockingQueue<ByteBuffer> buffers = new ArrayBlockingQueue<>(BUFFERS_MAX);
-  private final AtomicLong tableNumbers = new AtomicLong();
+  private final AtomicLong loadedBytes = new AtomicLong();
   private final AtomicLong tableBytes = new AtomicLong();
   private final LongAdder hits = new LongAdder();
   private final LongAdder misses = new LongAdder();
@@ -54,16 +61,12 @@ public final class BlockCache implements AutoCloseable {
             .executor(Runnable::run)
             .removalListener(
                 (@Nullable Key key, @Nullable PinnedBlock block, RemovalCause cause) -> {
-                  if (block != null) {
+                  if (key != null && block != null) {
+                    key.shelf.remove(key.block, block);
                     block.release();
                   }
                 })
             .build();
-  }
-
-  /** A number for a table, or a part of one, unique in this process: names its blocks here. */
-  public long newTableNumber() {
-    return tableNumbers.incrementAndGet();
   }
 
   /** The memory that blocks are made of, for blocks that bypass the cache too. */
@@ -72,8 +75,15 @@ public final class BlockCache implements AutoCloseable {
   }
 
   /** A block, held for the caller, or null. */
-  public @Nullable PinnedBlock getIfPresent(long table, int block) {
-    PinnedBlock cached = blocks.getIfPresent(new Key(table, block));
+  public @Nullable PinnedBlock getIfPresent(Shelf shelf, int block) {
+    PinnedBlock cached = shelf.get(block);
+    long loaded = loadedBytes.get();
+    if (cached == null || cached.reportedAt < loaded - bytesMax / ROUNDS) {
+      cached = blocks.getIfPresent(new Key(shelf, block));
+      if (cached != null) {
+        cached.reportedAt = loaded;
+      }
+    }
     if (cached != null && cached.tryRetain()) {
       hits.increment();
       return cached;
@@ -83,11 +93,13 @@ public final class BlockCache implements AutoCloseable {
   }
 
   /** Adds a block, of which the caller keeps its own hold, and returns it. */
-  public PinnedBlock put(long table, int block, PinnedBlock loaded) {
+  public PinnedBlock put(Shelf shelf, int block, PinnedBlock loaded) {
     if (!loaded.tryRetain()) {
       throw new AssertionError("a new block is held by its maker");
     }
-    blocks.put(new Key(table, block), loaded);
+    loadedBytes.addAndGet(loaded.data().byteSize());
+    shelf.put(block, loaded); // First: it may be evicted at once.
+    blocks.put(new Key(shelf, block), loaded);
     return loaded;
   }
 
@@ -128,9 +140,9 @@ public final class BlockCache implements AutoCloseable {
   }
 
   /** Drops the blocks of a table that is gone. */
-  public void invalidate(long table, int blockCount) {
-    for (int i = 0; i < blockCount; i++) {
-      blocks.invalidate(new Key(table, i));
+  public void invalidate(Shelf shelf) {
+    for (int i = 0; i < shelf.blocks(); i++) {
+      blocks.invalidate(new Key(shelf, i));
     }
   }
 

@@ -2,7 +2,7 @@ package io.tideline.lsm.cache;
 
 import io.tideline.lsm.memory.NativeMemory;
 import java.lang.foreign.MemorySegment;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 
 /**
  * A decoded block in native memory with a count of those who hold it: readers, and the cache while
@@ -12,9 +12,18 @@ public final class PinnedBlock {
 
   private static final byte POISON = (byte) 0xDB;
 
+  private static final AtomicIntegerFieldUpdater<PinnedBlock> HOLDS =
+      AtomicIntegerFieldUpdater.newUpdater(PinnedBlock.class, "holds");
+
   private final NativeMemory memory;
   private final MemorySegment data;
-  private final AtomicInteger holds = new AtomicInteger(1);
+
+  /** Changed through {@link #HOLDS}; no object of its own, which a reader would have to fetch. */
+  @SuppressWarnings("FieldMayBeFinal")
+  private volatile int holds = 1;
+
+  /** The cache's: when it last told its policy of a use. Races only make it tell once more. */
+  long reportedAt = Long.MIN_VALUE;
 
   public PinnedBlock(NativeMemory memory, long size) {
     this.memory = memory;
@@ -28,19 +37,19 @@ public final class PinnedBlock {
 
   /** Takes a hold unless the block is already gone. */
   public boolean tryRetain() {
-    int now = holds.get();
+    int now = holds;
     while (now > 0) {
-      if (holds.compareAndSet(now, now + 1)) {
+      if (HOLDS.compareAndSet(this, now, now + 1)) {
         return true;
       }
-      now = holds.get();
+      now = holds;
     }
     return false;
   }
 
   /** Gives a hold back. */
   public void release() {
-    int left = holds.decrementAndGet();
+    int left = HOLDS.decrementAndGet(this);
     if (left == 0) {
       assert poison();
       memory.free(data);

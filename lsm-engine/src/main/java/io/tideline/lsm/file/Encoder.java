@@ -61,14 +61,8 @@ public final class Encoder {
 
   /** Writes the low {@code width} bytes (0, 1, 2, 4 or 8) of a value. */
   public Encoder putWidth(long value, int width) {
-    switch (width) {
-      case 0 -> {}
-      case 1 -> putByte((int) value);
-      case 2 -> putShort((int) value);
-      case 4 -> putInt((int) value);
-      case 8 -> putLong(value);
-      default -> throw new AssertionError("width " + width);
-    }
+    putLong(value);
+    size -= Long.BYTES - width; // Cheaper than to choose by a width that cannot be foreseen.
     return this;
   }
 

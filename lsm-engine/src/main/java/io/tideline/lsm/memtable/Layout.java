@@ -4,7 +4,7 @@ package io.tideline.lsm.memtable;
  * Offsets of the three things a memtable keeps in its arena. In memory only.
  *
  * <pre>
- * node     [hash 8][last 4][elements 4][index 4][keyLen 2][flags 2]
+ * node     [base 8][last 4][elements 4][index 4][keyLen 2][flags 2]
  *          [lastSeq 8][lastMillis 8][appended 4][mark 4][key ...]
  * element  [prev 4][valueLen 4][seq 8][millis 8][appended 4][mark 4][older 4][meta 4]
  *          then, if meta has INLINE_HEAD, [lastSeq 8][lastMillis 8][trim 8][epoch 8]
@@ -17,11 +17,14 @@ package io.tideline.lsm.memtable;
  * it, so a snapshot that ends at any element has its head: an append <em>is</em> the last id, its
  * trim and epoch are in the element {@code mark} refers to; every other element has the head
  * inline.
+ *
+ * <p>{@code base} is 1 + the rows appended in all older layers, if a reader has found that they add
+ * nothing else to the head; 0 until then.
  */
 final class Layout {
 
   // Node.
-  static final int NODE_HASH = 0;
+  static final int NODE_BASE = 0;
   static final int NODE_LAST = 8;
   static final int NODE_ELEMENTS = 12;
   static final int NODE_INDEX = 16;

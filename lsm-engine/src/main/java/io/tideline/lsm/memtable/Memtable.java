@@ -10,7 +10,9 @@ import io.tideline.lsm.row.InternalKey;
 import io.tideline.lsm.row.KeyHash;
 import io.tideline.lsm.row.RowSource;
 import io.tideline.lsm.row.RowType;
+import java.lang.invoke.VarHandle;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,15 +25,21 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariants: (1) everything is allocated in the order of writing, so "below the limit" means
  * "written before the snapshot"; (2) a thing is written whole before a release store makes it
- * reachable; (3) elements are never changed afterwards, except {@code older}, before its release.
+ * reachable; (3) elements are never changed afterwards, except {@code older}, before its release;
+ * (4) an append changes the node's share of the head only after it is linked, so a reader that
+ * finds no element beyond its limit may take the share from the node. Readers write nothing but a
+ * node's {@code base}, and all write the same.
  */
 public final class Memtable {
 
   /**
-   * Rows from which a timeline gets a {@link RowIndex}: below, walking the chain is as fast, and
-   * most timelines stay below.
+   * Rows from which a timeline gets a {@link RowIndex}: below, walking the chain costs readers of
+   * the tail less, the writer nothing, and most timelines stay below.
    */
-  private static final int INDEX_ROWS_MIN = 16;
+  private static final int INDEX_ROWS_MIN = 48;
+
+  /** The same for a timeline with edits, whose whole chain each reader has to put in order. */
+  private static final int INDEX_EDITED_ROWS_MIN = 16;
 
   /** Changes whose memory is touched together before the first of them is written. */
   private static final int TOUCH_AHEAD = 16;
@@ -89,8 +97,8 @@ public final class Memtable {
 
   /** Bytes that writing a batch here takes: hardly ever more, at times much less. */
   public long expectedBytes(WriteBatch batch) {
-    // A timeline that becomes hot has INDEX_ROWS_MIN elements, in this memtable and batch.
-    long hot = Math.min(batch.size(), (elements + batch.size()) / INDEX_ROWS_MIN);
+    // A timeline that becomes hot has its elements in this memtable and batch.
+    long hot = Math.min(batch.size(), (elements + batch.size()) / INDEX_EDITED_ROWS_MIN);
     // Keys count twice: a node does not cross a slab's border and may leave its size free there.
     return batch.payloadBytes()
         + batch.keyBytes()
@@ -232,14 +240,13 @@ public final class Memtable {
       arena.putShort(node + Layout.NODE_FLAGS, wanted);
     }
     int appended = arena.getInt(node + Layout.NODE_APPENDED) + 1;
+    long element = element(node, sequenceId, millis, RowType.meta(RowType.APPEND, kind), value);
+    arena.putInt(element + Layout.APPENDED, appended);
+    link(node, element, sequenceId, true);
+    VarHandle.storeStoreFence(); // Invariant 4.
     arena.putLong(node + Layout.NODE_LAST_SEQUENCE, sequenceId);
     arena.putLong(node + Layout.NODE_LAST_MILLIS, millis);
     arena.putInt(node + Layout.NODE_APPENDED, appended);
-    link(
-        node,
-        element(node, sequenceId, millis, RowType.meta(RowType.APPEND, kind), value),
-        sequenceId,
-        true);
   }
 
   private void put(long node, long sequenceId, long millis, int kind, byte[] value) {
@@ -333,7 +340,7 @@ public final class Memtable {
       return SlabArena.address(found);
     }
     long node = arena.allocate(Layout.NODE_KEY + 1 + key.length);
-    arena.putLong(node + Layout.NODE_HASH, hash);
+    arena.putLong(node + Layout.NODE_BASE, 0);
     arena.putInt(node + Layout.NODE_LAST, 0);
     arena.putInt(node + Layout.NODE_ELEMENTS, 0);
     arena.putInt(node + Layout.NODE_INDEX, 0);
@@ -385,7 +392,8 @@ public final class Memtable {
       RowIndex.insert(arena, index, reference, sequenceId);
     }
     arena.releaseInt(node + Layout.NODE_LAST, reference);
-    if (index == 0 && count >= INDEX_ROWS_MIN && !hasFlag(node, Layout.FLAG_RECORD)) {
+    int hot = hasFlag(node, Layout.FLAG_UNORDERED) ? INDEX_EDITED_ROWS_MIN : INDEX_ROWS_MIN;
+    if (index == 0 && count >= hot && !hasFlag(node, Layout.FLAG_RECORD)) {
       buildIndex(node);
     }
   }
@@ -429,6 +437,39 @@ public final class Memtable {
     return node == 0 ? Heads.NONE : NodeReader.head(arena, node, limit);
   }
 
+  /**
+   * The head of a timeline with all older layers, by one look-up; null unless it has only appends
+   * here, none beyond {@code limit}, and {@link #noteOlder} was told of the rest.
+   */
+  public @Nullable TimelineHead wholeHead(long hash, byte[] timeline, int limit) {
+    int node = nodes.find(hash, InternalKey.TIMELINES, timeline);
+    return node == 0 ? null : NodeReader.wholeHead(arena, node, limit);
+  }
+
+  /** Tells what all older layers add to the head of a timeline that is known here. */
+  public void noteOlder(long hash, byte[] timeline, TimelineHead older) {
+    int node = nodes.find(hash, InternalKey.TIMELINES, timeline);
+    if (node != 0 && older.trimmedThrough() == TimelineHead.NOTHING_TRIMMED && older.epoch() == 0) {
+      arena.releaseLong(SlabArena.address(node) + Layout.NODE_BASE, older.appendedCount() + 1);
+    }
+  }
+
+  /**
+   * Whether a row of a timeline was put below its last id, or deleted, here; perhaps only after the
+   * caller's limit.
+   */
+  public boolean hasEdits(long hash, byte[] timeline) {
+    int node = nodes.find(hash, InternalKey.TIMELINES, timeline);
+    return node != 0 && NodeReader.hasFlag(arena, node, Layout.FLAG_UNORDERED);
+  }
+
+  /** Tells the hash of each key, in no order. */
+  public void forEachHash(LongConsumer action) {
+    for (int node : nodes.nodesFrom(0)) {
+      action.accept(KeyHash.of(NodeReader.key(arena, node), hashSeed));
+    }
+  }
+
   /** The rows of a key at {@code limit}, null if this layer has none. */
   public @Nullable RowSource rows(long hash, int space, byte[] key, int limit) {
     int node = nodes.find(hash, space, key);
@@ -440,7 +481,7 @@ public final class Memtable {
 
   /** All groups at {@code limit} in key order. */
   public GroupSource groups(int limit) {
-    return new MemtableGroups(arena, sorted.below(limit), limit);
+    return new MemtableGroups(arena, sorted.all(), limit);
   }
 
   /** Takes a reference unless the last one is gone. */

@@ -20,10 +20,8 @@ final class MemtableGroups implements GroupSource {
   /** Groups whose memory is touched together before the first of them is read. */
   private static final int TOUCH_AHEAD = 16;
 
-  /** Bytes of an element touched ahead: its header and a value of the usual size. */
-  private static final int TOUCH_BYTES = 256;
-
-  private static final int CACHE_LINE_BYTES = 64;
+  /** Rows of each of them that a flush touches ahead: all fit the processor's second cache. */
+  private static final int TOUCH_ROWS_MAX = 48;
 
   private final SlabArena arena;
   private final int[] nodes;
@@ -31,6 +29,10 @@ final class MemtableGroups implements GroupSource {
   private final MemtableRows rows;
   private int at = -1;
   private int touchedTo;
+  private int rowsTouchedTo;
+
+  /** Where {@link #touchRows} stands in each chain. */
+  private final int[] chains = new int[TOUCH_AHEAD];
 
   /** Keeps the reads of {@link #touch} from being optimised away. */
   @SuppressWarnings("UnusedVariable")
@@ -56,6 +58,7 @@ final class MemtableGroups implements GroupSource {
   public boolean seek(byte @Nullable [] target) {
     at = target == null ? 0 : firstAtOrAfter(target);
     touchedTo = at;
+    rowsTouchedTo = at;
     return settle();
   }
 
@@ -104,16 +107,30 @@ final class MemtableGroups implements GroupSource {
       long node = SlabArena.address(nodes[i]);
       touched += arena.acquireInt(node + Layout.NODE_LAST) + arena.getByte(node + Layout.NODE_KEY);
     }
+  }
+
+  /** The same for the rows of these groups, whose chains are followed side by side. */
+  private void touchRows() {
+    rowsTouchedTo = touchedTo;
+    int count = 0;
     for (int i = at; i < touchedTo; i++) {
-      int last = arena.acquireInt(SlabArena.address(nodes[i]) + Layout.NODE_LAST);
-      if (last != 0) {
-        long element = SlabArena.address(last);
-        int bytes = Math.min(TOUCH_BYTES, SlabArena.leftInSlab(element));
-        for (int b = 0; b < bytes; b += CACHE_LINE_BYTES) {
-          touched += arena.getByte(element + b);
-        }
-      }
+      chains[count] = arena.getInt(SlabArena.address(nodes[i]) + Layout.NODE_LAST);
+      count += chains[count] == 0 ? 0 : 1;
     }
+    int sum = 0;
+    for (int depth = 0; depth < TOUCH_ROWS_MAX && count > 0; depth++) {
+      for (int i = 0; i < count; i++) {
+        sum += NodeReader.touch(arena, chains[i]);
+      }
+      int going = 0;
+      for (int i = 0; i < count; i++) {
+        int previous = NodeReader.previous(arena, chains[i]);
+        chains[going] = previous;
+        going += previous == 0 ? 0 : 1;
+      }
+      count = going;
+    }
+    touched += sum;
   }
 
   private void takeKey() {
@@ -161,6 +178,9 @@ final class MemtableGroups implements GroupSource {
         || arena.getInt(node + Layout.NODE_MARK) != 0
         || arena.getInt(node + Layout.NODE_ELEMENTS) > plain.length) {
       return NOT_PLAIN;
+    }
+    if (at >= rowsTouchedTo) {
+      touchRows();
     }
     int n = 0;
     long bytes = 0;

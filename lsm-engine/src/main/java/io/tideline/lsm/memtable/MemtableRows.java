@@ -6,22 +6,30 @@ import io.tideline.lsm.row.RowType;
 import java.util.Arrays;
 
 /**
- * The rows of one node at a snapshot. A cold timeline's few rows are collected and put in order
- * first; a hot one is walked through its {@link RowIndex}, backwards along the chain where ids rise
- * along it.
+ * The rows of one node at a snapshot. A cold timeline's few rows are collected along the chain: as
+ * far as they are asked for if ids rise along it, else all at once, and put in order. A hot one is
+ * walked through its {@link RowIndex}, backwards along the chain where ids rise along it.
  */
 final class MemtableRows implements RowSource {
+
+  private static final int[] NO_ROWS = new int[0];
+
+  /** Most timelines have fewer in a memtable. */
+  private static final int ROWS_INITIAL = 12;
 
   private final SlabArena arena;
   private final int limit;
   private int node;
   private int index;
 
-  /** Without an index: the rows in ascending order of ids, the first {@link #count}. */
+  /** Without an index: the rows in descending order of ids, the first {@link #count}. */
   private int[] rows = NO_ROWS;
 
   private int count;
   private int at = -1;
+
+  /** Without an index: the newest element that was not collected yet, 0 if none. */
+  private int uncollected;
 
   /** With an index: the entry of the present row, 0 on the backward chain. */
   private int entry;
@@ -29,7 +37,9 @@ final class MemtableRows implements RowSource {
   /** The present row, 0 if none. */
   private int element;
 
-  private static final int[] NO_ROWS = new int[0];
+  /** Keeps the reads of {@link NodeReader#touch} from being optimised away. */
+  @SuppressWarnings("UnusedVariable")
+  private int touched;
 
   /** Of no node yet: {@link #reset} comes first. */
   MemtableRows(SlabArena arena, int limit) {
@@ -50,38 +60,41 @@ final class MemtableRows implements RowSource {
     element = 0;
     count = 0;
     index = arena.acquireInt(SlabArena.address(node) + Layout.NODE_INDEX);
-    if (index == 0) {
-      collect();
+    uncollected = index == 0 ? NodeReader.newest(arena, node, limit) : 0;
+    if (!isOrdered()) {
+      has(Integer.MAX_VALUE);
     }
   }
 
-  /** The newest version of each id below the limit. */
-  private void collect() {
-    int newest = NodeReader.newest(arena, node, limit);
-    boolean record = NodeReader.isRecord(arena, node);
-    for (int e = newest; e != 0; e = record ? 0 : NodeReader.previous(arena, e)) {
-      if (count == rows.length) {
-        rows = count == 0 ? new int[8] : Arrays.copyOf(rows, count * 2);
+  /** Collects until there is a row at a position of {@link #rows}; false if there are fewer. */
+  private boolean has(int position) {
+    while (count <= position && uncollected != 0) {
+      touched += NodeReader.touch(arena, uncollected);
+      if (NodeReader.isRow(arena, uncollected)) {
+        insertInOrder(uncollected);
       }
-      if (NodeReader.isRow(arena, e) && insertInOrder(rows, count, e)) {
-        count++;
-      }
+      uncollected = NodeReader.isRecord(arena, node) ? 0 : NodeReader.previous(arena, uncollected);
     }
+    return position < count;
   }
 
-  /** Inserts an element older than all in {@code found}, unless its id is there already. */
-  private boolean insertInOrder(int[] found, int n, int candidate) {
+  /** Inserts an element older than all collected ones, unless its id is there already. */
+  private void insertInOrder(int candidate) {
     long sequenceId = NodeReader.sequence(arena, candidate);
-    int i = 0;
-    while (i < n && NodeReader.sequence(arena, found[i]) < sequenceId) {
-      i++;
+    int i = count;
+    for (; i > 0 && NodeReader.sequence(arena, rows[i - 1]) <= sequenceId; i--) {
+      if (NodeReader.sequence(arena, rows[i - 1]) == sequenceId) {
+        return;
+      }
     }
-    if (i < n && NodeReader.sequence(arena, found[i]) == sequenceId) {
-      return false;
+    if (count == rows.length) {
+      rows = Arrays.copyOf(rows, Math.max(ROWS_INITIAL, count * 2));
     }
-    System.arraycopy(found, i, found, i + 1, n - i);
-    found[i] = candidate;
-    return true;
+    if (i < count) {
+      System.arraycopy(rows, i, rows, i + 1, count - i);
+    }
+    rows[i] = candidate;
+    count++;
   }
 
   @Override
@@ -89,7 +102,7 @@ final class MemtableRows implements RowSource {
     if (index != 0) {
       return settleForward(RowIndex.seekGE(arena, index, sequenceId));
     }
-    at = firstAtOrAbove(sequenceId);
+    at = firstBelow(sequenceId) - 1;
     return take();
   }
 
@@ -98,20 +111,20 @@ final class MemtableRows implements RowSource {
     if (index != 0) {
       return settleBackward(RowIndex.seekLT(arena, index, sequenceId));
     }
-    at = firstAtOrAbove(sequenceId) - 1;
+    at = firstBelow(sequenceId);
     return take();
   }
 
-  private int firstAtOrAbove(long sequenceId) {
+  private int firstBelow(long sequenceId) {
     int i = 0;
-    while (i < count && NodeReader.sequence(arena, rows[i]) < sequenceId) {
+    while (has(i) && NodeReader.sequence(arena, rows[i]) >= sequenceId) {
       i++;
     }
     return i;
   }
 
   private boolean take() {
-    element = at >= 0 && at < count ? rows[at] : 0;
+    element = at >= 0 && has(at) ? rows[at] : 0;
     return element != 0;
   }
 
@@ -120,14 +133,14 @@ final class MemtableRows implements RowSource {
     if (index != 0) {
       return settleForward(RowIndex.next(arena, entry));
     }
-    at++;
+    at--;
     return take();
   }
 
   @Override
   public boolean prev() {
     if (index == 0) {
-      at--;
+      at++;
       return take();
     }
     if (!isOrdered()) {
@@ -183,6 +196,21 @@ final class MemtableRows implements RowSource {
   }
 
   @Override
+  public boolean followsAppend(long sequenceId) {
+    int before = index != 0 ? indexedBefore(sequenceId) : has(at + 1) ? rows[at + 1] : 0;
+    return before != 0 && RowType.type(metaOf(before)) == RowType.APPEND;
+  }
+
+  /** The row with the largest id below one, 0 if none. */
+  private int indexedBefore(long sequenceId) {
+    int found = RowIndex.seekLT(arena, index, sequenceId);
+    while (found != 0 && visibleVersion(found) == 0) {
+      found = RowIndex.seekLT(arena, index, RowIndex.sequence(arena, found));
+    }
+    return found == 0 ? 0 : visibleVersion(found);
+  }
+
+  @Override
   public boolean skipOlder(long timestampMillis) {
     if (element == 0 || index == 0 || timestampMillis() >= timestampMillis) {
       return element != 0;
@@ -231,7 +259,11 @@ final class MemtableRows implements RowSource {
 
   @Override
   public int meta() {
-    return arena.getInt(SlabArena.address(element) + Layout.META) & Layout.ROW_META;
+    return metaOf(element);
+  }
+
+  private int metaOf(int row) {
+    return arena.getInt(SlabArena.address(row) + Layout.META) & Layout.ROW_META;
   }
 
   @Override

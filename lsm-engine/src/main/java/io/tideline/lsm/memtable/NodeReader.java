@@ -3,11 +3,36 @@ package io.tideline.lsm.memtable;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.memory.SlabArena;
 import io.tideline.lsm.row.Heads;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.VarHandle;
+import org.jspecify.annotations.Nullable;
 
 /** Reads nodes and elements at a snapshot limit. */
 final class NodeReader {
 
+  /** From the first byte of an element to the last that is touched: a value of the usual size. */
+  private static final int TOUCH_BYTES = 256;
+
+  private static final int CACHE_LINE_BYTES = 64;
+
   private NodeReader() {}
+
+  /**
+   * Has the processor fetch an element with its value, as far as that is of the usual size.
+   *
+   * @return a number to keep, or the reads are optimised away
+   */
+  static int touch(SlabArena arena, int element) {
+    MemorySegment memory = arena.memory();
+    long from = arena.offset(SlabArena.address(element));
+    long last = memory.byteSize() - 1;
+    int sum = 0;
+    for (int at = 0; at <= TOUCH_BYTES; at += CACHE_LINE_BYTES) {
+      sum += memory.get(ValueLayout.JAVA_BYTE, Math.min(from + at, last));
+    }
+    return sum;
+  }
 
   static boolean isBelow(int reference, int limit) {
     return Integer.compareUnsigned(reference, limit) < 0;
@@ -40,6 +65,22 @@ final class NodeReader {
         arena.getInt(element + Layout.APPENDED) & 0xFFFF_FFFFL,
         mark == 0 ? 0 : arena.getLong(marked + Layout.HEAD_EPOCH),
         arena.getLong(element + (inline ? Layout.HEAD_LAST_MILLIS : Layout.MILLIS)));
+  }
+
+  /** See {@link Memtable#wholeHead}. */
+  static @Nullable TimelineHead wholeHead(SlabArena arena, int node, int limit) {
+    long at = SlabArena.address(node);
+    long base = arena.acquireLong(at + Layout.NODE_BASE);
+    long lastId = arena.getLong(at + Layout.NODE_LAST_SEQUENCE);
+    long lastMillis = arena.getLong(at + Layout.NODE_LAST_MILLIS);
+    long appended = arena.getInt(at + Layout.NODE_APPENDED) & 0xFFFF_FFFFL;
+    boolean onlyAppends = appended > 0 && arena.getInt(at + Layout.NODE_MARK) == 0;
+    VarHandle.loadLoadFence();
+    if (base == 0 || !onlyAppends || !isBelow(arena.acquireInt(at + Layout.NODE_LAST), limit)) {
+      return null;
+    }
+    return new TimelineHead(
+        lastId, TimelineHead.NOTHING_TRIMMED, base - 1 + appended, 0, lastMillis);
   }
 
   static boolean isRecord(SlabArena arena, int node) {

@@ -30,8 +30,8 @@ final class NodeSort {
     memory = arena.memory();
   }
 
+  /** Sorts nodes that come in the order of their addresses. */
   static void sort(SlabArena arena, int[] nodes) {
-    Arrays.sort(nodes);
     new NodeSort(arena, nodes).sort(0, nodes.length, 0);
   }
 
@@ -75,9 +75,8 @@ final class NodeSort {
       return;
     }
     int count = to - from;
-    int longest = longestKey(from, to);
     // Keys that differ in nothing but how many zeros they end with are in order of length.
-    boolean ended = depth >= longest;
+    boolean ended = endWithin(from, to, depth);
     int start = ended ? depth : commonPrefix(from, to, depth);
     int ordinalBits = 32 - Integer.numberOfLeadingZeros(count);
     long ordinalMask = (1L << ordinalBits) - 1;
@@ -89,7 +88,7 @@ final class NodeSort {
           ended ? (long) keyLength(SlabArena.address(old[i])) << 48 : prefix(old[i], start);
       packed[i] = flip((prefixes[i] & ~ordinalMask) | i);
     }
-    Arrays.sort(packed);
+    RadixSort.sort(packed, ordinalBits);
     for (int i = 0; i < count; i++) {
       nodes[from + i] = old[(int) (packed[i] & ordinalMask)];
     }
@@ -136,12 +135,13 @@ final class NodeSort {
     return value ^ Long.MIN_VALUE;
   }
 
-  private int longestKey(int from, int to) {
-    int longest = 0;
+  private boolean endWithin(int from, int to, int depth) {
     for (int i = from; i < to; i++) {
-      longest = Math.max(longest, keyLength(SlabArena.address(nodes[i])));
+      if (keyLength(SlabArena.address(nodes[i])) > depth) {
+        return false;
+      }
     }
-    return longest;
+    return true;
   }
 
   private int commonPrefix(int from, int to, int depth) {

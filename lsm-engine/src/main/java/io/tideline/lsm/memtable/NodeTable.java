@@ -7,6 +7,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * The hash of nodes: open addressing with linear probing in the memtable's arena, slots of {@code
@@ -39,7 +40,11 @@ final class NodeTable {
 
   private final SlabArena arena;
   private volatile Slots slots = new Slots(0, 0);
-  private int nodes;
+
+  /** All nodes in the order they were added, the first {@link #nodes}; written before that. */
+  private volatile int[] added = new int[0];
+
+  private final AtomicInteger nodes = new AtomicInteger();
 
   NodeTable(SlabArena arena) {
     this.arena = arena;
@@ -49,7 +54,7 @@ final class NodeTable {
   long growthBytes(int more) {
     long bytes = 0;
     long count = slots.count;
-    while (nodes + (long) more > count / 4 * 3) {
+    while (nodeCount() + (long) more > count / 4 * 3) {
       count = count == 0 ? SLOTS_INITIAL : count * 2;
       bytes += count * Long.BYTES;
     }
@@ -57,7 +62,7 @@ final class NodeTable {
   }
 
   int nodeCount() {
-    return nodes;
+    return nodes.get();
   }
 
   /** The node of a key, 0 if there is none. */
@@ -75,16 +80,15 @@ final class NodeTable {
       }
       if ((int) (slot >>> 32) == fingerprint) {
         int node = (int) slot;
-        if (hasKey(SlabArena.address(node), hash, space, key)) {
+        if (hasKey(SlabArena.address(node), space, key)) {
           return node;
         }
       }
     }
   }
 
-  private boolean hasKey(long node, long hash, int space, byte[] key) {
-    if (arena.getLong(node + Layout.NODE_HASH) != hash
-        || arena.getUnsignedShort(node + Layout.NODE_KEY_LENGTH) != key.length + 1
+  private boolean hasKey(long node, int space, byte[] key) {
+    if (arena.getUnsignedShort(node + Layout.NODE_KEY_LENGTH) != key.length + 1
         || arena.getByte(node + Layout.NODE_KEY) != space) {
       return false;
     }
@@ -119,10 +123,12 @@ final class NodeTable {
 
   /** Adds a node whose key is not there yet and whose fields are written. */
   void add(long hash, int node) {
-    if (nodes + 1 > slots.count / 4 * 3) {
+    int count = nodeCount();
+    if (count == added.length) {
       grow();
     }
-    nodes++;
+    added[count] = node;
+    nodes.setRelease(count + 1);
     put(slots, (int) (hash >>> 32), node);
   }
 
@@ -140,6 +146,7 @@ final class NodeTable {
       }
     }
     slots = wider;
+    added = Arrays.copyOf(added, count / 4 * 3);
   }
 
   private void put(Slots table, int fingerprint, int node) {
@@ -151,22 +158,9 @@ final class NodeTable {
     arena.releaseLong(table.at(i), (long) fingerprint << 32 | (node & 0xFFFF_FFFFL));
   }
 
-  /** All nodes allocated at references {@code [from, limit)}, in the order of hashes. */
-  int[] nodesIn(int from, int limit) {
-    Slots table = slots;
-    int[] found = new int[16];
-    int n = 0;
-    for (int i = 0; i < table.count; i++) {
-      int node = (int) arena.acquireLong(table.at(i));
-      if (node != 0
-          && Integer.compareUnsigned(node, from) >= 0
-          && Integer.compareUnsigned(node, limit) < 0) {
-        if (n == found.length) {
-          found = Arrays.copyOf(found, n * 2);
-        }
-        found[n++] = node;
-      }
-    }
-    return Arrays.copyOf(found, n);
+  /** All nodes but the first {@code skipped}, in the order they were added: that of addresses. */
+  int[] nodesFrom(int skipped) {
+    int count = nodeCount();
+    return Arrays.copyOfRange(added, skipped, count);
   }
 }

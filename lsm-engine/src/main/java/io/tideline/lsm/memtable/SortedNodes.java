@@ -1,7 +1,6 @@
 package io.tideline.lsm.memtable;
 
 import io.tideline.lsm.memory.SlabArena;
-import java.util.Arrays;
 
 /**
  * The nodes of a memtable in key order, sorted on demand and kept: appends do not pay for it, and a
@@ -17,37 +16,24 @@ final class SortedNodes {
   private final SlabArena arena;
   private final NodeTable nodes;
 
-  /** Guarded by this. Every node below {@link #sortedLimit}, in key order. */
+  /** Guarded by this. The nodes that were added first, in key order. */
   private int[] sorted = new int[0];
-
-  private int sortedLimit;
 
   SortedNodes(SlabArena arena, NodeTable nodes) {
     this.arena = arena;
     this.nodes = nodes;
   }
 
-  /** Nodes in key order: all below {@code limit}, perhaps some above it, which show no element. */
-  synchronized int[] below(int limit) {
-    if (Integer.compareUnsigned(sortedLimit, limit) < 0) {
-      int[] added = nodes.nodesIn(sortedLimit, limit);
-      if (added.length > 0) {
-        sorted = with(added);
-      }
-      sortedLimit = limit;
+  /** Nodes in key order; those that came after a reader's limit show it no element. */
+  synchronized int[] all() {
+    if (nodes.nodeCount() > sorted.length) {
+      // A few new nodes are sorted alone: whoever looks for the cursors of a timeline walks here
+      // too.
+      boolean few = nodes.nodeCount() - sorted.length <= sorted.length / FEW_SHARE;
+      int[] unsorted = nodes.nodesFrom(few ? sorted.length : 0);
+      NodeSort.sort(arena, unsorted);
+      sorted = few ? NodeSort.merge(arena, sorted, unsorted) : unsorted;
     }
     return sorted;
-  }
-
-  /** Sorts a few new nodes alone: whoever looks for the cursors of a timeline walks here too. */
-  private int[] with(int[] added) {
-    if (added.length <= sorted.length / FEW_SHARE) {
-      NodeSort.sort(arena, added);
-      return NodeSort.merge(arena, sorted, added);
-    }
-    int[] all = Arrays.copyOf(sorted, sorted.length + added.length);
-    System.arraycopy(added, 0, all, sorted.length, added.length);
-    NodeSort.sort(arena, all);
-    return all;
   }
 }

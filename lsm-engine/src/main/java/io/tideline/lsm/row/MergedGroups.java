@@ -27,7 +27,10 @@ public final class MergedGroups implements GroupSource {
 
   private final GroupSource[] newestFirst;
 
-  /** Eight bytes of each source's key from {@link #sharedLength} on, as unsigned numbers. */
+  /**
+   * Eight bytes of each source's key from {@link #sharedLength} on, so that the order of signed
+   * numbers is theirs; the largest number for a source at its end.
+   */
   private final long[] words;
 
   /** Layers that stand on the present key, newest first, the first {@link #presentCount}. */
@@ -64,6 +67,8 @@ public final class MergedGroups implements GroupSource {
       int source = present[i];
       if (newestFirst[source].next()) {
         fits &= takeWord(source);
+      } else {
+        words[source] = Long.MAX_VALUE;
       }
     }
     if (!fits || ties > TIES_MAX) {
@@ -79,7 +84,7 @@ public final class MergedGroups implements GroupSource {
     if (length < sharedLength || !Arrays.equals(key, 0, sharedLength, shared, 0, sharedLength)) {
       return false;
     }
-    words[source] = word(key, sharedLength, length);
+    words[source] = word(key, sharedLength, length) ^ Long.MIN_VALUE;
     return true;
   }
 
@@ -97,6 +102,7 @@ public final class MergedGroups implements GroupSource {
 
   /** Finds what all present keys start with. */
   private void findShared() {
+    Arrays.fill(words, Long.MAX_VALUE);
     ties = 0;
     sharedLength = -1;
     for (GroupSource source : newestFirst) {
@@ -119,19 +125,26 @@ public final class MergedGroups implements GroupSource {
   }
 
   private boolean settle() {
+    // Which source is next cannot be foreseen: these two loops do without a branch.
+    long smallest = Long.MAX_VALUE;
+    for (long word : words) {
+      smallest = Math.min(smallest, word);
+    }
+    int candidates = 0;
+    for (int i = 0; i < words.length; i++) {
+      long different = words[i] ^ smallest;
+      present[candidates] = i;
+      candidates += Long.numberOfLeadingZeros(different) / Long.SIZE;
+    }
     presentCount = 0;
-    long smallest = 0;
-    for (int i = 0; i < newestFirst.length; i++) {
+    for (int c = 0; c < candidates; c++) {
+      int i = present[c];
       if (!newestFirst[i].isValid()) {
         continue;
       }
-      int order = presentCount == 0 ? -1 : Long.compareUnsigned(words[i], smallest);
-      if (order == 0) {
-        order = compareWhole(i, present[0]);
-        ties += order == 0 ? 0 : 1;
-      }
+      int order = presentCount == 0 ? 0 : compareWhole(i, present[0]);
+      ties += order == 0 ? 0 : 1;
       if (order < 0) {
-        smallest = words[i];
         presentCount = 0;
       }
       if (order <= 0) {

@@ -18,13 +18,15 @@ final class BlockBuilder {
   private int fragmentCount;
 
   // The open fragment.
-  private byte[] key = new byte[64];
+  private byte[] key = new byte[0];
   private int keyLength;
   private boolean open;
   private boolean first;
   private boolean record;
   private TimelineHead head = io.tideline.lsm.row.Heads.NONE;
   private int rows;
+  private long oldestMillis;
+  private long newestMillis;
   private long[] ids = new long[64];
   private long[] millis = new long[64];
   private byte[] metas = new byte[64];
@@ -43,57 +45,57 @@ final class BlockBuilder {
     maxMillis = Long.MIN_VALUE;
   }
 
-  /** Starts a fragment; {@code first} if it starts its group. */
+  /**
+   * Starts a fragment; {@code first} if it starts its group.
+   *
+   * @param from has the key, unchanged until the next fragment begins or the block is finished
+   */
   void begin(byte[] from, int length, TimelineHead groupHead, boolean isRecord, boolean isFirst) {
-    if (key.length < length) {
-      key = new byte[length * 2];
-    }
-    System.arraycopy(from, 0, key, 0, length);
+    key = from;
     keyLength = length;
     open = true;
     head = groupHead;
     record = isRecord;
     first = isFirst;
     rows = 0;
-    values.clear();
+    oldestMillis = Long.MAX_VALUE;
+    newestMillis = Long.MIN_VALUE;
     lastId = Long.MIN_VALUE;
   }
 
   /** Adds an appended row to the open fragment. */
   void append(long id, long rowMillis, int meta, MemorySegment from, long offset, int length) {
-    if (rows == ids.length) {
-      growColumns();
-    }
     int at = values.grow(length);
     MemorySegment.copy(from, ValueLayout.JAVA_BYTE, offset, values.array(), at, length);
-    ids[rows] = id;
-    millis[rows] = rowMillis;
-    metas[rows] = (byte) meta;
-    ends[rows] = values.size();
-    rows++;
-    lastId = id;
+    addToColumns(id, rowMillis, meta);
     maxMillis = Math.max(maxMillis, rowMillis);
   }
 
   /** Adds a row to the open fragment. */
   void add(long id, long rowMillis, int meta, @Nullable RowSource source) {
+    if (source != null) {
+      int at = values.grow(source.valueSize());
+      source.copyValue(values.array(), at);
+    }
+    addToColumns(id, rowMillis, meta);
+    // A block with a row that is no append must not be skipped by time: see the package
+    // documentation.
+    maxMillis =
+        Math.max(maxMillis, RowType.type(meta) == RowType.APPEND ? rowMillis : Long.MAX_VALUE);
+  }
+
+  private void addToColumns(long id, long rowMillis, int meta) {
     if (rows == ids.length) {
       growColumns();
     }
     ids[rows] = id;
     millis[rows] = rowMillis;
     metas[rows] = (byte) meta;
-    if (source != null) {
-      int at = values.grow(source.valueSize());
-      source.copyValue(values.array(), at);
-    }
     ends[rows] = values.size();
     rows++;
     lastId = id;
-    // A block with a row that is no append must not be skipped by time: see the package
-    // documentation.
-    maxMillis =
-        Math.max(maxMillis, RowType.type(meta) == RowType.APPEND ? rowMillis : Long.MAX_VALUE);
+    oldestMillis = Math.min(oldestMillis, rowMillis);
+    newestMillis = Math.max(newestMillis, rowMillis);
   }
 
   private void growColumns() {
@@ -130,9 +132,8 @@ final class BlockBuilder {
     }
     fragments[fragmentCount++] = payload.size();
     long base = rows == 0 ? 0 : ids[0];
-    long baseMillis = minMillis();
     int idWidth = BlockFormat.width(rows == 0 ? 0 : ids[rows - 1] - base);
-    int millisWidth = BlockFormat.width(maxDelta(baseMillis));
+    int millisWidth = BlockFormat.width(rows == 0 ? 0 : newestMillis - oldestMillis);
     int endWidth = BlockFormat.width(values.size());
     payload.putShort(keyLength);
     payload.putByte(
@@ -146,8 +147,8 @@ final class BlockBuilder {
       putHead();
     }
     if (rows > 0) {
-      payload.putLong(base).putLong(baseMillis);
-      putColumns(base, idWidth, baseMillis, millisWidth, endWidth);
+      payload.putLong(base).putLong(oldestMillis);
+      putColumns(base, idWidth, millisWidth, endWidth);
     }
     payload.putBytes(values.array(), 0, values.size());
     values.clear();
@@ -163,34 +164,17 @@ final class BlockBuilder {
     payload.putLong(head.appendedCount()).putLong(head.epoch()).putLong(head.lastAppendMillis());
   }
 
-  private void putColumns(long base, int idWidth, long baseMillis, int millisWidth, int endWidth) {
+  private void putColumns(long base, int idWidth, int millisWidth, int endWidth) {
     for (int i = 0; i < rows; i++) {
       payload.putWidth(ids[i] - base, idWidth);
     }
     for (int i = 0; i < rows; i++) {
-      payload.putWidth(millis[i] - baseMillis, millisWidth);
+      payload.putWidth(millis[i] - oldestMillis, millisWidth);
     }
     payload.putBytes(metas, 0, rows);
     for (int i = 0; i < rows; i++) {
       payload.putWidth(ends[i], endWidth);
     }
-  }
-
-  private long minMillis() {
-    long min = rows == 0 ? 0 : millis[0];
-    for (int i = 1; i < rows; i++) {
-      min = Math.min(min, millis[i]);
-    }
-    return min;
-  }
-
-  private long maxDelta(long base) {
-    long max = 0;
-    for (int i = 0; i < rows; i++) {
-      long delta = millis[i] - base;
-      max = Long.compareUnsigned(delta, max) > 0 ? delta : max;
-    }
-    return max;
   }
 
   /** Completes the payload; no fragment may be open. */

@@ -41,7 +41,10 @@ final class BlockCheck {
   }
 
   private void run() throws CorruptionException {
-    int count = Fragment.count(block, path, offset);
+    int count = block.byteSize() < Integer.BYTES ? -1 : Fragment.count(block);
+    if (count < 1 || (count + 1L) * Integer.BYTES > block.byteSize()) {
+      throw corrupt("a block of fragments", "fragment count " + count);
+    }
     long directory = block.byteSize() - (count + 1L) * Integer.BYTES;
     long start = block.get(Fragment.INT, directory);
     if (start != 0) {

@@ -22,6 +22,9 @@ final class BlockFormat {
 
   static final int HEAD_BYTES = 40;
 
+  /** By the bytes that a value needs. */
+  private static final byte[] WIDTHS = {0, 1, 2, 4, 4, 8, 8, 8, 8};
+
   private BlockFormat() {}
 
   /**
@@ -34,11 +37,7 @@ final class BlockFormat {
 
   /** Bytes (0, 1, 2, 4 or 8) that hold an unsigned value. */
   static int width(long unsigned) {
-    if (unsigned == 0) {
-      return 0;
-    }
-    int bits = 64 - Long.numberOfLeadingZeros(unsigned);
-    return bits <= 8 ? 1 : bits <= 16 ? 2 : bits <= 32 ? 4 : 8;
+    return WIDTHS[(Long.SIZE + 7 - Long.numberOfLeadingZeros(unsigned)) / Byte.SIZE];
   }
 
   /** Codes 0..4 of three widths in one byte, as the digits of a number to base 5. */
@@ -47,11 +46,11 @@ final class BlockFormat {
   }
 
   private static int code(int width) {
-    return width == 0 ? 0 : 1 + Integer.numberOfTrailingZeros(width);
+    return Integer.SIZE - Integer.numberOfLeadingZeros(width);
   }
 
   /** The width of code {@code digit}. */
   static int widthOf(int digit) {
-    return digit == 0 ? 0 : 1 << (digit - 1);
+    return (1 << digit) >> 1;
   }
 }

@@ -1,6 +1,5 @@
 package io.tideline.lsm.table;
 
-import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.row.Heads;
 import io.tideline.lsm.row.RowSink;
@@ -9,11 +8,10 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
-import java.nio.file.Path;
 
 /**
  * A window on one fragment of a decoded block. Reused: {@link #load} moves it. Valid while the
- * block is pinned.
+ * block is pinned. Checks nothing: {@link BlockCheck} has, when the block was decoded.
  */
 final class Fragment {
 
@@ -41,35 +39,18 @@ final class Fragment {
   private long values;
 
   /** Fragments in a block. */
-  static int count(MemorySegment block, Path path, long offset) throws CorruptionException {
-    long size = block.byteSize();
-    int count = size < Integer.BYTES ? -1 : block.get(INT, size - Integer.BYTES);
-    if (count < 1 || (count + 1L) * Integer.BYTES > size) {
-      throw new CorruptionException(
-          path, offset, "a block of fragments", "fragment count " + count);
-    }
-    return count;
+  static int count(MemorySegment block) {
+    return block.get(INT, block.byteSize() - Integer.BYTES);
+  }
+
+  private static long startOf(MemorySegment block, int index, int count) {
+    return block.get(INT, block.byteSize() - (count + 1L - index) * Integer.BYTES);
   }
 
   /** Moves to fragment {@code index} of {@code count} in a block. */
-  void load(MemorySegment in, int index, int count, Path path, long offset)
-      throws CorruptionException {
+  void load(MemorySegment in, int index, int count) {
     block = in;
-    long directory = in.byteSize() - (count + 1L) * Integer.BYTES;
-    start = in.get(INT, directory + (long) index * Integer.BYTES);
-    long end =
-        index + 1 < count ? in.get(INT, directory + (index + 1L) * Integer.BYTES) : directory;
-    if (start < 0 || end > directory || end - start < BlockFormat.FRAGMENT_PREFIX) {
-      throw new CorruptionException(path, offset, "fragment bounds", start + ".." + end);
-    }
-    readPrefix();
-    if (rows < 0 || values > end || (rows > 0 && values + valueEnd(rows - 1) != end)) {
-      throw new CorruptionException(
-          path, offset, "a fragment ending at " + end, "rows=" + rows + " values at " + values);
-    }
-  }
-
-  private void readPrefix() {
+    start = startOf(in, index, count);
     keyLength = block.get(SHORT, start) & 0xFFFF;
     flags = block.get(ValueLayout.JAVA_BYTE, start + 2);
     int widths = block.get(ValueLayout.JAVA_BYTE, start + 3) & 0xFF;
@@ -79,7 +60,7 @@ final class Fragment {
     rows = block.get(INT, start + 4);
     long at =
         start + BlockFormat.FRAGMENT_PREFIX + keyLength + (hasHead() ? BlockFormat.HEAD_BYTES : 0);
-    if (rows > 0 && at + 16 <= block.byteSize()) {
+    if (rows > 0) {
       base = block.get(LONG, at);
       baseMillis = block.get(LONG, at + 8);
       at += 16;
@@ -123,8 +104,7 @@ final class Fragment {
    * @param fragment its number of {@code count} in the block
    */
   static int compareKey(MemorySegment block, int fragment, int count, byte[] other) {
-    long directory = block.byteSize() - (count + 1L) * Integer.BYTES;
-    long start = block.get(INT, directory + (long) fragment * Integer.BYTES);
+    long start = startOf(block, fragment, count);
     int length = block.get(SHORT, start) & 0xFFFF;
     return Keys.compare(block, start + BlockFormat.FRAGMENT_PREFIX, length, other, other.length);
   }
@@ -228,15 +208,13 @@ final class Fragment {
     return column(block, at, width, row);
   }
 
-  /** Value {@code row} of a column of numbers of {@code width} bytes that starts at {@code at}. */
+  /**
+   * Value {@code row} of a column of numbers of {@code width} bytes that starts at {@code at}.
+   * Reads eight bytes whatever the width: so many follow the last fragment.
+   */
   static long column(MemorySegment block, long at, int width, int row) {
-    return switch (width) {
-      case 0 -> 0;
-      case 1 -> block.get(ValueLayout.JAVA_BYTE, at + row) & 0xFF;
-      case 2 -> block.get(SHORT, at + row * 2L) & 0xFFFF;
-      case 4 -> block.get(INT, at + row * 4L) & 0xFFFF_FFFFL;
-      default -> block.get(LONG, at + row * 8L);
-    };
+    int halfBits = width * Byte.SIZE / 2; // A shift by all 64 bits would be none.
+    return block.get(LONG, at + (long) row * width) & ~(-1L << halfBits << halfBits);
   }
 
   /** Index of the first row with an id at or above {@code sequenceId}; {@link #rows} if none. */

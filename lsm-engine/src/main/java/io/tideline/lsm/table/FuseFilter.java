@@ -32,6 +32,9 @@ final class FuseFilter {
   /** One try in ten fails for small sets; a hundred in a row mean equal hashes. */
   private static final int TRIES_MAX = 100;
 
+  /** Equal hashes fail each try. They hardly ever occur, and finding them costs as much as one. */
+  private static final int TRIES_WITH_EQUAL_MAX = 2;
+
   private static final long SEED_STEP = 0x9E3779B97F4A7C15L;
 
   private final MemorySegment data;
@@ -97,9 +100,12 @@ final class FuseFilter {
 
   /** Builds the section, without checksum. */
   static byte[] build(long[] hashes, int count) {
-    long[] keys = distinct(hashes, count);
-    Shape shape = Shape.of(keys.length);
+    long[] keys = Arrays.copyOf(hashes, count);
     for (int attempt = 1; attempt <= TRIES_MAX; attempt++) {
+      if (attempt == TRIES_WITH_EQUAL_MAX + 1) {
+        keys = distinct(keys);
+      }
+      Shape shape = Shape.of(keys.length);
       byte[] section = new byte[PREFIX_BYTES + shape.cells()];
       long seed = attempt * SEED_STEP;
       if (new Builder(shape, seed, keys.length).build(keys, section)) {
@@ -112,11 +118,11 @@ final class FuseFilter {
     throw new AssertionError("no fuse filter of " + keys.length + " distinct hashes");
   }
 
-  private static long[] distinct(long[] hashes, int count) {
-    long[] sorted = Arrays.copyOf(hashes, count);
+  private static long[] distinct(long[] hashes) {
+    long[] sorted = hashes.clone();
     Arrays.sort(sorted);
     int kept = 0;
-    for (int i = 0; i < count; i++) {
+    for (int i = 0; i < sorted.length; i++) {
       if (i == 0 || sorted[i] != sorted[i - 1]) {
         sorted[kept++] = sorted[i];
       }

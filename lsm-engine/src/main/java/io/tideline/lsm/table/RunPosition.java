@@ -24,10 +24,6 @@ final class RunPosition implements AutoCloseable {
   private final Fragment fragment = new Fragment();
   private int table;
   private int block;
-
-  /** Where the block is in its file, for messages. */
-  private long offset;
-
   private @Nullable PinnedBlock held;
   private int fragments;
   private int index;
@@ -58,7 +54,8 @@ final class RunPosition implements AutoCloseable {
   }
 
   /** What to throw if the table is not what its index or the block before makes it. */
-  CorruptionException corrupt(String expected) {
+  CorruptionException corrupt(String expected) throws IOException {
+    long offset = reader().blockOffset(block);
     return new CorruptionException(reader().path(), offset, expected, "another order");
   }
 
@@ -161,8 +158,7 @@ final class RunPosition implements AutoCloseable {
     }
     table = t;
     block = b;
-    offset = reader.blockOffset(b);
-    fragments = Fragment.count(loaded.data(), reader.path(), offset);
+    fragments = Fragment.count(loaded.data());
   }
 
   private PinnedBlock read(TableReader reader, int b) throws IOException {
@@ -184,21 +180,21 @@ final class RunPosition implements AutoCloseable {
   }
 
   /** Moves to a fragment of the present block. */
-  boolean selectFragment(int number) throws IOException {
+  boolean selectFragment(int number) {
     PinnedBlock now = held;
     if (now == null || number < 0 || number >= fragments) {
       return false;
     }
     index = number;
-    fragment.load(now.data(), number, fragments, reader().path(), offset);
+    fragment.load(now.data(), number, fragments);
     return true;
   }
 
-  boolean nextFragment() throws IOException {
+  boolean nextFragment() {
     return selectFragment(index + 1);
   }
 
-  boolean lastFragment() throws IOException {
+  boolean lastFragment() {
     return selectFragment(fragments - 1);
   }
 
@@ -206,7 +202,7 @@ final class RunPosition implements AutoCloseable {
    * Moves to the fragment of a key in the present block; false if it is not there, or does not
    * count in this table.
    */
-  boolean find(byte[] key) throws IOException {
+  boolean find(byte[] key) {
     return counts(key) && seekFragment(key) && fragment.compareKey(key) == 0;
   }
 
@@ -221,31 +217,26 @@ final class RunPosition implements AutoCloseable {
   }
 
   /** Moves to the first fragment of the present block at or after a key. */
-  boolean seekFragment(byte[] key) throws IOException {
+  boolean seekFragment(byte[] key) {
     PinnedBlock now = held;
     if (now == null) {
       return false;
     }
     int low = 0;
     int high = fragments;
-    try {
-      while (low < high) {
-        int middle = (low + high) >>> 1;
-        if (Fragment.compareKey(now.data(), middle, fragments, key) < 0) {
-          low = middle + 1;
-        } else {
-          high = middle;
-        }
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (Fragment.compareKey(now.data(), middle, fragments, key) < 0) {
+        low = middle + 1;
+      } else {
+        high = middle;
       }
-    } catch (IndexOutOfBoundsException e) {
-      throw new CorruptionException(
-          reader().path(), offset, "a directory of fragments", e.toString());
     }
     return selectFragment(low);
   }
 
   /** Copies another position of the same run; both hold the block then. */
-  void copyFrom(RunPosition other) throws IOException {
+  void copyFrom(RunPosition other) {
     release();
     PinnedBlock theirs = other.held;
     if (theirs != null && !theirs.tryRetain()) {
@@ -254,7 +245,6 @@ final class RunPosition implements AutoCloseable {
     held = theirs;
     table = other.table;
     block = other.block;
-    offset = other.offset;
     fragments = other.fragments;
     selectFragment(other.index);
   }

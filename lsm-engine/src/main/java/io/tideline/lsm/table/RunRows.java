@@ -51,6 +51,9 @@ final class RunRows implements RowSource {
     if (onKey && row > 0) {
       return RowType.type(at.fragment().meta(row - 1)) == RowType.APPEND;
     }
+    if (onKey && at.fragment().isFirst()) {
+      return false;
+    }
     return RowSource.super.followsAppend(sequenceId);
   }
 

@@ -3,6 +3,7 @@ package io.tideline.lsm.table;
 import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.cache.BlockCache;
 import io.tideline.lsm.cache.PinnedBlock;
+import io.tideline.lsm.cache.Shelf;
 import io.tideline.lsm.file.FileFrame;
 import io.tideline.lsm.fs.StorageFile;
 import java.io.IOException;
@@ -29,7 +30,7 @@ final class SectionParts implements AutoCloseable {
 
   private final int[] checksums;
   private final BlockCache cache;
-  private final long cacheNumber;
+  private final Shelf shelf;
 
   /**
    * @param offset of the section in the file
@@ -52,7 +53,7 @@ final class SectionParts implements AutoCloseable {
     for (int i = 0; i < checksums.length; i++) {
       checksums[i] = checksum(section.asSlice(starts[i], length(i)));
     }
-    cacheNumber = cache.newTableNumber();
+    shelf = new Shelf(checksums.length, false);
   }
 
   private static int checksum(MemorySegment part) {
@@ -67,8 +68,8 @@ final class SectionParts implements AutoCloseable {
 
   /** A part, held for the caller. */
   PinnedBlock hold(int part) throws IOException {
-    PinnedBlock cached = cache.getIfPresent(cacheNumber, part);
-    return cached != null ? cached : cache.put(cacheNumber, part, load(part));
+    PinnedBlock cached = cache.getIfPresent(shelf, part);
+    return cached != null ? cached : cache.put(shelf, part, load(part));
   }
 
   private PinnedBlock load(int part) throws IOException {
@@ -98,6 +99,6 @@ final class SectionParts implements AutoCloseable {
 
   @Override
   public void close() {
-    cache.invalidate(cacheNumber, checksums.length);
+    cache.invalidate(shelf);
   }
 }

@@ -4,6 +4,7 @@ import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.UnsupportedFormatException;
 import io.tideline.lsm.cache.BlockCache;
 import io.tideline.lsm.cache.PinnedBlock;
+import io.tideline.lsm.cache.Shelf;
 import io.tideline.lsm.file.FileFrame;
 import io.tideline.lsm.fs.StorageFile;
 import io.tideline.lsm.memory.NativeMemory;
@@ -41,7 +42,7 @@ public final class TableReader implements AutoCloseable {
   private final boolean own;
 
   private final BlockCache cache;
-  private final long cacheNumber;
+  private final Shelf shelf;
 
   private TableReader(
       StorageFile file,
@@ -62,8 +63,8 @@ public final class TableReader implements AutoCloseable {
     this.hashSeed = hashSeed;
     this.own = own;
     this.cache = cache;
-    cacheNumber = cache.newTableNumber();
-    cache.addTableBytes(sections.bytes());
+    shelf = new Shelf(sections.blockCount(), sections.parts().isEmpty());
+    cache.addTableBytes(sections.bytes() + shelf.bytes());
   }
 
   /**
@@ -186,18 +187,18 @@ public final class TableReader implements AutoCloseable {
 
   /** A decoded block, held for the caller, from the cache. */
   PinnedBlock block(int number) throws IOException {
-    PinnedBlock cached = cache.getIfPresent(cacheNumber, number);
-    return cached != null ? cached : cache.put(cacheNumber, number, load(number));
+    PinnedBlock cached = cache.getIfPresent(shelf, number);
+    return cached != null ? cached : cache.put(shelf, number, load(number));
   }
 
   /** A decoded block, held for the caller, if the cache has it. */
   @Nullable PinnedBlock cachedBlock(int number) {
-    return cache.getIfPresent(cacheNumber, number);
+    return cache.getIfPresent(shelf, number);
   }
 
   /** Adds a decoded block to the cache; the caller keeps its hold. */
   PinnedBlock addToCache(int number, PinnedBlock block) {
-    return cache.put(cacheNumber, number, block);
+    return cache.put(shelf, number, block);
   }
 
   /** Reads a block from the file and checks it, past the cache. */
@@ -298,8 +299,8 @@ public final class TableReader implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    cache.invalidate(cacheNumber, blockCount());
-    cache.addTableBytes(-sections.bytes());
+    cache.invalidate(shelf);
+    cache.addTableBytes(-sections.bytes() - shelf.bytes());
     sections.close();
     file.close();
   }

@@ -94,11 +94,11 @@ public final class TableWalk implements AutoCloseable {
     PinnedBlock block = reader.load(number);
     try {
       long offset = reader.blockOffset(number);
-      int count = Fragment.count(block.data(), path, offset);
+      int count = Fragment.count(block.data());
       List<FragmentInfo> fragments = new ArrayList<>(count);
       Fragment fragment = new Fragment();
       for (int i = 0; i < count; i++) {
-        fragment.load(block.data(), i, count, path, offset);
+        fragment.load(block.data(), i, count);
         fragments.add(info(fragment));
       }
       BlockIndex index = reader.index();

@@ -57,6 +57,11 @@ public final class Version {
     return (immutables.isEmpty() ? active : immutables.getLast()).generation() - 1;
   }
 
+  /** The largest generation that is no longer written to. */
+  public long frozenGeneration() {
+    return active.generation() - 1;
+  }
+
   /**
    * Up to this generation content may lie in older runs, moved there by compaction: nothing can be
    * said of a part of these runs. Content after it is in runs of its own generation or newer ones.

@@ -105,28 +105,53 @@ public final class EngineView implements ReadView {
    */
   public TimelineHead fullHead(byte[] timeline) throws IOException {
     long hash = HeadCache.hash(timeline, shared.hashSeed);
-    TimelineHead head;
+    Memtable active = version.active();
+    TimelineHead whole = active.wholeHead(hash, timeline, limit);
+    if (whole != null) {
+      return whole;
+    }
+    TimelineHead older = frozen(timeline, hash).head;
+    active.noteOlder(hash, timeline, older);
+    return Heads.merge(active.head(hash, timeline, limit), older);
+  }
+
+  private HeadCache.Entry frozen(byte[] timeline, long hash) throws IOException {
     try {
-      head = shared.heads.flushedHead(shared.engineNumber, version, timeline, hash);
+      return shared.heads.frozen(shared.engineNumber, version, timeline, hash);
     } catch (CorruptionException e) {
       throw shared.met(e);
     }
-    List<Memtable> immutables = version.immutables();
-    for (int i = immutables.size() - 1; i >= 0; i--) {
-      head = Heads.merge(immutables.get(i).head(hash, timeline, NO_LIMIT), head);
-    }
-    return Heads.merge(version.active().head(hash, timeline, limit), head);
   }
 
   @Override
   public Optional<Long> firstRetainedSequenceId(byte[] timeline) throws IOException {
     checkOpen();
-    TimelineHead head = fullHead(timeline);
+    long hash = HeadCache.hash(timeline, shared.hashSeed);
+    HeadCache.Entry frozen = frozen(timeline, hash);
+    TimelineHead head = Heads.merge(version.active().head(hash, timeline, limit), frozen.head);
     if (!Heads.hasRows(head)) {
       return Optional.empty();
     }
+    if (version.active().hasEdits(hash, timeline)) {
+      return Optional.of(firstRow(timeline, head).sequenceId());
+    }
+    FirstRow first = frozen.first;
+    if (first == null || !first.holdsFor(head, state.expireBeforeMillis())) {
+      first = firstRow(timeline, head);
+      shared.heads.remember(frozen, first);
+    }
+    return Optional.of(first.sequenceId());
+  }
+
+  private FirstRow firstRow(byte[] timeline, TimelineHead head) throws IOException {
     try (RowCursor rows = scan(timeline, Long.MIN_VALUE, Long.MAX_VALUE, Direction.FORWARD)) {
-      return Optional.of(rows.next() ? rows.sequenceId() : head.lastSequenceId() + 1);
+      boolean exists = rows.next();
+      return new FirstRow(
+          exists ? rows.sequenceId() : head.lastSequenceId() + 1,
+          exists,
+          exists ? rows.timestampMillis() : 0,
+          head.trimmedThrough(),
+          state.expireBeforeMillis());
     }
   }
 

@@ -23,8 +23,11 @@ final class ForwardRows extends LayerRows {
   /** Positions in {@link #open} of runs that were not looked into yet. */
   private final BitSet waiting = new BitSet();
 
-  /** Only {@link #current} can still give rows. */
-  private boolean alone;
+  /**
+   * Below this id, {@link #high} at most, only {@link #current} has rows; {@code Long.MIN_VALUE} if
+   * another source stands on its id too, or has not been looked into.
+   */
+  private long aloneBelow;
 
   ForwardRows(Version version, Layers layers, long low, long high, long expireBeforeMillis) {
     super(version, layers, low, high, expireBeforeMillis);
@@ -37,11 +40,10 @@ final class ForwardRows extends LayerRows {
       started = true;
       openLayers();
     } else if (source != null) {
-      if (alone && source.next() && source.sequenceId() < high && isVisible(source)) {
-        return true;
-      }
-      if (!alone) {
+      if (aloneBelow == Long.MIN_VALUE) {
         step(source.sequenceId());
+      } else if (source.next() && source.sequenceId() < aloneBelow && isVisible(source)) {
+        return true;
       }
     }
     return settle();
@@ -112,22 +114,26 @@ final class ForwardRows extends LayerRows {
   /** The source with the smallest id, of several the newest. */
   private @Nullable RowSource smallest() throws IOException {
     RowSource first = null;
-    int valid = 0;
+    long firstId = Long.MAX_VALUE;
+    long secondId = Long.MAX_VALUE;
     for (int i = open.size() - 1; i >= 0; i--) {
       RowSource source = open.get(i);
-      if (waiting.get(i) && first == null) {
+      if (first == null && waiting.get(i)) {
         waiting.clear(i);
         source.seekGE(low);
         source.skipOlder(expireBeforeMillis);
       }
       if (source.isValid()) {
-        valid++;
-        if (first == null || source.sequenceId() <= first.sequenceId()) {
+        long id = source.sequenceId();
+        secondId = Math.min(secondId, Math.max(id, firstId));
+        if (id <= firstId) {
           first = source;
+          firstId = id;
         }
       }
     }
-    alone = valid == 1 && waiting.isEmpty();
+    boolean alone = firstId < secondId && waiting.isEmpty();
+    aloneBelow = alone ? Math.min(secondId, high) : Long.MIN_VALUE;
     return first;
   }
 }

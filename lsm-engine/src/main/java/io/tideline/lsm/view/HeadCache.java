@@ -1,6 +1,7 @@
 package io.tideline.lsm.view;
 
 import io.tideline.lsm.TimelineHead;
+import io.tideline.lsm.memtable.Memtable;
 import io.tideline.lsm.row.Heads;
 import io.tideline.lsm.row.InternalKey;
 import io.tideline.lsm.row.KeyHash;
@@ -9,7 +10,6 @@ import io.tideline.lsm.version.Run;
 import io.tideline.lsm.version.Version;
 import java.io.IOException;
 import java.util.Arrays;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -17,10 +17,11 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The flushed part of heads, remembered. An entry is the sum of all runs up to a generation. It
- * never becomes wrong: what those runs say of a timeline does not change, not even by compaction. A
- * newer version adds the runs after that generation; only a compaction that moved content across it
- * makes the entry useless.
+ * The frozen part of heads, remembered. An entry is the sum of all layers up to a generation. It
+ * never becomes wrong: what those layers say of a timeline does not change, not by a flush and not
+ * by compaction. A newer version adds the layers after that generation; only a compaction that
+ * moved content across it makes the entry useless. A memtable is added before it is flushed ({@link
+ * #advance}), so the head of a timeline that is in use is never read back from a table.
  *
  * <p>A hash of small sets: a timeline's entry is in one of the {@link #WAYS} slots of its set, and
  * the one not asked for since the last replacement there gives way to a new one.
@@ -36,6 +37,8 @@ public final class HeadCache {
   /** An entry, its head and its key's array header. */
   private static final int ENTRY_BYTES = 120;
 
+  private static final int FIRST_ROW_BYTES = 48;
+
   /** Bytes of an ordinary entry: decides the number of slots. */
   private static final int USUAL_BYTES = ENTRY_BYTES + 24;
 
@@ -45,22 +48,33 @@ public final class HeadCache {
   /** The slots are one array. */
   private static final int SETS_MAX = Integer.MAX_VALUE / WAYS;
 
-  private static final class Entry {
+  /** What is remembered of a timeline. */
+  static final class Entry {
     final long engine;
     final long hash;
     final byte[] timeline;
     final TimelineHead head;
     final long generation;
 
+    /** Not to be used where the memtable after {@link #generation} has edits of the timeline. */
+    final @Nullable FirstRow first;
+
     /** A hint for replacement: races only make it a little wrong. */
     boolean asked = true;
 
-    Entry(long engine, long hash, byte[] timeline, TimelineHead head, long generation) {
+    Entry(
+        long engine,
+        long hash,
+        byte[] timeline,
+        TimelineHead head,
+        long generation,
+        @Nullable FirstRow first) {
       this.engine = engine;
       this.hash = hash;
       this.timeline = timeline;
       this.head = head;
       this.generation = generation;
+      this.first = first;
     }
 
     boolean isOf(long otherEngine, long otherHash, byte[] otherTimeline) {
@@ -68,16 +82,20 @@ public final class HeadCache {
     }
 
     boolean fits(Version version) {
-      return generation >= version.mixedGeneration() && generation <= version.flushedGeneration();
+      return generation >= version.mixedGeneration() && generation <= version.frozenGeneration();
     }
 
     long bytes() {
-      return (long) ENTRY_BYTES + timeline.length;
+      return (long) ENTRY_BYTES + timeline.length + (first == null ? 0 : FIRST_ROW_BYTES);
     }
   }
 
   private final long bytesMax;
   private final AtomicReferenceArray<@Nullable Entry> slots;
+
+  /** Parallel to {@link #slots}: bits of each entry's hash, to pass over others without a look. */
+  private final short[] tags;
+
   private final int sets;
   private final AtomicLong bytes = new AtomicLong();
 
@@ -102,6 +120,7 @@ public final class HeadCache {
     this.bytesMax = bytesMax;
     sets = (int) Math.min(SETS_MAX, bytesMax / USUAL_BYTES / WAYS);
     slots = new AtomicReferenceArray<>(sets * WAYS);
+    tags = new short[sets * WAYS];
   }
 
   /** A number for an engine, unique in this process: names its timelines here. */
@@ -124,23 +143,48 @@ public final class HeadCache {
     return misses.sum();
   }
 
-  /** The head of a timeline in the runs of a version, {@link Heads#NONE} if they have none. */
-  TimelineHead flushedHead(long engine, Version version, byte[] timeline, long hash)
-      throws IOException {
-    List<Run> runs = version.runs();
-    if (runs.isEmpty()) {
-      return Heads.NONE;
-    }
+  /** The sum of all layers of a version but its active memtable. */
+  Entry frozen(long engine, Version version, byte[] timeline, long hash) throws IOException {
     Entry known = find(engine, version, timeline, hash);
-    long covered = known == null ? 0 : known.generation;
-    if (known != null && covered == version.flushedGeneration()) {
+    if (known != null && known.generation == version.frozenGeneration()) {
       hits.increment();
-      return known.head;
+      return known;
     }
     misses.increment();
-    TimelineHead head = sum(runs, covered, known, timeline, hash);
-    put(new Entry(engine, hash, timeline.clone(), head, version.flushedGeneration()));
-    return head;
+    Entry sum = sum(engine, version, known, timeline, hash);
+    put(sum);
+    return sum;
+  }
+
+  /**
+   * Remembers the first row that a view found whose active memtable has no edit of the timeline.
+   */
+  void remember(Entry of, FirstRow first) {
+    put(new Entry(of.engine, of.hash, of.timeline, of.head, of.generation, first));
+  }
+
+  /** Adds a frozen memtable to the entries of its timelines that end right before it. */
+  public void advance(long engine, Memtable frozen) {
+    if (bytes.get() > 0) {
+      frozen.forEachHash(hash -> advance(engine, frozen, hash));
+    }
+  }
+
+  private void advance(long engine, Memtable frozen, long hash) {
+    int from = set(engine, hash) * WAYS;
+    for (int i = from; i < from + WAYS; i++) {
+      Entry old = tags[i] == tag(hash) ? slots.getAcquire(i) : null;
+      if (old != null && old.engine == engine && old.generation == frozen.generation() - 1) {
+        TimelineHead share = frozen.head(old.hash, old.timeline, EngineView.NO_LIMIT);
+        TimelineHead head = Heads.merge(share, old.head);
+        FirstRow first = frozen.hasEdits(old.hash, old.timeline) ? null : old.first;
+        Entry next = new Entry(engine, old.hash, old.timeline, head, frozen.generation(), first);
+        next.asked = old.asked;
+        if (slots.compareAndSet(i, old, next)) {
+          bytes.addAndGet(next.bytes() - old.bytes());
+        }
+      }
+    }
   }
 
   /**
@@ -160,10 +204,14 @@ public final class HeadCache {
     return (int) Math.unsignedMultiplyHigh(hash + engine * 0x9E3779B97F4A7C15L, sets);
   }
 
+  private static short tag(long hash) {
+    return (short) hash;
+  }
+
   private @Nullable Entry find(long engine, Version version, byte[] timeline, long hash) {
     int from = set(engine, hash) * WAYS;
     for (int i = from; i < from + WAYS; i++) {
-      Entry entry = slots.getAcquire(i);
+      Entry entry = tags[i] == tag(hash) ? slots.getAcquire(i) : null;
       if (entry != null && entry.isOf(engine, hash, timeline)) {
         if (!entry.asked) {
           entry.asked = true;
@@ -181,7 +229,8 @@ public final class HeadCache {
     boolean found = false;
     for (int i = from; i < from + WAYS && !found; i++) {
       Entry other = slots.getAcquire(i);
-      if (other == null || other.isOf(entry.engine, entry.hash, entry.timeline)) {
+      if (other == null
+          || (tags[i] == tag(entry.hash) && other.isOf(entry.engine, entry.hash, entry.timeline))) {
         victim = i;
         found = true;
       }
@@ -201,6 +250,7 @@ public final class HeadCache {
       bytes.addAndGet(-entry.bytes());
       return;
     }
+    tags[victim] = tag(entry.hash);
     Entry raced = slots.getAndSet(victim, entry);
     bytes.addAndGet(raced == null ? 0 : -raced.bytes());
   }
@@ -217,21 +267,30 @@ public final class HeadCache {
     bytes.addAndGet(removed == null ? 0 : -removed.bytes());
   }
 
-  private static TimelineHead sum(
-      List<Run> runs, long covered, @Nullable Entry known, byte[] timeline, long hash)
+  private static Entry sum(
+      long engine, Version version, @Nullable Entry known, byte[] timeline, long hash)
       throws IOException {
     byte[] internalKey = InternalKey.of(InternalKey.TIMELINES, timeline);
+    long covered = known == null ? 0 : known.generation;
     TimelineHead head = known == null ? Heads.NONE : known.head;
-    for (int i = runs.size() - 1; i >= 0; i--) {
-      Run run = runs.get(i);
+    FirstRow first = known == null ? null : known.first;
+    for (Run run : version.runs().reversed()) {
       if (run.generation() > covered && run.rows().mayContain(internalKey, hash)) {
         head = Heads.merge(run.rows().head(internalKey), head);
+        first = null; // A row that was deleted in the memtable that had it leaves no trace here.
       }
     }
-    return head;
+    for (Memtable immutable : version.immutables().reversed()) {
+      if (immutable.generation() > covered) {
+        head = Heads.merge(immutable.head(hash, timeline, EngineView.NO_LIMIT), head);
+        first = immutable.hasEdits(hash, timeline) ? null : first;
+      }
+    }
+    byte[] key = known == null ? timeline.clone() : known.timeline;
+    return new Entry(engine, hash, key, head, version.frozenGeneration(), first);
   }
 
-  /** Hash of a timeline as {@link #flushedHead} wants it. */
+  /** Hash of a timeline as {@link #frozen} wants it. */
   static long hash(byte[] timeline, long seed) {
     return KeyHash.of(InternalKey.TIMELINES, timeline, seed);
   }

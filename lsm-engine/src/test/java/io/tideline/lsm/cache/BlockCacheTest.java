@@ -1,0 +1,36 @@
+package io.tideline.lsm.cache;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+class BlockCacheTest {
+
+  private static final int BLOCKS = 4_000;
+  private static final int BLOCK_BYTES = 1 << 10;
+
+  /** Caffeine is told of only some uses of blocks that have a place on their shelf. */
+  @Test
+  void placesOnAShelfCostHardlyAnyHits() {
+    assertThat(hits(true)).isGreaterThan(hits(false) * 95 / 100);
+  }
+
+  /** Of a cache for a tenth of the blocks; those that are hot change now and then. */
+  private static long hits(boolean withPlaces) {
+    SplittableRandom random = new SplittableRandom(1);
+    try (BlockCache cache = new BlockCache(BLOCKS / 10 * BLOCK_BYTES)) {
+      Shelf shelf = new Shelf(BLOCKS, withPlaces);
+      for (int use = 0; use < 60_000; use++) {
+        int rank = (int) Math.pow(BLOCKS, random.nextDouble());
+        int number = (rank + use / 20_000 * 1_000) % BLOCKS;
+        PinnedBlock block = cache.getIfPresent(shelf, number);
+        if (block == null) {
+          block = cache.put(shelf, number, new PinnedBlock(cache.memory(), BLOCK_BYTES));
+        }
+        block.release();
+      }
+      return cache.hits();
+    }
+  }
+}

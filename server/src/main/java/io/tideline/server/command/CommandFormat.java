@@ -461,7 +461,7 @@ public final class CommandFormat {
 
   /** Exact for appends, so that a batch of them need not be copied to be cut to size. */
   private static int estimate(CommandBatch batch) {
-    long bytes = 1 + Long.BYTES + BinaryWriter.lengthSize(batch.commands().size()) + CRC_BYTES;
+    long bytes = 1L + Long.BYTES + BinaryWriter.lengthSize(batch.commands().size()) + CRC_BYTES;
     bytes += batch.lagMillis() == 0 ? 0 : Long.BYTES;
     for (Command command : batch.commands()) {
       bytes += command instanceof Command.Append append ? size(append) : encodedBound(command);

@@ -53,12 +53,14 @@ final class Report {
         (system, tally) -> {
           ObjectNode row =
               results.addObject().put("workload", workload.toString()).put("system", system);
-          if (!system.equals(Servers.TIDELINE)) {
+          row.setAll(tally.json());
+          if (system.equals(Servers.TIDELINE)) {
+            row.set("thread_cpu_us", tally.threadsJson());
+          } else {
             double ratio = rounded(ours / tally.perSecond());
             row.put("ratio", ratio);
             json.put(ratio(workload, system), ratio);
           }
-          row.setAll(tally.json());
         });
   }
 

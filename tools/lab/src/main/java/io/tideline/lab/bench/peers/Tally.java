@@ -60,9 +60,14 @@ final class Tally {
             .put("client_cpu_us", microsEach(clientCpuNanos / 1e6));
     ArrayNode turns = json.putArray("turns_per_second");
     ratesOfTurns.forEach(turns::add);
-    ObjectNode threads = json.putObject("thread_cpu_us");
-    threadCpuMillis.forEach((thread, millis) -> threads.put(thread, microsEach(millis)));
     return json;
+  }
+
+  /** Microseconds for an operation by name. Wrong if threads change names, as Cassandra's do. */
+  ObjectNode threadsJson() {
+    ObjectNode threads = Json.object();
+    threadCpuMillis.forEach((thread, millis) -> threads.put(thread, microsEach(millis)));
+    return threads;
   }
 
   private long compilingMillis() {

@@ -93,7 +93,6 @@ public final class TableWalk implements AutoCloseable {
   public BlockInfo block(int number) throws IOException {
     PinnedBlock block = reader.load(number);
     try {
-      long offset = reader.blockOffset(number);
       int count = Fragment.count(block.data());
       List<FragmentInfo> fragments = new ArrayList<>(count);
       Fragment fragment = new Fragment();

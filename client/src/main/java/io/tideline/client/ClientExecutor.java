@@ -92,8 +92,11 @@ final class ClientExecutor implements Executor, AutoCloseable {
       pool.execute(this::work);
     } catch (OutOfMemoryError noThread) {
       LOG.warn("cannot start a thread for an answer; retrying", noThread);
-      isThreadComing.set(false); // The timer may be gone: the next task tries, too.
-      var unused = timer.schedule(this::callThread, NO_THREAD_MILLIS, TimeUnit.MILLISECONDS);
+      if (timer.isShutdown()) {
+        isThreadComing.set(false); // The next task tries again.
+      } else {
+        var unused = timer.schedule(this::startThread, NO_THREAD_MILLIS, TimeUnit.MILLISECONDS);
+      }
     }
   }
 
@@ -117,6 +120,10 @@ final class ClientExecutor implements Executor, AutoCloseable {
   @Override
   public void close() {
     timer.shutdownNow();
+    isThreadComing.set(false); // A second attempt to get one may just have been dropped.
+    if (!tasks.isEmpty()) {
+      callThread();
+    }
     pool.setCorePoolSize(0);
     pool.setKeepAliveTime(1, TimeUnit.MILLISECONDS);
   }

@@ -205,6 +205,14 @@ final class InboxPage {
           position = positions.seek(conversation, membership);
           continue;
         }
+        if (page.coverage().status() == CoverageStatus.TRIMMED) {
+          // For his token, so is what came while he was away.
+          membership = memberships().getOrDefault(conversation, membership);
+          if (positions.seek(conversation, membership) > position) {
+            position = positions.seek(conversation, membership);
+            continue;
+          }
+        }
         if (page.coverage().nextSequenceId() == position + 1) {
           // Those who read after a write that was acknowledged see it; so it was not written. Or
           // it came after he left, and his token is not shown it.

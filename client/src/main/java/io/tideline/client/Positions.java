@@ -24,12 +24,15 @@ final class Positions {
   }
 
   /**
-   * Whether the device has ids of the user above a conversation's last one. Others prove nothing: a
-   * copy may have been on its way as he left, and for his token the conversation ends before it.
+   * Whether a last id below the device's position proves that the conversation began anew. It does
+   * not where the user left: a copy may have been on its way, and for his token the conversation ends
+   * before it.
    */
   boolean isBeyond(Identifier conversation, long last, Map<Identifier, Membership> memberships) {
     long position = positions.getOrDefault(conversation, 0L);
-    return last < memberships.getOrDefault(conversation, Membership.all()).lastThrough(position);
+    Membership membership = memberships.getOrDefault(conversation, Membership.all());
+    return last < membership.lastThrough(position)
+        || membership.ranges().stream().noneMatch(range -> range.through() == last);
   }
 
   void moveTo(Identifier conversation, long sequenceId) {

@@ -126,6 +126,30 @@ class InboxSyncTest {
   }
 
   @Test
+  void aRestartIsNoticedThoughSheHasLeftSince() {
+    world.send("a", "one");
+    world.append("a", "after she left");
+    world.memberships.put(conversation("a"), Membership.of(new ConversationRange(0, 1)));
+    device = world.device(InboxState.of(0, Map.of(conversation("a"), 50L)), 100);
+
+    assertThat(pullAll()).containsExactly("restarted a 50 last 2", "a1=one*");
+  }
+
+  @Test
+  void whatCameWhileSheWasAwayIsNotLost() {
+    world.readAsUser();
+    world.send("a", "one");
+    assertThat(pullAll()).containsExactly("a1=one");
+    world.notice("a", world.append("a", "on its way"));
+    world.memberships.put(
+        conversation("a"),
+        Membership.of(new ConversationRange(0, 1), new ConversationRange(2, Long.MAX_VALUE)));
+    world.send("a", "back");
+
+    assertThat(pullAll()).containsExactly("a3=back");
+  }
+
+  @Test
   void aNoticeBringsTheConversationsEntry() {
     world.send("a", "one");
     world.notice("a", world.append("a", "too large to copy"));

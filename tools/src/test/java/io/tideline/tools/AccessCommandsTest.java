@@ -89,6 +89,8 @@ class AccessCommandsTest {
     assertThat(dev.resolve("certs/nodes/node-2/tls.crt")).exists();
     String doctor = "doctor --quick --set grpc.port=0 --set raft.port=0 --set http.port=0 --data ";
     assertThat(admin(ExitCode.OK, doctor + dev)).contains(dev.resolve("data").toString());
+    Files.writeString(dev.resolve("ports"), "1\n2\n3\n");
+    assertThat(admin(ExitCode.USAGE, doctor + dev)).contains("node-1");
   }
 
   @Test

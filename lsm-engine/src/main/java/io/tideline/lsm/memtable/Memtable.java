@@ -51,6 +51,10 @@ public final class Memtable {
   /** Bytes of the index of a timeline that becomes hot: of the rows it already has. */
   private static final long INDEX_BYTES = RowIndex.HEADER_BYTES + INDEX_ROWS_MIN * 32L;
 
+  /** The same for each of those rows, where they are fewest. */
+  private static final long INDEX_BYTES_PER_ROW =
+      32L + Math.ceilDiv(RowIndex.HEADER_BYTES, INDEX_EDITED_ROWS_MIN);
+
   /** Rows of a group that is written out in one piece ({@link MemtableGroups}). */
   static final int PLAIN_ROWS_MAX = 256;
 
@@ -98,12 +102,13 @@ public final class Memtable {
   /** Bytes that writing a batch here takes: hardly ever more, at times much less. */
   public long expectedBytes(WriteBatch batch) {
     // A timeline that becomes hot has its elements in this memtable and batch.
-    long hot = Math.min(batch.size(), (elements + batch.size()) / INDEX_EDITED_ROWS_MIN);
+    long indexBytes =
+        Math.min(batch.size() * INDEX_BYTES, (elements + batch.size()) * INDEX_BYTES_PER_ROW);
     // Keys count twice: a node does not cross a slab's border and may leave its size free there.
     return batch.payloadBytes()
         + batch.keyBytes()
         + batch.size() * OPERATION_BYTES_MAX
-        + hot * INDEX_BYTES
+        + indexBytes
         + nodes.growthBytes(batch.size());
   }
 

@@ -80,7 +80,13 @@ final class ApplyContext implements AutoCloseable {
   /** A readable row. */
   record Row(long timestampMillis, int kind, byte[] value) {}
 
-  private record RowKey(ByteKey timeline, long sequenceId) {}
+  private record RowKey(ByteKey timeline, long sequenceId) implements Comparable<RowKey> {
+    @Override
+    public int compareTo(RowKey other) {
+      int order = timeline.compareTo(other.timeline);
+      return order != 0 ? order : Long.compare(sequenceId, other.sequenceId);
+    }
+  }
 
   final LogPosition position;
 

@@ -2,8 +2,17 @@ package io.tideline.server.command;
 
 import java.util.Arrays;
 
-/** Bytes as a map key. Not copied: the array must not change. */
-record ByteKey(byte[] bytes) {
+/**
+ * Bytes as a map key. Not copied: the array must not change.
+ *
+ * <p>Callers choose the bytes, and can give thousands one hash. A map then needs their order.
+ */
+record ByteKey(byte[] bytes) implements Comparable<ByteKey> {
+
+  @Override
+  public int compareTo(ByteKey other) {
+    return Arrays.compareUnsigned(bytes, other.bytes);
+  }
 
   @Override
   public boolean equals(Object o) {

@@ -37,7 +37,7 @@ public final class TimelineWatchers implements ChangeListener {
   }
 
   /** One timeline of one partition; the hash is kept, for keys are compared often. */
-  private record Key(long partitionId, byte[] timeline, int hash) {
+  private record Key(long partitionId, byte[] timeline, int hash) implements Comparable<Key> {
 
     Key(long partitionId, byte[] timeline) {
       this(partitionId, timeline, 31 * Arrays.hashCode(timeline) + Long.hashCode(partitionId));
@@ -54,6 +54,13 @@ public final class TimelineWatchers implements ChangeListener {
     @Override
     public int hashCode() {
       return hash;
+    }
+
+    /** For the map, where a caller has chosen names with one hash. */
+    @Override
+    public int compareTo(Key other) {
+      int order = Long.compare(partitionId, other.partitionId);
+      return order != 0 ? order : Arrays.compareUnsigned(timeline, other.timeline);
     }
   }
 

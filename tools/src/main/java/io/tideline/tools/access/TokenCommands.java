@@ -120,7 +120,13 @@ public final class TokenCommands {
           Files.delete(file);
           throw refused;
         }
-        SecretFiles.fill(file, made.token() + "\n");
+        try {
+          SecretFiles.fill(file, made.token() + "\n");
+        } catch (IOException unwritten) {
+          var _ = access.revokeToken(made.info().id());
+          Files.delete(file);
+          throw unwritten;
+        }
         return made;
       } catch (IOException e) {
         throw new ToolException(

@@ -1,5 +1,6 @@
 package io.tideline.tools.doctor;
 
+import io.tideline.tools.cli.ToolException;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineClientBuilder;
 import io.tideline.client.TlsOptions;
@@ -125,6 +126,12 @@ public final class DoctorCommand implements Callable<Integer> {
       data = DevDirectory.DEFAULT;
     }
     if (data != null) {
+      if (DevDirectory.nodesOf(data) > 1) {
+        throw new ToolException(
+            ExitCode.USAGE,
+            data + " has the data of several nodes",
+            "Check one after the other, as with --data " + data.resolve("node-1/data") + ".");
+      }
       data = DevDirectory.dataOf(data);
     }
     Output output = outputOptions.output(context);

@@ -1,5 +1,6 @@
 package io.tideline.tools.node;
 
+import io.tideline.tools.inspect.NodeFiles;
 import io.tideline.server.host.ReplicaHost;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolException;
@@ -55,7 +56,7 @@ public final class DevDirectory {
     boolean isOfSecureDev =
         Files.exists(certificates(directory))
             && !Files.exists(portsFile(directory))
-            && !Files.exists(directory.resolve(ReplicaHost.LOG_DIRECTORY));
+            && !NodeFiles.isDataDirectory(directory);
     return isOfSecureDev ? secureData(directory) : directory;
   }
 

@@ -25,8 +25,8 @@ final class Positions {
 
   /**
    * Whether a last id below the device's position proves that the conversation began anew. It does
-   * not where the user left: a copy may have been on its way, and for his token the conversation ends
-   * before it.
+   * not where the user left: a copy may have been on its way, and for his token the conversation
+   * ends before it.
    */
   boolean isBeyond(Identifier conversation, long last, Map<Identifier, Membership> memberships) {
     long position = positions.getOrDefault(conversation, 0L);

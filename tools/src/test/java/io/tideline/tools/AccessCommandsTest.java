@@ -77,7 +77,7 @@ class AccessCommandsTest {
   }
 
   @Test
-  void whatAFailedSecureDevLeavesIsNeitherOpenedNorInTheWay() {
+  void whatAFailedSecureDevLeavesIsNeitherOpenedNorInTheWay() throws Exception {
     Path dev = directory.resolve("dev");
     String taken = " --set grpc.port=" + address.substring(address.indexOf(':') + 1);
     admin(ExitCode.CONFIG, "dev --secure --set http.port=0 --data " + dev + taken);

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class UserConnection {
   private static final String KEY = UserConnection.class.getName();
 
-  private record Kept(String text, EndUser user) {}
+  private record Kept(byte[] text, EndUser user) {}
 
   private volatile @Nullable Kept last;
   private volatile boolean hasForged;
@@ -41,13 +41,12 @@ final class UserConnection {
   }
 
   /** In a time that does not tell where they differ: through a proxy, users share connections. */
-  private static boolean isEqual(String given, String kept) {
-    return MessageDigest.isEqual(
-        given.getBytes(StandardCharsets.ISO_8859_1), kept.getBytes(StandardCharsets.ISO_8859_1));
+  private static boolean isEqual(String given, byte[] kept) {
+    return MessageDigest.isEqual(given.getBytes(StandardCharsets.ISO_8859_1), kept);
   }
 
   void keep(String text, EndUser user) {
-    last = new Kept(text, user);
+    last = new Kept(text.getBytes(StandardCharsets.ISO_8859_1), user);
   }
 
   /** Whether a token on it had a wrong signature. */

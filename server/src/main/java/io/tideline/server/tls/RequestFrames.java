@@ -3,15 +3,18 @@ package io.tideline.server.tls;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Connection;
-import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
-import java.util.concurrent.Future;
+import io.netty.util.concurrent.Future;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +36,9 @@ public final class RequestFrames extends Http2FrameListenerDecorator {
    */
   private static final long UNREAD_BYTES_MAX = 512 << 10;
 
+  /** Between two looks at all calls of a connection. */
+  private static final long LOOK_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(250);
+
   /** Bound while the headers of a call are read. */
   private static final ScopedValue<RequestFrames> READING = ScopedValue.newInstance();
 
@@ -45,7 +51,10 @@ public final class RequestFrames extends Http2FrameListenerDecorator {
     void isLate();
   }
 
-  private record Watched(Watcher watcher, Future<?> due) {}
+  /**
+   * @param dueNanos by the event loop's ticker
+   */
+  private record Watched(Watcher watcher, long dueNanos) {}
 
   private final Http2Connection connection;
   private final Http2Connection.PropertyKey key;
@@ -54,6 +63,9 @@ public final class RequestFrames extends Http2FrameListenerDecorator {
   private @Nullable Watcher beginning;
 
   private boolean isOfUsers;
+
+  /** One for the connection: that is cheaper than a timer for each call. */
+  private @Nullable Future<?> nextLook;
 
   private RequestFrames(Http2FrameListener grpc, Http2Connection connection) {
     super(grpc);
@@ -64,17 +76,6 @@ public final class RequestFrames extends Http2FrameListenerDecorator {
   static void install(GrpcHttp2ConnectionHandler grpc) {
     RequestFrames frames = new RequestFrames(grpc.decoder().frameListener(), grpc.connection());
     grpc.decoder().frameListener(frames);
-    grpc.connection()
-        .addListener(
-            new Http2ConnectionAdapter() {
-              @Override
-              public void onStreamClosed(Http2Stream stream) {
-                Watched watched = stream.removeProperty(frames.key);
-                if (watched != null) {
-                  watched.due().cancel(false);
-                }
-              }
-            });
   }
 
   /** Watches the request of the call that begins in this thread, if that comes by gRPC. */
@@ -115,14 +116,45 @@ public final class RequestFrames extends Http2FrameListenerDecorator {
     beginning = null;
     Http2Stream stream = watcher == null ? null : connection.stream(streamId);
     if (watcher != null && stream != null && !isLast) {
-      Runnable look =
-          () -> {
-            if (stream.state().remoteSideOpen()) {
-              watcher.isLate();
-            }
-          };
-      Future<?> due = context.executor().schedule(look, ARRIVAL_SECONDS_MAX, TimeUnit.SECONDS);
-      stream.setProperty(key, new Watched(watcher, due));
+      long nanos = TimeUnit.SECONDS.toNanos(ARRIVAL_SECONDS_MAX);
+      stream.setProperty(key, new Watched(watcher, context.executor().ticker().nanoTime() + nanos));
+      if (nextLook == null) {
+        lookAfter(nanos, context);
+      }
+    }
+  }
+
+  private void lookAfter(long nanos, ChannelHandlerContext context) {
+    Future<?> look = context.executor().schedule(() -> look(context), nanos, TimeUnit.NANOSECONDS);
+    nextLook = look;
+    // Else it would keep a closed connection in memory.
+    ChannelFutureListener cancel = _ -> look.cancel(false);
+    ChannelFuture closed = context.channel().closeFuture();
+    var _ = closed.addListener(cancel);
+    var _ = look.addListener(_ -> closed.removeListener(cancel));
+  }
+
+  /** Tells of the requests that are late, and looks again when the next one is due. */
+  private void look(ChannelHandlerContext context) {
+    nextLook = null;
+    List<Http2Stream> streams = new ArrayList<>();
+    try {
+      connection.forEachActiveStream(streams::add);
+    } catch (Http2Exception e) {
+      throw new AssertionError("a list takes any stream", e);
+    }
+    long now = context.executor().ticker().nanoTime();
+    long soonest = Long.MAX_VALUE;
+    for (Http2Stream stream : streams) {
+      Watched watched = stream.state().remoteSideOpen() ? stream.getProperty(key) : null;
+      if (watched != null && watched.dueNanos() - now <= 0) {
+        watched.watcher().isLate();
+      } else if (watched != null) {
+        soonest = Math.min(soonest, watched.dueNanos() - now);
+      }
+    }
+    if (soonest != Long.MAX_VALUE) {
+      lookAfter(Math.max(soonest, LOOK_NANOS_MIN), context);
     }
   }
 
@@ -137,6 +169,10 @@ public final class RequestFrames extends Http2FrameListenerDecorator {
     }
     if (!watched.watcher().takes(data.readableBytes())) {
       return data.readableBytes() + padding;
+    }
+    if (isLast && isOfUsers) {
+      // The usual request, in one frame: it is read, and the buffer let go, whatever he does next.
+      return listener.onDataRead(context, streamId, data, padding, true);
     }
     ByteBuf copy = Unpooled.copiedBuffer(data);
     try {

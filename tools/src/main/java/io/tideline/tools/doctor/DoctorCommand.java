@@ -1,6 +1,5 @@
 package io.tideline.tools.doctor;
 
-import io.tideline.tools.cli.ToolException;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineClientBuilder;
 import io.tideline.client.TlsOptions;
@@ -18,6 +17,7 @@ import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.OutputOptions;
 import io.tideline.tools.cli.ToolContext;
+import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.data.ConnectionOptions;
 import io.tideline.tools.data.CredentialFlags;
 import io.tideline.tools.data.Login;

@@ -1,9 +1,9 @@
 package io.tideline.tools.node;
 
-import io.tideline.tools.inspect.NodeFiles;
 import io.tideline.server.host.ReplicaHost;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolException;
+import io.tideline.tools.inspect.NodeFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

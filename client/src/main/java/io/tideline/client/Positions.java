@@ -32,7 +32,8 @@ final class Positions {
     long position = positions.getOrDefault(conversation, 0L);
     Membership membership = memberships.getOrDefault(conversation, Membership.all());
     return last < membership.lastThrough(position)
-        || membership.ranges().stream().noneMatch(range -> range.through() == last);
+        || (last < position
+            && membership.ranges().stream().noneMatch(range -> range.through() == last));
   }
 
   void moveTo(Identifier conversation, long sequenceId) {

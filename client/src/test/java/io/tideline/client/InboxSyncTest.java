@@ -144,6 +144,7 @@ class InboxSyncTest {
     world.memberships.put(
         conversation("a"),
         Membership.of(new ConversationRange(0, 1), new ConversationRange(2, Long.MAX_VALUE)));
+    world.trim("a", 2); // So a node shows it to her token.
     world.send("a", "back");
 
     assertThat(pullAll()).containsExactly("a3=back");

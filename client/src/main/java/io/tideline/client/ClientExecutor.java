@@ -3,6 +3,7 @@ package io.tideline.client;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
@@ -92,10 +93,10 @@ final class ClientExecutor implements Executor, AutoCloseable {
       pool.execute(this::work);
     } catch (OutOfMemoryError noThread) {
       LOG.warn("cannot start a thread for an answer; retrying", noThread);
-      if (timer.isShutdown()) {
-        isThreadComing.set(false); // The next task tries again.
-      } else {
+      try {
         var unused = timer.schedule(this::startThread, NO_THREAD_MILLIS, TimeUnit.MILLISECONDS);
+      } catch (RejectedExecutionException closed) {
+        isThreadComing.set(false); // The next task tries again.
       }
     }
   }

@@ -324,7 +324,7 @@ public final class CallRunner {
       tooManyRequests = request != null;
       request = read(message, arriving);
       if (arriving != null) {
-        arriving.awaitsEnd();
+        noteRead(arriving, tooManyRequests);
       }
     }
 
@@ -471,6 +471,20 @@ public final class CallRunner {
     }
   }
 
+  /** A second one is refused at once: behind a third, gRPC would never tell of the call's end. */
+  private static void noteRead(InboundBudget.Arriving arriving, boolean isSecond) {
+    if (isSecond) {
+      arriving.refuse(notOne("several"));
+    } else {
+      arriving.awaitsEnd();
+    }
+  }
+
+  private static Failure notOne(String requests) {
+    return Failure.of(
+        ERROR_REASON_MALFORMED_REQUEST, "the call carries " + requests + " requests; send one");
+  }
+
   /** The request of a call that may begin; takes its memory. */
   private <Q> Q accept(
       RequestReader<Q> reader,
@@ -487,10 +501,7 @@ public final class CallRunner {
     }
     requireStarted();
     if (bytes == null || tooManyRequests) {
-      throw Failure.of(
-              ERROR_REASON_MALFORMED_REQUEST,
-              "the call carries " + (bytes == null ? "no" : "several") + " requests; send one")
-          .toException();
+      throw notOne(bytes == null ? "no" : "several").toException();
     }
     if (bytes.length > Limits.REQUEST_BYTES_MAX) {
       throw InboundBudget.tooLarge().toException();
@@ -560,7 +571,7 @@ public final class CallRunner {
     public void onMessage(InputStream message) {
       tooManyRequests = request != null;
       request = read(message, arriving);
-      arriving.awaitsEnd();
+      noteRead(arriving, tooManyRequests);
     }
 
     @Override

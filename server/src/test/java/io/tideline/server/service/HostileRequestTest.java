@@ -86,6 +86,39 @@ final class HostileRequestTest {
     node.close();
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3, 100})
+  void aCallWithSeveralRequestsIsRefused(int requests) {
+    for (MethodDescriptor<?, ?> method :
+        List.of(
+            TimelineServiceGrpc.getSyncMethod(),
+            TimelineServiceGrpc.getTailMethod(),
+            TimelineServiceGrpc.getAppendMethod())) {
+      var call =
+          node.channel()
+              .newCall(
+                  method.toBuilder(PeerCalls.BYTES, PeerCalls.BYTES)
+                      .setType(MethodDescriptor.MethodType.BIDI_STREAMING)
+                      .build(),
+                  CallOptions.DEFAULT);
+      CompletableFuture<Status> end = new CompletableFuture<>();
+      call.start(
+          new ClientCall.Listener<>() {
+            @Override
+            public void onClose(Status status, Metadata trailers) {
+              end.complete(status);
+            }
+          },
+          new Metadata());
+      for (int i = 0; i < requests; i++) {
+        call.sendMessage(new byte[0]);
+      }
+      call.halfClose();
+      assertThat(end.orTimeout(20, TimeUnit.SECONDS).join().getDescription())
+          .contains("several requests");
+    }
+  }
+
   @Test
   void invalidUtf8IsAnsweredByPath() {
     byte[] request = append().setMessageKey("MARK!").build().toByteArray();

@@ -98,7 +98,8 @@ public final class TokenCommands {
 
     @Override
     void run(AccessClient access, Output output) {
-      NewToken made = out == null ? access.createToken(name, note, ttl) : createIn(out, access);
+      NewToken made =
+          out == null ? access.createToken(name, note, ttl) : createIn(out, access, output);
       ObjectNode json = AccessJson.of(name, made.info());
       if (out == null) {
         output.done(made.token(), json.put("token", made.token()));
@@ -110,7 +111,7 @@ public final class TokenCommands {
     }
 
     /** The file first: an account shall have no token that nobody has got. */
-    private NewToken createIn(Path file, AccessClient access) {
+    private NewToken createIn(Path file, AccessClient access, Output output) {
       try {
         SecretFiles.create(file);
         NewToken made;
@@ -123,8 +124,9 @@ public final class TokenCommands {
         try {
           SecretFiles.fill(file, made.token() + "\n");
         } catch (IOException unwritten) {
-          var _ = access.revokeToken(made.info().id());
           Files.delete(file);
+          output.warn("Token " + made.info().id() + " could not be kept, and is to be revoked.");
+          var _ = access.revokeToken(made.info().id());
           throw unwritten;
         }
         return made;

@@ -21,6 +21,11 @@
   </properties>
 
   <dependencies>
+    <!-- First: its classes are too old for the ahead-of-time cache, so each command opens all jars up to this one. -->
+    <dependency>
+      <groupId>info.picocli</groupId>
+      <artifactId>picocli</artifactId>
+    </dependency>
     <dependency>
       <groupId>io.tideline</groupId>
       <artifactId>tideline-client-core</artifactId>
@@ -44,10 +49,6 @@
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
     </dependency>
     <dependency>
       <groupId>org.hdrhistogram</groupId>

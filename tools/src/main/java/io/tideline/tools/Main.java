@@ -96,13 +96,13 @@ public final class Main implements Runnable {
    */
   public static void run(String[] args, Function<ToolContext, List<CommandLine>> lab) {
     setUpProcess();
+    HeadStart headStart = HeadStart.begin(List.of(args));
     ToolContext context = ToolContext.ofProcess();
     int exitCode;
     try {
-      exitCode =
-          areGarbled(args, context)
-              ? ExitCode.USAGE
-              : commandLine(context, lab.apply(context), List.of(args)).execute(args);
+      CommandLine line = commandLine(context, lab.apply(context), List.of(args));
+      headStart.await();
+      exitCode = areGarbled(args, context) ? ExitCode.USAGE : line.execute(args);
       context.out().flush();
     } catch (Throwable defect) {
       // Commands' exceptions have their handler; this is what none may handle: an Error.

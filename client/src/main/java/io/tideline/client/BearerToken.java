@@ -81,6 +81,12 @@ final class BearerToken {
     return known;
   }
 
+  /** Whether the token that was shown last is an account's: only those of end users have dots. */
+  boolean isOfAnAccount() {
+    Known known = last;
+    return known != null && known.token().indexOf('.') < 0;
+  }
+
   /** The same options, for a request that shows this token and not the client's own. */
   CallOptions shownWith(CallOptions options) {
     return options.withOption(OF_CALL, this);

@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class ClientCore {
 
   private final Caller caller;
+  private final ReadGatherer reads;
   private final Executor callbacks;
   private final LastingDamage damage;
   private final MessageKeys messageKeys;
@@ -28,11 +29,13 @@ final class ClientCore {
    */
   ClientCore(
       Caller caller,
+      ReadGatherer reads,
       Executor callbacks,
       MessageKeys messageKeys,
       boolean autoMessageKeys,
       boolean hasTls) {
     this.caller = caller;
+    this.reads = reads;
     this.callbacks = callbacks;
     this.damage = new LastingDamage(caller.clock());
     this.messageKeys = messageKeys;
@@ -51,6 +54,10 @@ final class ClientCore {
 
   Caller caller() {
     return caller;
+  }
+
+  ReadGatherer reads() {
+    return reads;
   }
 
   Executor callbacks() {
@@ -112,6 +119,7 @@ final class ClientCore {
     if (closed.compareAndSet(false, true)) {
       tails.forEach(Tail::close);
       appenders.forEach(BatchingAppender::close);
+      reads.close();
       caller.close();
       onClose.run();
     }

@@ -3,27 +3,28 @@ package io.tideline.client;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.ExtensionRegistryLite;
+import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.tideline.proto.v1.BatchReadRequest;
+import io.tideline.proto.v1.BatchReadResponse;
 import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.ItemError;
+import io.tideline.proto.v1.ReadResult;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.SyncRequest;
 import io.tideline.proto.v1.SyncResponse;
 import io.tideline.proto.v1.TimelineServiceGrpc;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,34 +41,36 @@ final class EntryPages {
   /** A reply; one of Scan has one part. */
   record Reply(List<Part> parts, ByteString sessionToken) {}
 
-  private static final MethodDescriptor.Marshaller<byte[]> BYTES =
+  private static final MethodDescriptor.Marshaller<ByteString> BYTES =
       new MethodDescriptor.Marshaller<>() {
         @Override
-        public InputStream stream(byte[] reply) {
-          return new ByteArrayInputStream(reply);
+        public InputStream stream(ByteString reply) {
+          return reply.newInput();
         }
 
         @Override
-        public byte[] parse(InputStream reply) {
+        public ByteString parse(InputStream reply) {
           try {
             if (!(reply instanceof KnownLength)) {
-              return reply.readAllBytes();
+              return UnsafeByteOperations.unsafeWrap(reply.readAllBytes());
             }
             byte[] bytes = new byte[reply.available()];
             if (reply.readNBytes(bytes, 0, bytes.length) < bytes.length) {
               throw new IOException("a reply is shorter than its length");
             }
-            return bytes;
+            return UnsafeByteOperations.unsafeWrap(bytes);
           } catch (IOException e) {
             throw new UncheckedIOException(e);
           }
         }
       };
 
-  static final MethodDescriptor<ScanRequest, byte[]> SCAN =
+  static final MethodDescriptor<ScanRequest, ByteString> SCAN =
       unparsed(TimelineServiceGrpc.getScanMethod());
-  static final MethodDescriptor<SyncRequest, byte[]> SYNC =
+  static final MethodDescriptor<SyncRequest, ByteString> SYNC =
       unparsed(TimelineServiceGrpc.getSyncMethod());
+  static final MethodDescriptor<BatchReadRequest, ByteString> BATCH_READ =
+      unparsed(TimelineServiceGrpc.getBatchReadMethod());
 
   private static final int VARINT = WireFormat.WIRETYPE_VARINT;
   private static final int DELIMITED = WireFormat.WIRETYPE_LENGTH_DELIMITED;
@@ -78,6 +81,9 @@ final class EntryPages {
   private static final int SCAN_TOKEN = ScanResponse.SESSION_TOKEN_FIELD_NUMBER << 3 | DELIMITED;
   private static final int SYNC_RESULT = SyncResponse.RESULTS_FIELD_NUMBER << 3 | DELIMITED;
   private static final int SYNC_TOKEN = SyncResponse.SESSION_TOKEN_FIELD_NUMBER << 3 | DELIMITED;
+  private static final int BATCH_RESULT = BatchReadResponse.RESULTS_FIELD_NUMBER << 3 | DELIMITED;
+  private static final int READ_SCAN = ReadResult.SCAN_FIELD_NUMBER << 3 | DELIMITED;
+  private static final int READ_SYNC = ReadResult.SYNC_FIELD_NUMBER << 3 | DELIMITED;
   private static final int RESULT_ENTRY =
       io.tideline.proto.v1.SyncResult.ENTRIES_FIELD_NUMBER << 3 | DELIMITED;
   private static final int RESULT_COVERAGE =
@@ -103,18 +109,27 @@ final class EntryPages {
       io.tideline.proto.v1.Message.FIELDS_FIELD_NUMBER << 3 | DELIMITED;
   private static final int FIELD_NAME = 1 << 3 | DELIMITED;
   private static final int FIELD_VALUE = 2 << 3 | DELIMITED;
+  private static final int TEXT_VALUE =
+      io.tideline.proto.v1.Value.STRING_VALUE_FIELD_NUMBER << 3 | DELIMITED;
+  private static final int INT64_VALUE =
+      io.tideline.proto.v1.Value.INT64_VALUE_FIELD_NUMBER << 3 | VARINT;
+  private static final int BYTES_VALUE =
+      io.tideline.proto.v1.Value.BYTES_VALUE_FIELD_NUMBER << 3 | DELIMITED;
 
+  private final ByteString reply;
   private final CodedInputStream in;
+  private final ReadFields.Collector fields = new ReadFields.Collector();
 
-  private EntryPages(byte[] reply) {
-    this.in = CodedInputStream.newInstance(reply);
+  private EntryPages(ByteString reply) {
+    this.reply = reply;
+    this.in = reply.newCodedInput();
   }
 
-  private static <Q> MethodDescriptor<Q, byte[]> unparsed(MethodDescriptor<Q, ?> method) {
+  private static <Q> MethodDescriptor<Q, ByteString> unparsed(MethodDescriptor<Q, ?> method) {
     return method.toBuilder(method.getRequestMarshaller(), BYTES).build();
   }
 
-  static Reply scan(byte[] reply) {
+  static Reply scan(ByteString reply) {
     try {
       return new EntryPages(reply).scan();
     } catch (IOException e) {
@@ -122,12 +137,57 @@ final class EntryPages {
     }
   }
 
-  static Reply sync(byte[] reply) {
+  static Reply sync(ByteString reply) {
     try {
       return new EntryPages(reply).sync();
     } catch (IOException e) {
       throw unreadable(e);
     }
+  }
+
+  /**
+   * The replies in that of a BatchRead, without a copy; null for each read that is handed back.
+   *
+   * @param count of its reads
+   */
+  static List<@Nullable ByteString> split(ByteString reply, int count) {
+    try {
+      List<@Nullable ByteString> replies = new EntryPages(reply).split();
+      if (replies.size() != count) {
+        throw new IOException(replies.size() + " results for " + count + " reads");
+      }
+      return replies;
+    } catch (IOException e) {
+      throw unreadable(e);
+    }
+  }
+
+  private List<@Nullable ByteString> split() throws IOException {
+    List<@Nullable ByteString> replies = new ArrayList<>();
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+      if (tag == BATCH_RESULT) {
+        replies.add(oneReply());
+      } else {
+        skip(tag);
+      }
+    }
+    return replies;
+  }
+
+  private @Nullable ByteString oneReply() throws IOException {
+    int outer = enter();
+    ByteString one = null;
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+      if (tag == READ_SCAN || tag == READ_SYNC) {
+        int length = in.readRawVarint32();
+        in.skipRawBytes(length);
+        one = reply.substring(in.getTotalBytesRead() - length, in.getTotalBytesRead());
+      } else {
+        skip(tag);
+      }
+    }
+    in.popLimit(outer);
+    return one;
   }
 
   private static TidelineException unreadable(IOException e) {
@@ -222,42 +282,75 @@ final class EntryPages {
 
   private Message message() throws IOException {
     int outer = enter();
-    TreeMap<String, Value> fields = new TreeMap<>();
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       if (tag == FIELD) {
-        field(fields);
+        field();
       } else {
         skip(tag);
       }
     }
     in.popLimit(outer);
-    return Message.ofRead(fields);
+    return Message.ofRead(fields.take());
   }
 
-  private void field(Map<String, Value> fields) throws IOException {
+  private void field() throws IOException {
     int outer = enter();
     String name = "";
     Value value = null;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (tag) {
-        case FIELD_NAME -> name = in.readStringRequireUtf8();
+        case FIELD_NAME -> name = name();
         case FIELD_VALUE -> value = value();
         default -> skip(tag);
       }
     }
     in.popLimit(outer);
-    if (value == null) {
-      fields.remove(name);
-    } else {
-      fields.put(name, value);
+    fields.put(name, value);
+  }
+
+  /** The messages of a page mostly have the same names in the same order: each is made once. */
+  private String name() throws IOException {
+    int length = in.readRawVarint32();
+    int start = in.getTotalBytesRead();
+    in.skipRawBytes(length);
+    String expected = fields.expectedName();
+    if (isAscii(expected, start, length)) {
+      return expected;
     }
+    ByteString name = reply.substring(start, start + length);
+    if (!name.isValidUtf8()) {
+      throw new IOException("the name of a field is not UTF-8");
+    }
+    return name.toStringUtf8();
+  }
+
+  private boolean isAscii(String text, int start, int length) {
+    boolean isSame = text.length() == length;
+    for (int i = 0; isSame && i < length; i++) {
+      isSame = reply.byteAt(start + i) == text.charAt(i);
+    }
+    return isSame;
   }
 
   /** Null if it is of a kind that this client does not know. */
   private @Nullable Value value() throws IOException {
-    return WireValues.fromWire(
-        in.readMessage(
-            io.tideline.proto.v1.Value.parser(), ExtensionRegistryLite.getEmptyRegistry()));
+    int outer = enter();
+    int start = in.getTotalBytesRead();
+    int end = start + in.getBytesUntilLimit();
+    Value value =
+        switch (in.readTag()) {
+          case TEXT_VALUE -> Value.of(in.readStringRequireUtf8());
+          case INT64_VALUE -> Value.of(in.readSInt64());
+          case BYTES_VALUE -> Value.of(in.readByteArray());
+          default -> null;
+        };
+    if (value == null || !in.isAtEnd()) {
+      in.skipRawBytes(in.getBytesUntilLimit());
+      value =
+          WireValues.fromWire(io.tideline.proto.v1.Value.parseFrom(reply.substring(start, end)));
+    }
+    in.popLimit(outer);
+    return value;
   }
 
   private int enter() throws IOException {

@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalLong;
-import java.util.SortedMap;
 import java.util.StringJoiner;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -34,9 +33,9 @@ public final class Message {
     this.fields = fields;
   }
 
-  /** Of fields that a server has sent, and that nobody else holds. */
-  static Message ofRead(SortedMap<String, Value> fields) {
-    return fields.isEmpty() ? EMPTY : new Message(Collections.unmodifiableMap(fields));
+  /** Of fields that a server has sent. */
+  static Message ofRead(ReadFields fields) {
+    return fields.isEmpty() ? EMPTY : new Message(fields);
   }
 
   public static Builder builder() {

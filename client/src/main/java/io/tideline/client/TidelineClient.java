@@ -5,6 +5,7 @@ import io.tideline.proto.v1.GetRequest;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.LatestRequest;
 import io.tideline.proto.v1.PutRequest;
+import io.tideline.proto.v1.Read;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.TrimRequest;
 import java.time.Duration;
@@ -490,12 +491,12 @@ public final class TidelineClient implements AutoCloseable {
   /** As {@link #scanPage}, without waiting. */
   public CompletableFuture<Page> scanPageAsync(ScanSpec spec) {
     return Futures.map(
-        core.caller()
-            .call(
-                EntryPages.SCAN,
-                WireEntries.toRequest(spec).toBuilder().setRead(settings.readOptions()).build(),
-                WriteKind.READ,
-                spec.timeline().store(),
+        core.reads()
+            .read(
+                Read.newBuilder()
+                    .setScan(
+                        WireEntries.toRequest(spec).toBuilder().setRead(settings.readOptions()))
+                    .build(),
                 settings),
         bytes -> {
           EntryPages.Reply reply = EntryPages.scan(bytes);
@@ -630,12 +631,12 @@ public final class TidelineClient implements AutoCloseable {
   /** As {@link #sync}, without waiting. */
   public CompletableFuture<List<SyncResult>> syncAsync(SyncSpec spec) {
     return Futures.map(
-        core.caller()
-            .call(
-                EntryPages.SYNC,
-                WireEntries.toRequest(spec).toBuilder().setRead(settings.readOptions()).build(),
-                WriteKind.READ,
-                spec.store(),
+        core.reads()
+            .read(
+                Read.newBuilder()
+                    .setSync(
+                        WireEntries.toRequest(spec).toBuilder().setRead(settings.readOptions()))
+                    .build(),
                 settings),
         bytes -> {
           EntryPages.Reply reply = EntryPages.sync(bytes);

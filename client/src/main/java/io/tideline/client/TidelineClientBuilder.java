@@ -24,6 +24,7 @@ public final class TidelineClientBuilder {
   private Duration deadline = DEADLINE_DEFAULT;
   private RetryPolicy retryPolicy = RetryPolicy.defaults();
   private boolean autoMessageKeys = true;
+  private boolean gatherReads = true;
   private ReadConsistency readConsistency = ReadConsistency.LINEARIZABLE;
   private String userAgent = "";
   private @Nullable String clusterId;
@@ -105,6 +106,19 @@ public final class TidelineClientBuilder {
   }
 
   /**
+   * Whether the scans and syncs of a busy client share calls; true by default.
+   *
+   * <p>A call costs more than a read from memory. So while three calls for a store are on their
+   * way, further reads wait until one of them ends, for 2 ms at most, and go together. Results and
+   * errors stay the same. A read may wait up to 25 ms for another one that needs a disk or a slow
+   * node. Reads with the token of an end user always go alone.
+   */
+  public TidelineClientBuilder gatherReads(boolean enabled) {
+    this.gatherReads = enabled;
+    return this;
+  }
+
+  /**
    * How fresh reads must be; LINEARIZABLE by default. SESSION makes one session of all the client
    * does; {@link TidelineClient#withReadConsistency} begins others.
    */
@@ -165,15 +179,17 @@ public final class TidelineClientBuilder {
   private TidelineClient build(ClientClock clock, ClientExecutor executor, Runnable release) {
     List<ClientInterceptor> interceptors = new ArrayList<>();
     interceptors.add(new ClusterBinding(clusterId));
+    BearerToken token = tokens == null ? null : new BearerToken(tokens);
     if (tls != null) {
-      interceptors.add(BearerToken.interceptor(tokens == null ? null : new BearerToken(tokens)));
+      interceptors.add(BearerToken.interceptor(token));
     }
     listeners.forEach(listener -> interceptors.add(new ListenedRequests(listener, clock)));
     Connection connection =
         new Connection(addresses, tls, userAgent, interceptors, clock, executor);
     MessageKeys keys = new MessageKeys(new SecureRandom());
-    ClientCore core =
-        new ClientCore(new Caller(connection, clock), executor, keys, autoMessageKeys, tls != null);
+    Caller caller = new Caller(connection, clock);
+    ReadGatherer reads = new ReadGatherer(caller, executor, gatherReads, token);
+    ClientCore core = new ClientCore(caller, reads, executor, keys, autoMessageKeys, tls != null);
     core.onClose(
         () -> {
           connection.close();

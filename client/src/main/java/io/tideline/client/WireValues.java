@@ -7,8 +7,6 @@ import io.tideline.proto.v1.StringList;
 import io.tideline.proto.v1.TimelineId;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Values, messages, identifiers and filters to and from the wire. */
@@ -53,17 +51,9 @@ final class WireValues {
 
   /** Fields sorted by name, for the wire has no order; kinds of a newer server are left out. */
   static Message fromWire(io.tideline.proto.v1.Message message) {
-    SortedMap<String, Value> sorted = new TreeMap<>();
-    message
-        .getFieldsMap()
-        .forEach(
-            (name, wire) -> {
-              Value value = fromWire(wire);
-              if (value != null) {
-                sorted.put(name, value);
-              }
-            });
-    return Message.ofRead(sorted);
+    ReadFields.Collector fields = new ReadFields.Collector();
+    message.getFieldsMap().forEach((name, wire) -> fields.put(name, fromWire(wire)));
+    return Message.ofRead(fields.take());
   }
 
   /** Null if it is unset, or of a kind of a newer server. */

@@ -9,7 +9,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.SyncResponse;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -29,7 +28,7 @@ final class EntryPagesTest {
   @Test
   void scansAreReadAlike() throws InvalidProtocolBufferException {
     for (int i = 0; i < REPLIES; i++) {
-      byte[] bytes = drawn(ScanResponse.newBuilder()).toByteArray();
+      ByteString bytes = drawn(ScanResponse.newBuilder()).toByteString();
       ScanResponse parsed = ScanResponse.parseFrom(bytes);
       var part =
           new EntryPages.Part(
@@ -42,7 +41,7 @@ final class EntryPagesTest {
   @Test
   void syncsAreReadAlike() throws InvalidProtocolBufferException {
     for (int i = 0; i < REPLIES; i++) {
-      byte[] bytes = drawn(SyncResponse.newBuilder()).toByteArray();
+      ByteString bytes = drawn(SyncResponse.newBuilder()).toByteString();
       SyncResponse parsed = SyncResponse.parseFrom(bytes);
       List<EntryPages.Part> parts =
           parsed.getResultsList().stream()
@@ -60,8 +59,8 @@ final class EntryPagesTest {
   @Test
   void aReplyThatIsCutIsRefusedWhereverProtobufRefusesIt() {
     for (int i = 0; i < REPLIES; i++) {
-      byte[] whole = drawn(SyncResponse.newBuilder()).toByteArray();
-      byte[] cut = Arrays.copyOf(whole, random.nextInt(whole.length + 1));
+      ByteString whole = drawn(SyncResponse.newBuilder()).toByteString();
+      ByteString cut = whole.substring(0, random.nextInt(whole.size() + 1));
       try {
         var unused = SyncResponse.parseFrom(cut);
       } catch (InvalidProtocolBufferException refused) {

@@ -179,7 +179,13 @@ final class StaleRoutesTest {
   }
 
   private static ClientCore client(Caller caller) {
-    return new ClientCore(caller, Runnable::run, new MessageKeys(new SecureRandom()), true, false);
+    return new ClientCore(
+        caller,
+        new ReadGatherer(caller, Runnable::run, true, null),
+        Runnable::run,
+        new MessageKeys(new SecureRandom()),
+        true,
+        false);
   }
 
   /** Whether all know the leader. The others ask again: on a busy machine a question times out. */

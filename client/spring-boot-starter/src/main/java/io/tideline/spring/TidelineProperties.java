@@ -18,6 +18,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param deadline of a call with its retries
  * @param readConsistency how fresh reads must be
  * @param autoMessageKeys whether appends without a message key get one
+ * @param gatherReads whether the scans and syncs of a busy client share calls
  * @param clusterId the only cluster whose nodes are used
  * @param certs a folder for {@link TlsOptions#folder}
  * @param token of an account
@@ -28,6 +29,7 @@ public record TidelineProperties(
     @Nullable Duration deadline,
     @Nullable ReadConsistency readConsistency,
     @Nullable Boolean autoMessageKeys,
+    @Nullable Boolean gatherReads,
     @Nullable String clusterId,
     @Nullable String certs,
     @Nullable String token) {
@@ -42,6 +44,9 @@ public record TidelineProperties(
     }
     if (autoMessageKeys != null) {
       builder.autoMessageKeys(autoMessageKeys);
+    }
+    if (gatherReads != null) {
+      builder.gatherReads(gatherReads);
     }
     if (clusterId != null && !clusterId.isEmpty()) {
       builder.clusterId(clusterId);

@@ -9,6 +9,7 @@ import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.BatchAppendItem;
 import io.tideline.proto.v1.BatchAppendRequest;
+import io.tideline.proto.v1.BatchReadRequest;
 import io.tideline.proto.v1.CommitCursorsRequest;
 import io.tideline.proto.v1.Comparison;
 import io.tideline.proto.v1.ComparisonOperator;
@@ -43,6 +44,7 @@ import io.tideline.proto.v1.ListTimelinesRequest;
 import io.tideline.proto.v1.Policy;
 import io.tideline.proto.v1.PutMetaRequest;
 import io.tideline.proto.v1.PutRequest;
+import io.tideline.proto.v1.Read;
 import io.tideline.proto.v1.RecallRequest;
 import io.tideline.proto.v1.RevokeTokenRequest;
 import io.tideline.proto.v1.RevokeUserRequest;
@@ -62,6 +64,7 @@ import io.tideline.proto.v1.UpdateRequest;
 import io.tideline.proto.v1.UserTimelines;
 import io.tideline.proto.v1.Value;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 
@@ -242,6 +245,22 @@ final class LargestRequests {
                     .addAllPositions(positions)
                     .setLimit(1_000)
                     .setLimitBytes(4 * MEBIBYTE)
+                    .build()),
+            entry(
+                "TimelineService/BatchRead",
+                BatchReadRequest.newBuilder()
+                    .setStore(DENSE)
+                    .addAllReads(
+                        Collections.nCopies(
+                            32,
+                            Read.newBuilder()
+                                .setScan(
+                                    ScanRequest.newBuilder()
+                                        .setStore(DENSE)
+                                        .setTimeline(ROWS)
+                                        .setLimit(1_000)
+                                        .setLimitBytes(4 * MEBIBYTE))
+                                .build()))
                     .build()),
             entry(
                 "TimelineService/Tail",

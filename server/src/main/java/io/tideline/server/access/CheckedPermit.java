@@ -243,6 +243,11 @@ final class CheckedPermit implements Permit {
   }
 
   @Override
+  public boolean takeAnotherCall() {
+    return door.usage().takeCallIfAny(account());
+  }
+
+  @Override
   public Runnable takeTail() {
     return door.usage().takeTail(account());
   }

@@ -44,6 +44,11 @@ final class OpenPermit implements Permit {
   public void answered(String code, long replyBytes) {}
 
   @Override
+  public boolean takeAnotherCall() {
+    return true;
+  }
+
+  @Override
   public Runnable takeTail() {
     return () -> {};
   }

@@ -58,6 +58,9 @@ public interface Permit {
    */
   void answered(String code, long replyBytes);
 
+  /** Counts a further read of a batch as a call; false if the caller's limits allow none now. */
+  boolean takeAnotherCall();
+
   /** Takes one of the account's tails; what is returned gives it back, once. */
   Runnable takeTail();
 

@@ -50,6 +50,12 @@ final class Usage {
     }
   }
 
+  /** Counts a call if the limit of calls allows one. Nobody is refused anything by that. */
+  boolean takeCallIfAny(Account account) {
+    long rate = account.getLimits().getCallsPerSecond();
+    return rate <= 0 || bucket(calls, account).takeOne(rate, rate) == 0;
+  }
+
   /** Refuses an account that has yet to make up for the bytes that it took. */
   void requireBytes(Account account) {
     long rate = account.getLimits().getBytesPerSecond();

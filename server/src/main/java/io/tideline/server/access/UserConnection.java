@@ -1,7 +1,6 @@
 package io.tideline.server.access;
 
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +41,16 @@ final class UserConnection {
 
   /** In a time that does not tell where they differ: through a proxy, users share connections. */
   private static boolean isEqual(String given, byte[] kept) {
-    return MessageDigest.isEqual(given.getBytes(StandardCharsets.ISO_8859_1), kept);
+    byte[] bytes = given.getBytes(StandardCharsets.ISO_8859_1);
+    if (bytes.length != kept.length) {
+      return false;
+    }
+    // As MessageDigest.isEqual, in a form that the compiler makes vector instructions of.
+    int differences = 0;
+    for (int i = 0; i < bytes.length; i++) {
+      differences |= bytes[i] ^ kept[i];
+    }
+    return differences == 0;
   }
 
   void keep(String text, EndUser user) {

@@ -4,6 +4,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PERMISSION_DENIED;
 
 import com.google.protobuf.Message;
 import io.grpc.Status;
+import io.tideline.manager.AccessImage;
 import io.tideline.proto.v1.Grant;
 import io.tideline.proto.v1.Issuer;
 import io.tideline.proto.v1.Need;
@@ -59,6 +60,12 @@ public final class UserPermit implements Permit {
 
   /** As they were when the token was looked at last. */
   private volatile UserLimits limits = UserLimits.getDefaultInstance();
+
+  /** The accounts by which the token counted when the request had arrived, and its issuer then. */
+  private record Accepted(AccessImage accounts, Issuer issuer) {}
+
+  /** Null before that, and for a tail, which outlasts tokens. */
+  private volatile @Nullable Accepted accepted;
 
   /** Whether the audit log has counted a refusal of the call. */
   private volatile boolean isRefused;
@@ -128,9 +135,17 @@ public final class UserPermit implements Permit {
     return null;
   }
 
+  /** A call that was accepted looks at the clock no more, but at each change of the accounts. */
+  @SuppressWarnings("ReferenceEquality")
   private Issuer issuer() {
+    AccessImage accounts = door.accounts();
+    Accepted known = accepted;
+    return known != null && known.accounts() == accounts ? known.issuer() : issuerBy(accounts);
+  }
+
+  private Issuer issuerBy(AccessImage accounts) {
     try {
-      Issuer issuer = user.requireValid(door.accounts(), door.nowMillis(), isTail);
+      Issuer issuer = user.requireValid(accounts, door.nowMillis(), isTail);
       limits = issuer.getLimits();
       return issuer;
     } catch (AccessRefusal refusal) {
@@ -203,11 +218,12 @@ public final class UserPermit implements Permit {
     held.arrived();
     user.usage().takeBytes(limits, requestBytes);
     // Again: a caller may begin a call, and send its request after he was revoked.
+    AccessImage accounts = door.accounts();
+    Issuer issuer = issuerBy(accounts);
+    accepted = isTail ? null : new Accepted(accounts, issuer);
     if (method.isAboutAStore()) {
       unaudited = method.need() == Need.NEED_ANY_RIGHT ? null : request;
       requireStore(method.storeOf(request));
-    } else {
-      var _ = issuer();
     }
   }
 
@@ -252,6 +268,12 @@ public final class UserPermit implements Permit {
 
   @Override
   public boolean allows(Need need, String store) {
+    return false;
+  }
+
+  /** He has no batches. */
+  @Override
+  public boolean takeAnotherCall() {
     return false;
   }
 

@@ -4,6 +4,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +20,7 @@ final class AccountShares {
   /** So long after another account's call, that one is expected back. Outlasts retries. */
   static final long OTHERS_MILLIS = 10_000;
 
-  private record Held(long small, long large) {}
+  private record Held(AtomicLong small, AtomicLong large) {}
 
   /** The account that has called last, and until when it is not alone. */
   private record Last(String account, long sharesUntilMillis) {}
@@ -27,7 +28,7 @@ final class AccountShares {
   private final long limitBytes;
   private final LongSupplier monotonicMillis;
 
-  /** Only those that hold something. */
+  /** By account or issuer. Only who has the right secure can add names. */
   private final Map<String, Held> held = new ConcurrentHashMap<>();
 
   private volatile @Nullable Last last;
@@ -44,11 +45,13 @@ final class AccountShares {
   void reserve(String account, long bytes, long ofCall) {
     boolean isSmall = CallMemory.isSmall(bytes);
     long small = isSmall ? bytes : 0;
-    Held now = add(account, small, bytes - small);
-    long others = now.small() + now.large() - bytes - ofCall;
+    Held has = heldBy(account);
+    long smallNow = isSmall ? has.small().addAndGet(bytes) : has.small().get();
+    long largeNow = isSmall ? has.large().get() : has.large().addAndGet(bytes);
+    long others = smallNow + largeNow - bytes - ofCall;
     long sharesUntil = noteCall(account);
     if (others < limitBytes
-        || (isSmall && now.small() <= limitBytes / CallMemory.SMALL_SHARE)
+        || (isSmall && smallNow <= limitBytes / CallMemory.SMALL_SHARE)
         || monotonicMillis.getAsLong() >= sharesUntil) {
       return;
     }
@@ -76,21 +79,16 @@ final class AccountShares {
 
   void release(String account, long small, long large) {
     if (small + large > 0) {
-      var _ = add(account, -small, -large);
+      Held has = heldBy(account);
+      has.small().addAndGet(-small);
+      has.large().addAndGet(-large);
     }
   }
 
-  private Held add(String account, long small, long large) {
-    Held sum =
-        held.compute(
-            account,
-            (_, had) -> {
-              Held now =
-                  had == null
-                      ? new Held(small, large)
-                      : new Held(had.small() + small, had.large() + large);
-              return now.small() + now.large() == 0 ? null : now;
-            });
-    return sum == null ? new Held(0, 0) : sum;
+  private Held heldBy(String account) {
+    Held known = held.get(account);
+    return known != null
+        ? known
+        : held.computeIfAbsent(account, _ -> new Held(new AtomicLong(), new AtomicLong()));
   }
 }

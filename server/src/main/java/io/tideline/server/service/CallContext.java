@@ -190,8 +190,16 @@ final class CallContext {
 
   /** Begins a part that ends after so long at most. In a thread that has the call's context. */
   Part part(long millisMax) {
+    return partUntil(Deadline.after(Math.min(millisMax, millisLeft()), TimeUnit.MILLISECONDS));
+  }
+
+  /** Begins a part that has all of the call's time. In a thread that has the call's context. */
+  Part part() {
+    return partUntil(callerDeadline);
+  }
+
+  private Part partUntil(@Nullable Deadline end) {
     endHeavyWork();
-    Deadline end = Deadline.after(Math.min(millisMax, millisLeft()), TimeUnit.MILLISECONDS);
     CallContext part =
         new CallContext(end, waitMillisMax, memory, permit, forwarded, PeerCalls.NO_LIMIT);
     part.claim = claim;

@@ -25,6 +25,7 @@ public final class GrpcServices {
   private final NewsCalls newsCalls;
   private final PartitionSearches searches;
   private final Memberships memberships;
+  private final BatchReads batchReads;
   private final List<ServerServiceDefinition> definitions;
 
   private GrpcServices(
@@ -33,12 +34,14 @@ public final class GrpcServices {
       NewsCalls newsCalls,
       PartitionSearches searches,
       Memberships memberships,
+      BatchReads batchReads,
       List<ServerServiceDefinition> definitions) {
     this.tails = tails;
     this.newsElsewhere = newsElsewhere;
     this.newsCalls = newsCalls;
     this.searches = searches;
     this.memberships = memberships;
+    this.batchReads = batchReads;
     this.definitions = definitions;
   }
 
@@ -51,6 +54,7 @@ public final class GrpcServices {
   public void bindTo(NodeMetrics metrics) {
     metrics.gauge("tideline.tails", "Open tails", "", tails::count);
     searches.bindTo(metrics);
+    batchReads.bindTo(metrics);
     metrics.counter(
         "tideline.user.membership.reads",
         "Reads of end users' membership records",
@@ -140,16 +144,21 @@ public final class GrpcServices {
     Memberships memberships = new Memberships(metas, clock, door.membershipBytes());
     UserGate gate = new UserGate(catalog, stores, memberships, clock);
     AccessCalls access = new AccessCalls(catalog, stores, calls, door, node, messageBytesMax);
+    BatchReads batchReads =
+        new BatchReads(stores, new TimelineReads(stores, forwarding, validator), sync);
     return new GrpcServices(
         tails,
         newsElsewhere,
         newsCalls,
         searches,
         memberships,
+        batchReads,
         List.of(
             newsCalls.bindService(),
             new StoreCalls(catalog, stores, protos, cluster).bind(runner),
-            timelines(stores, forwarding, messages, validator, clock, sync, tails, gate, runner),
+            timelines(stores, forwarding, messages, validator, clock, sync, tails, gate, runner)
+                .on(TimelineServiceGrpc.getBatchReadMethod(), batchReads::read)
+                .build(),
             new MetaCalls(stores, forwarding, messages, metas, gate).bind(runner),
             new CursorCalls(stores, forwarding).bind(runner, gate),
             access.bind(runner),
@@ -193,7 +202,7 @@ public final class GrpcServices {
         new HotTimelineCalls(catalog, peers, stores));
   }
 
-  private static ServerServiceDefinition timelines(
+  private static ServiceTable timelines(
       Stores stores,
       Forwarding forwarding,
       MessageValidator messages,
@@ -234,7 +243,6 @@ public final class GrpcServices {
         .onStream(
             TimelineServiceGrpc.getTailMethod(),
             tails::open,
-            (request, context, out) -> tails.openForUser(userSyncs, request, context, out))
-        .build();
+            (request, context, out) -> tails.openForUser(userSyncs, request, context, out));
   }
 }

@@ -98,6 +98,9 @@ public final class Limits {
   /** Bytes a fan-out writes in all: as many seconds of a busy disk as a caller would wait. */
   public static final long FAN_OUT_WRITTEN_BYTES_MAX = 256L << 20;
 
+  /** Reads of a batch: more would save little, and each may take a thread. */
+  public static final int BATCH_READS_MAX = 32;
+
   /** Timelines of one read: a user's conversations, with a reply that stays one message. */
   public static final int TIMELINES_MAX = 1_000;
 

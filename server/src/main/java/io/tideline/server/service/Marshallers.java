@@ -1,6 +1,8 @@
 package io.tideline.server.service;
 
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.MessageLite;
+import com.google.protobuf.WireFormat;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor.Marshaller;
@@ -55,6 +57,29 @@ final class Marshallers {
    * @param size bytes of the buffer that count
    */
   record Reply(byte[] bytes, int size) {
+
+    /** Of every reply about several timelines. */
+    private static final int RESULTS_FIELD = 1;
+
+    /** Whether one of the results of a reply about several timelines has a field. */
+    boolean hasResultWith(int field) throws IOException {
+      CodedInputStream in = CodedInputStream.newInstance(bytes, 0, size);
+      for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+        if (WireFormat.getTagFieldNumber(tag) != RESULTS_FIELD) {
+          in.skipField(tag);
+          continue;
+        }
+        int outer = in.pushLimit(in.readRawVarint32());
+        for (int inner = in.readTag(); inner != 0; inner = in.readTag()) {
+          if (WireFormat.getTagFieldNumber(inner) == field) {
+            return true;
+          }
+          in.skipField(inner);
+        }
+        in.popLimit(outer);
+      }
+      return false;
+    }
 
     InputStream toStream() {
       return new Encoded(bytes, size);

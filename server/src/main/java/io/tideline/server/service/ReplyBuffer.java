@@ -65,12 +65,10 @@ final class ReplyBuffer {
     int rowFields = rowFieldsSize(row);
     int valueSize = row.valueSize();
     header(number, rowFields + valueSize, rowFields + valueSize);
-    write(
-        rowFields,
-        out -> {
-          out.writeSInt64(Entry.SEQUENCE_ID_FIELD_NUMBER, row.sequenceId());
-          out.writeInt64(Entry.APPEND_TIME_MS_FIELD_NUMBER, row.timestampMillis());
-        });
+    tag(Entry.SEQUENCE_ID_FIELD_NUMBER, WireFormat.WIRETYPE_VARINT);
+    varint(CodedOutputStream.encodeZigZag64(row.sequenceId()));
+    tag(Entry.APPEND_TIME_MS_FIELD_NUMBER, WireFormat.WIRETYPE_VARINT);
+    varint(row.timestampMillis());
     row.copyValue(bytes, size);
     size += valueSize;
   }
@@ -96,11 +94,29 @@ final class ReplyBuffer {
     size += message.size;
   }
 
+  /**
+   * Adds in field {@code number} a message that has nothing but a reply, in field {@code inner}.
+   */
+  void wrapped(int number, int inner, Reply reply) {
+    int length = headerSize(inner, reply.size()) + reply.size();
+    header(number, length, length);
+    header(inner, reply.size(), reply.size());
+    System.arraycopy(reply.bytes(), 0, bytes, size, reply.size());
+    size += reply.size();
+  }
+
   /** Adds the fields of a message to those of this one: concatenated messages are merged. */
   void append(MessageLite message) {
     int length = message.getSerializedSize();
     ensure(length);
-    write(length, message::writeTo);
+    CodedOutputStream out = CodedOutputStream.newInstance(bytes, size, length);
+    try {
+      message.writeTo(out);
+    } catch (IOException e) {
+      throw new AssertionError("writing to memory failed", e);
+    }
+    out.checkNoSpaceLeft();
+    size += length;
   }
 
   Reply toReply() {
@@ -115,29 +131,27 @@ final class ReplyBuffer {
 
   private void header(int number, int length, int room) {
     ensure(FIELD_HEADER_BYTES_MAX + room);
-    int headerSize =
-        CodedOutputStream.computeTagSize(number) + CodedOutputStream.computeUInt32SizeNoTag(length);
-    write(
-        headerSize,
-        out -> {
-          out.writeTag(number, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-          out.writeUInt32NoTag(length);
-        });
+    tag(number, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+    varint(length);
   }
 
-  private interface Writer {
-    void writeTo(CodedOutputStream out) throws IOException;
+  private static int headerSize(int number, int length) {
+    return CodedOutputStream.computeTagSize(number)
+        + CodedOutputStream.computeUInt32SizeNoTag(length);
   }
 
-  private void write(int length, Writer writer) {
-    CodedOutputStream out = CodedOutputStream.newInstance(bytes, size, length);
-    try {
-      writer.writeTo(out);
-    } catch (IOException e) {
-      throw new AssertionError("writing to memory failed", e);
+  private void tag(int number, int wireType) {
+    varint(number << 3 | wireType);
+  }
+
+  /** There is room. By hand, for a page has four of them for each entry. */
+  private void varint(long value) {
+    long rest = value;
+    while ((rest & ~0x7FL) != 0) {
+      bytes[size++] = (byte) (rest | 0x80);
+      rest >>>= 7;
     }
-    out.checkNoSpaceLeft();
-    size += length;
+    bytes[size++] = (byte) rest;
   }
 
   private void ensure(int more) {

@@ -33,6 +33,20 @@ final class SyncReads {
 
   private static final FieldPath POSITIONS = FieldPath.of("positions");
 
+  /** Has a caller told other coverages than were read, where a reply has nothing else. */
+  interface CoverageCut {
+    /** Leaves every reply as it was read. */
+    CoverageCut NONE = (_, _) -> null;
+
+    /** Null if it takes more than that to answer for the timeline at this place. */
+    @Nullable Coverage of(int place, Coverage read);
+  }
+
+  /**
+   * @param isCut whether all its coverages are those of the {@link CoverageCut}; else none is
+   */
+  record Answer(Reply reply, boolean isCut) {}
+
   private final Stores stores;
   private final Forwarding forwarding;
   private final TimelineValidator validator;
@@ -45,7 +59,8 @@ final class SyncReads {
 
   Reply sync(SyncRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    return sync(request, stores.require(request.getStore(), context), context);
+    StoreDescriptor store = stores.require(request.getStore(), context);
+    return read(request, store, CoverageCut.NONE, context).reply();
   }
 
   /**
@@ -53,7 +68,12 @@ final class SyncReads {
    * another one of its name.
    */
   Reply readOn(SyncRequest request, long storeId, CallContext context) throws Exception {
-    StoreDescriptor store = stores.require(request.getStore(), context);
+    StoreDescriptor store = requireSame(stores.require(request.getStore(), context), storeId);
+    return read(request, store, CoverageCut.NONE, context).reply();
+  }
+
+  /** Refuses another store than that which a reader began with. */
+  static StoreDescriptor requireSame(StoreDescriptor store, long storeId) {
     if (store.storeId() != storeId) {
       throw Failure.of(
               ERROR_REASON_STORE_NOT_FOUND,
@@ -61,15 +81,17 @@ final class SyncReads {
           .withStore(store.name())
           .toException();
     }
-    return sync(request, store, context);
+    return store;
   }
 
-  private Reply sync(SyncRequest request, StoreDescriptor store, CallContext context)
+  /** Answers a valid request. */
+  Answer read(SyncRequest request, StoreDescriptor store, CoverageCut cut, CallContext context)
       throws Exception {
     List<byte[]> keys = encode(POSITIONS, request.getPositionsList(), store);
     try (ManyTimelines many =
         ManyTimelines.open(stores, forwarding, store, keys, request.getRead(), context)) {
-      return new Run(request, many, new SyncElsewhere(forwarding, request, context), context).run();
+      return new Run(request, many, new SyncElsewhere(forwarding, request, context), context)
+          .run(cut);
     }
   }
 
@@ -131,6 +153,10 @@ final class SyncReads {
     private final @Nullable TimelineFacts[] facts;
     private final @Nullable ReadView[] views;
     private final @Nullable ReplyBuffer[] results;
+
+    /** Of the results that were read here: they have only their entries so far. */
+    private final @Nullable Coverage[] coverages;
+
     private final int perTimeline;
     private int entriesLeft;
     private long bytesLeft;
@@ -145,6 +171,7 @@ final class SyncReads {
       this.facts = new TimelineFacts[count];
       this.views = new ReadView[count];
       this.results = new ReplyBuffer[count];
+      this.coverages = new Coverage[count];
       this.perTimeline = entriesPerTimeline(request);
       this.entriesLeft = entriesMax(request);
       this.bytesLeft = Math.min(context.entryBytesMax(), bytesMax(request));
@@ -152,7 +179,7 @@ final class SyncReads {
       this.any = context.entryBytesMax() != PeerCalls.NO_LIMIT;
     }
 
-    Reply run() throws InterruptedException {
+    Answer run(CoverageCut cut) throws InterruptedException {
       // First, while no view is open: another node may take long to answer.
       elsewhere.ask(many, (int) bytesLeft);
       many.forEachTimeline(
@@ -173,7 +200,26 @@ final class SyncReads {
           many.fail(place, CallErrors.toFailure(damaged).withStore(many.store().name()));
         }
       }
-      return compose();
+      boolean isCut = cutCoverages(cut);
+      return new Answer(compose(), isCut);
+    }
+
+    /** All or none. */
+    private boolean cutCoverages(CoverageCut cut) {
+      if (any) {
+        return false;
+      }
+      Coverage[] told = new Coverage[coverages.length];
+      for (int place = 0; place < told.length; place++) {
+        Coverage read = coverages[place];
+        Coverage one = read == null ? null : cut.of(place, read);
+        if (one == null) {
+          return false;
+        }
+        told[place] = one;
+      }
+      System.arraycopy(told, 0, coverages, 0, told.length);
+      return true;
     }
 
     /** Places that can be read, by the time of their newest entry, in request order within one. */
@@ -214,11 +260,7 @@ final class SyncReads {
       } else {
         coverage = readPage(view, place, known, from, result);
       }
-      result.append(
-          SyncResult.newBuilder()
-              .setTimeline(position.getTimeline())
-              .setCoverage(coverage)
-              .build());
+      coverages[place] = coverage;
       results[place] = result;
     }
 
@@ -300,7 +342,14 @@ final class SyncReads {
       SyncResponse end = SyncResponse.newBuilder().setSessionToken(many.token()).build();
       ReplyBuffer reply = new ReplyBuffer(context);
       int size = end.getSerializedSize();
-      for (ReplyBuffer result : results) {
+      for (int place = 0; place < results.length; place++) {
+        ReplyBuffer result = results[place];
+        Coverage coverage = coverages[place];
+        if (result != null && coverage != null) {
+          result.message(
+              SyncResult.TIMELINE_FIELD_NUMBER, request.getPositions(place).getTimeline());
+          result.message(SyncResult.COVERAGE_FIELD_NUMBER, coverage);
+        }
         size += result == null ? 0 : result.nestedSizeMax();
       }
       reply.expect(size);

@@ -1,10 +1,8 @@
 package io.tideline.server.service;
 
-import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import com.google.protobuf.WireFormat;
 import io.grpc.Status;
 import io.tideline.proto.v1.ItemError;
 import io.tideline.server.access.Permit;
@@ -18,9 +16,6 @@ import java.util.concurrent.ConcurrentHashMap;
 /** Takes out of replies and errors what only accounts may know, whatever the method. */
 final class UserReplies {
   private static final Map<Descriptor, ObjectSize> SIZES = new ConcurrentHashMap<>();
-
-  /** Of every reply about several timelines. */
-  private static final int RESULTS_FIELD = 1;
 
   private UserReplies() {}
 
@@ -40,25 +35,7 @@ final class UserReplies {
    * @param errorField number of the field in each of its results
    */
   static boolean needsNoCut(List<Sight> sights, Reply reply, int errorField) throws IOException {
-    if (!Sight.areWhole(sights)) {
-      return false;
-    }
-    CodedInputStream in = CodedInputStream.newInstance(reply.bytes(), 0, reply.size());
-    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-      if (WireFormat.getTagFieldNumber(tag) != RESULTS_FIELD) {
-        in.skipField(tag);
-        continue;
-      }
-      int outer = in.pushLimit(in.readRawVarint32());
-      for (int inner = in.readTag(); inner != 0; inner = in.readTag()) {
-        if (WireFormat.getTagFieldNumber(inner) == errorField) {
-          return false;
-        }
-        in.skipField(inner);
-      }
-      in.popLimit(outer);
-    }
-    return true;
+    return Sight.areWhole(sights) && !reply.hasResultWith(errorField);
   }
 
   /**

@@ -19,6 +19,7 @@ import io.tideline.server.service.Marshallers.Reply;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +46,7 @@ final class UserSyncs {
 
   Reply sync(SyncRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    return read(request, context, syncs::sync, _ -> {});
+    return read(request, context, UnaryOperator.identity(), _ -> {});
   }
 
   /** What one tail reads from. */
@@ -56,11 +57,7 @@ final class UserSyncs {
 
       @Override
       public Reply readOn(SyncRequest request, long storeId, CallContext context) throws Exception {
-        return read(
-            request,
-            context,
-            (narrowed, _) -> syncs.readOn(narrowed, storeId, context),
-            this::note);
+        return read(request, context, store -> SyncReads.requireSame(store, storeId), this::note);
       }
 
       private void note(List<Sight> sights) {
@@ -100,7 +97,7 @@ final class UserSyncs {
   private Reply read(
       SyncRequest request,
       CallContext context,
-      CallRunner.Handler<SyncRequest> whole,
+      UnaryOperator<StoreDescriptor> required,
       Consumer<List<Sight>> seen)
       throws Exception {
     return through(
@@ -109,8 +106,17 @@ final class UserSyncs {
         context,
         sights -> {
           seen.accept(sights);
-          Reply reply = whole.handle(narrowed(request, sights, context), context);
-          return UserReplies.needsNoCut(sights, reply, SyncResult.ERROR_FIELD_NUMBER)
+          StoreDescriptor store = required.apply(gate.store(request.getStore(), context));
+          SequenceMode mode = store.options().getSequenceMode();
+          SyncReads.Answer answer =
+              syncs.read(
+                  narrowed(request, sights, mode),
+                  store,
+                  (place, read) -> told(read, fromOf(request, place, mode), sights.get(place)),
+                  context);
+          Reply reply = answer.reply();
+          return answer.isCut()
+                  || UserReplies.needsNoCut(sights, reply, SyncResult.ERROR_FIELD_NUMBER)
               ? reply
               : new Cut(
                       request,
@@ -120,25 +126,47 @@ final class UserSyncs {
         });
   }
 
-  private SyncRequest narrowed(SyncRequest request, List<Sight> sights, CallContext context) {
+  private static long fromOf(SyncRequest request, int place, SequenceMode mode) {
+    return SyncReads.afterOf(request.getPositions(place), mode) + 1;
+  }
+
+  /** The request itself if all its positions are within open ranges, as those of a poll are. */
+  private static SyncRequest narrowed(SyncRequest request, List<Sight> sights, SequenceMode mode) {
     if (Sight.areWhole(sights)) {
       return request;
     }
-    SequenceMode mode = gate.store(request.getStore(), context).options().getSequenceMode();
-    SyncRequest.Builder narrowed = request.toBuilder();
+    SyncRequest.Builder narrowed = null;
     for (int place = 0; place < sights.size(); place++) {
       long after = SyncReads.afterOf(request.getPositions(place), mode);
       TimelineValidator.validatePosition(
           POSITIONS.index(place).field("after_sequence_id"), after, mode);
       Sight.Range range = sights.get(place).atOrAfter(after + 1);
-      narrowed
-          .getPositionsBuilder(place)
-          .setAfterSequenceId(
-              range != null && range.through() == Sight.OPEN
-                  ? Math.max(after, range.after())
-                  : Sight.OPEN);
+      long his =
+          range != null && range.through() == Sight.OPEN
+              ? Math.max(after, range.after())
+              : Sight.OPEN;
+      if (his != after) {
+        narrowed = narrowed == null ? request.toBuilder() : narrowed;
+        narrowed.getPositionsBuilder(place).setAfterSequenceId(his);
+      }
     }
-    return narrowed.build();
+    return narrowed == null ? request : narrowed.build();
+  }
+
+  /** What he is told of a narrowed read; null if a range that has ended is still to be read. */
+  private static @Nullable Coverage told(Coverage read, long from, Sight sight) {
+    if (sight.isWhole()) {
+      return read;
+    }
+    Sight.Range range = sight.atOrAfter(from);
+    boolean isUnread =
+        range != null
+            && range.through() != Sight.OPEN
+            && read.getTimelineExists()
+            && from <= read.getLastSequenceId();
+    return isUnread
+        ? null
+        : new Span(from, true, Limits.SEQUENCE_ID_ABOVE_ALL).forward(read, sight);
   }
 
   /** One reply, and what is left of its budget. */
@@ -187,11 +215,7 @@ final class UserSyncs {
           if (result.hasError()) {
             fail(told, UserReplies.cut(result.getError()));
           } else {
-            fill(
-                told,
-                result,
-                SyncReads.afterOf(request.getPositions(place), mode) + 1,
-                sights.get(place));
+            fill(told, result, fromOf(request, place, mode), sights.get(place));
           }
         } catch (FailureException | IOException e) {
           fail(told, UserReplies.toItemError(e));
@@ -209,20 +233,12 @@ final class UserSyncs {
     private void fill(SyncResult.Builder told, SyncResult read, long from, Sight sight)
         throws Exception {
       Coverage coverage = read.getCoverage();
-      if (sight.isWhole()) {
-        told.addAllEntries(read.getEntriesList()).setCoverage(coverage);
-        return;
-      }
-      Sight.Range range = sight.atOrAfter(from);
-      boolean isUnread =
-          range != null
-              && range.through() != Sight.OPEN
-              && coverage.getTimelineExists()
-              && from <= coverage.getLastSequenceId();
-      if (!isUnread) {
-        read.getEntriesList().stream().filter(sight::shows).forEach(told::addEntries);
-        told.setCoverage(
-            new Span(from, true, Limits.SEQUENCE_ID_ABOVE_ALL).forward(coverage, sight));
+      Coverage his = told(coverage, from, sight);
+      if (his != null) {
+        read.getEntriesList().stream()
+            .filter(entry -> sight.isWhole() || sight.shows(entry))
+            .forEach(told::addEntries);
+        told.setCoverage(his);
         return;
       }
       ScanResponse page = scan(read.getTimeline(), from, sight);

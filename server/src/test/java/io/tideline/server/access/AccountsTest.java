@@ -42,6 +42,8 @@ import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.AlterAccountRequest;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.BatchAppendRequest;
+import io.tideline.proto.v1.BatchReadRequest;
+import io.tideline.proto.v1.BatchReadResponse;
 import io.tideline.proto.v1.CreateAccountRequest;
 import io.tideline.proto.v1.DescribeCallerRequest;
 import io.tideline.proto.v1.DropAccountRequest;
@@ -59,7 +61,10 @@ import io.tideline.proto.v1.ListAccountsRequest;
 import io.tideline.proto.v1.ListHotTimelinesRequest;
 import io.tideline.proto.v1.ListStoresRequest;
 import io.tideline.proto.v1.MetaScope;
+import io.tideline.proto.v1.Read;
+import io.tideline.proto.v1.ReadResult;
 import io.tideline.proto.v1.RevokeTokenRequest;
+import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.SearchMessagesRequest;
 import io.tideline.proto.v1.SearchScope;
 import io.tideline.proto.v1.SearchServiceGrpc;
@@ -68,12 +73,14 @@ import io.tideline.proto.v1.Store;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TailResponse;
+import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.tls.CertificateFolder;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -418,6 +425,27 @@ final class AccountsTest {
 
     int seconds = (int) Duration.ofNanos(System.nanoTime() - began).toSeconds();
     assertThat(served).isBetween(2, 2 * (seconds + 2));
+  }
+
+  @Test
+  void eachReadOfABatchCountsAsACall() {
+    Channel batching = callers.bearer(node, service(node, "batching", on("im", RIGHT_READ)));
+    limit("batching", AccountLimits.newBuilder().setCallsPerSecond(2));
+    Read read =
+        Read.newBuilder()
+            .setScan(ScanRequest.newBuilder().setStore("im").setTimeline(TestNode.timeline("c")))
+            .build();
+
+    BatchReadResponse reply =
+        TimelineServiceGrpc.newBlockingStub(batching)
+            .batchRead(
+                BatchReadRequest.newBuilder()
+                    .setStore("im")
+                    .addAllReads(Collections.nCopies(32, read))
+                    .build());
+
+    // Slow reads earn the account a few more.
+    assertThat(reply.getResultsList().subList(16, 32)).noneMatch(ReadResult::hasScan);
   }
 
   @Test

@@ -90,6 +90,7 @@ final class NoSecretsTest {
       Heads {$S,"timelines":[$I]}
       ListTimelines {$S}
       Sync {$S,"positions":[{$T}]}
+      BatchRead {$S,"reads":[{"scan":{$S,$T}},{"sync":{$S,"positions":[{$T}]}}]}
       Tail {$S,"positions":[{$T}]}
       GetMeta {$S,$T}
       ListMeta {$S}

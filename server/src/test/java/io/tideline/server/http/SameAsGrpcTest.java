@@ -55,6 +55,7 @@ final class SameAsGrpcTest {
       Heads {$S,"timelines":[$I]}
       ListTimelines {$S}
       Sync {$S,"positions":[{$T,"afterSequenceId":1}]}
+      BatchRead {$S,"reads":[{"scan":{$S,$T}},{"sync":{$S,"positions":[{$T}]}}]}
       Tail {$S,"positions":[{$T}]}
       PutMeta {$S,$T,"fields":$M}
       UpdateMeta {$S,$T,"removeFields":["text"]}

@@ -67,6 +67,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -128,6 +129,12 @@ class ReadsElsewhereTest {
         assertThat(got.getEntry().getMessage()).isEqualTo(message(name + " 3"));
       }
     }
+  }
+
+  @Test
+  void everyNodeAnswersBatchesOfReads() {
+    Random random = new Random(1);
+    cluster.nodes().forEach(node -> BatchReadTest.assertAnsweredAsAlone(node, random));
   }
 
   @Test

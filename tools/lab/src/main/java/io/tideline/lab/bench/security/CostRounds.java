@@ -48,9 +48,6 @@ final class CostRounds {
     }
   }
 
-  /** As in bench sync. A busy node spends least on a call, so all that is added shows most. */
-  private static final int IN_FLIGHT = 64;
-
   /** Calls with new tokens are so many times fewer: each costs a signature, here and there. */
   private static final int NEW_TOKEN_DIVISOR = 20;
 
@@ -60,12 +57,14 @@ final class CostRounds {
   private final Subjects subjects;
   private final Call call;
   private final int callsPerTurn;
+  private final int inFlight;
   private final Random order = new Random(1);
 
   /** Server CPU of a call, for each round. */
   private final Map<Variant, List<Double>> micros = new EnumMap<>(Variant.class);
 
-  CostRounds(Subjects subjects, Call call, int callsPerTurn) {
+  CostRounds(Subjects subjects, Call call, int callsPerTurn, int inFlight) {
+    this.inFlight = inFlight;
     this.subjects = subjects;
     this.call = call;
     this.callsPerTurn = callsPerTurn;
@@ -99,7 +98,7 @@ final class CostRounds {
       calls.add(prepare(variant, i));
     }
     List<CompletableFuture<?>> answers = new ArrayList<>();
-    Semaphore free = new Semaphore(IN_FLIGHT);
+    Semaphore free = new Semaphore(inFlight);
     ThreadTimes before = ThreadTimes.of(subjects.pid(variant));
     for (Supplier<CompletableFuture<?>> next : calls) {
       free.acquire();

@@ -44,6 +44,9 @@ public final class SecurityBenchCommand extends LabCommand {
   /** The answers of a turn are kept until it ends. */
   private static final int CALLS_MAX = 100_000;
 
+  /** What one connection may have at once. */
+  private static final int IN_FLIGHT_MAX = 1_000;
+
   /** Well within the life of the tokens. */
   private static final int SECONDS_MAX = 4 * 3_600;
 
@@ -74,6 +77,16 @@ public final class SecurityBenchCommand extends LabCommand {
       defaultValue = "2000",
       description = "Calls of one turn (default: ${DEFAULT-VALUE}).")
   private int calls;
+
+  @Option(
+      names = "--in-flight",
+      paramLabel = "N",
+      defaultValue = "64",
+      description =
+          "Calls at once, over four connections. A busy node spends least on a call, so what is"
+              + " added shows most; with 4, each connection has one, as a device does (default:"
+              + " ${DEFAULT-VALUE}).")
+  private int inFlight;
 
   @Option(
       names = "--warm-up",
@@ -116,6 +129,7 @@ public final class SecurityBenchCommand extends LabCommand {
   @Override
   public Integer call() throws IOException, InterruptedException, TlsException {
     requireInRange("--calls", calls, 1, CALLS_MAX);
+    requireInRange("--in-flight", inFlight, 1, IN_FLIGHT_MAX);
     requireInRange("--warm-up", warmUpSeconds, 0, SECONDS_MAX);
     requireInRange("--seconds", seconds, 1, SECONDS_MAX);
     requireInRange("--flood-seconds", floodSeconds, 0, SECONDS_MAX);
@@ -123,7 +137,8 @@ public final class SecurityBenchCommand extends LabCommand {
         Subjects subjects = new Subjects(context, where.path())) {
       tell("starting two open nodes and a closed one with --jit " + jit.name(1));
       subjects.start(jit);
-      ObjectNode report = Json.object().put("calls", calls).put("jit", jit.name(1));
+      ObjectNode report =
+          Json.object().put("calls", calls).put("in_flight", inFlight).put("jit", jit.name(1));
       measureCosts(subjects, report);
       if (floodSeconds > 0) {
         report.set("flood", flood(subjects));
@@ -135,8 +150,8 @@ public final class SecurityBenchCommand extends LabCommand {
 
   private void measureCosts(Subjects subjects, ObjectNode report)
       throws IOException, InterruptedException {
-    CostRounds polls = new CostRounds(subjects, CostRounds.Call.EMPTY_POLL, calls);
-    CostRounds appends = new CostRounds(subjects, CostRounds.Call.APPEND, calls);
+    CostRounds polls = new CostRounds(subjects, CostRounds.Call.EMPTY_POLL, calls, inFlight);
+    CostRounds appends = new CostRounds(subjects, CostRounds.Call.APPEND, calls, inFlight);
     var _ =
         repeat(
             "warming up",

@@ -210,7 +210,11 @@ final class Subjects implements AutoCloseable {
   }
 
   private TidelineClientBuilder to(Variant variant) {
-    return TidelineClient.builder().addresses(node(variant).endpoint(0)).deadline(DEADLINE);
+    // A call for each poll: those of end users are never gathered.
+    return TidelineClient.builder()
+        .addresses(node(variant).endpoint(0))
+        .deadline(DEADLINE)
+        .gatherReads(false);
   }
 
   private TidelineClient connect(TidelineClientBuilder builder) {

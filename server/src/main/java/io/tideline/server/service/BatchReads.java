@@ -1,0 +1,206 @@
+package io.tideline.server.service;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MALFORMED_REQUEST;
+
+import io.tideline.lsm.MemoryOnly;
+import io.tideline.proto.v1.BatchReadRequest;
+import io.tideline.proto.v1.BatchReadResponse;
+import io.tideline.proto.v1.Read;
+import io.tideline.proto.v1.ReadResult;
+import io.tideline.proto.v1.SyncResult;
+import io.tideline.server.metrics.NodeMetrics;
+import io.tideline.server.service.Marshallers.Reply;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * TimelineService.BatchRead: reads that have nothing to do with each other, in one call. A call
+ * costs more than a read from memory, on both sides.
+ *
+ * <p>It answers what goes well and soon, and hands back all else: a read that fails, is slow or
+ * finds no room. Its caller makes that as a call of its own, so errors, retries and deadlines are
+ * those of Scan and Sync, and no read waits long for another.
+ *
+ * <p>Threading: safe for many threads; blocks the caller's.
+ */
+final class BatchReads {
+
+  /** For reads that need a disk or other nodes: some seeks, and a hundred round trips. */
+  static final long WAIT_MILLIS_MAX = 25;
+
+  /** Tags and lengths of a result and of the reply in it. */
+  private static final int RESULT_HEADER_BYTES = 12;
+
+  private static final FieldPath READS = FieldPath.of("reads");
+  private static final ThreadFactory THREADS = Thread.ofVirtual().name("read-", 0).factory();
+
+  /** Answers one read as its own method does. */
+  interface Reader {
+    Reply read(Read read, CallContext context) throws Exception;
+  }
+
+  private final Stores stores;
+  private final Reader reader;
+  private final AtOnceOdds odds = new AtOnceOdds();
+  private final LongAdder answered = new LongAdder();
+  private final LongAdder handedBack = new LongAdder();
+
+  BatchReads(Stores stores, TimelineReads scans, SyncReads syncs) {
+    this.stores = stores;
+    this.reader =
+        (read, context) ->
+            read.hasScan()
+                ? scans.scan(read.getScan(), context)
+                : syncs.sync(read.getSync(), context);
+  }
+
+  void bindTo(NodeMetrics metrics) {
+    metrics.counter("tideline.batch.reads", "Reads that a BatchRead answered", answered::sum);
+    metrics.counter(
+        "tideline.batch.reads.handed.back",
+        "Reads that a BatchRead left to calls of their own",
+        handedBack::sum);
+  }
+
+  Reply read(BatchReadRequest request, CallContext context) throws InterruptedException {
+    validate(request);
+    var _ = stores.require(request.getStore(), context);
+    Results results = new Results(request.getReadsList(), context);
+    List<Integer> waiting = new ArrayList<>();
+    // The call has counted as its first read.
+    for (int place = 0; place < request.getReadsCount(); place++) {
+      if (place > 0 && !context.permit().takeAnotherCall()) {
+        break;
+      }
+      if (!odds.isWorthTrying() || !readAtOnce(place, results, context)) {
+        waiting.add(place);
+      }
+    }
+    if (!waiting.isEmpty()) {
+      readInThreads(waiting, results, context);
+    }
+    return results.end();
+  }
+
+  private static void validate(BatchReadRequest request) {
+    Check.count(READS, request.getReadsCount(), Limits.BATCH_READS_MAX, "make several calls");
+    int timelines = 0;
+    for (int place = 0; place < request.getReadsCount(); place++) {
+      Read read = request.getReads(place);
+      Check.required(read.hasScan() || read.hasSync(), READS.index(place), "give a scan or a sync");
+      String store = read.hasScan() ? read.getScan().getStore() : read.getSync().getStore();
+      if (!store.equals(request.getStore())) {
+        throw Check.refuse(
+            ERROR_REASON_MALFORMED_REQUEST,
+            READS.index(place).field(read.hasScan() ? "scan" : "sync").field("store"),
+            store,
+            "the store of the call",
+            "is not the store of the call; make a call for each store");
+      }
+      timelines += read.hasScan() ? 1 : read.getSync().getPositionsCount();
+    }
+    Check.range(
+        READS, timelines, 0, Limits.TIMELINES_MAX, "that counts their timelines; name fewer");
+  }
+
+  /** False if it would have to wait. */
+  private boolean readAtOnce(int place, Results results, CallContext context) {
+    boolean isDone = true;
+    try (CallContext.Part part = context.part()) {
+      Read read = results.reads.get(place);
+      results.put(place, new MemoryOnly().call(() -> reader.read(read, part.context())));
+    } catch (MemoryOnly.Miss wouldWait) {
+      isDone = false;
+    } catch (Exception e) {
+      handBack(e);
+    }
+    odds.note(isDone, 0);
+    return isDone;
+  }
+
+  /** Those that are late go on until they see that the call is over. */
+  private void readInThreads(List<Integer> places, Results results, CallContext context)
+      throws InterruptedException {
+    CountDownLatch running = new CountDownLatch(places.size());
+    for (int place : places) {
+      CallContext.Part part = context.part();
+      THREADS
+          .newThread(
+              () -> {
+                try (part) {
+                  part.context().reserve(CallMemory.CALL_BYTES_MIN);
+                  results.put(place, reader.read(results.reads.get(place), part.context()));
+                } catch (Exception e) {
+                  handBack(e);
+                } finally {
+                  running.countDown();
+                }
+              })
+          .start();
+    }
+    var _ = running.await(Math.min(WAIT_MILLIS_MAX, context.millisLeft()), TimeUnit.MILLISECONDS);
+  }
+
+  /** Its own call will tell the caller. A defect or damage is logged now: it may not come again. */
+  private static void handBack(Exception failed) {
+    var _ = CallErrors.toFailure(failed);
+  }
+
+  /** The replies of one call, in its memory. Safe for many threads. */
+  private final class Results {
+    private final List<Read> reads;
+    private final CallContext context;
+
+    // Guarded by this.
+    private final @Nullable Reply[] replies;
+    private int bytes;
+    private boolean isEnded;
+
+    Results(List<Read> reads, CallContext context) {
+      this.reads = reads;
+      this.context = context;
+      this.replies = new Reply[reads.size()];
+      this.bytes = RESULT_HEADER_BYTES * reads.size();
+    }
+
+    /** Takes it if it is in time, fits and has no error in it. */
+    void put(int place, Reply reply) throws IOException {
+      if (reads.get(place).hasSync() && reply.hasResultWith(SyncResult.ERROR_FIELD_NUMBER)) {
+        return;
+      }
+      synchronized (this) {
+        if (!isEnded && (long) bytes + reply.size() <= Limits.REPLY_BYTES_MAX) {
+          context.reserve(reply.bytes().length);
+          bytes += reply.size();
+          replies[place] = reply;
+        }
+      }
+    }
+
+    synchronized Reply end() {
+      isEnded = true;
+      ReplyBuffer all = new ReplyBuffer(context);
+      all.expect(bytes);
+      for (int place = 0; place < replies.length; place++) {
+        Reply reply = replies[place];
+        (reply == null ? handedBack : answered).increment();
+        if (reply == null) {
+          all.message(BatchReadResponse.RESULTS_FIELD_NUMBER, ReadResult.getDefaultInstance());
+        } else {
+          int field =
+              reads.get(place).hasScan()
+                  ? ReadResult.SCAN_FIELD_NUMBER
+                  : ReadResult.SYNC_FIELD_NUMBER;
+          all.wrapped(BatchReadResponse.RESULTS_FIELD_NUMBER, field, reply);
+        }
+      }
+      return all.toReply();
+    }
+  }
+}

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReadGatherer {
 
-  /** With fewer at once a client is not busy, and to wait would only cost time. */
-  static final int CALLS_AT_ONCE = 3;
+  /** While the node works on one, the client works on the other. More would make batches smaller. */
+  static final int CALLS_AT_ONCE = 2;
 
   /** As the server. */
   static final int READS_MAX = 32;
@@ -51,7 +51,7 @@ final class ReadGatherer {
       String store, long deadlineNanos, RetryPolicy retryPolicy, @Nullable BearerToken token) {}
 
   private record Waiting(
-      Read read, CallSettings settings, long endNanoTime, CompletableFuture<ByteString> reply) {}
+      Read read, CallSettings settings, long beginNanoTime, CompletableFuture<ByteString> reply) {}
 
   /** The reads of one kind, while any call of theirs is on its way. Guarded by the gatherer. */
   private static final class Lane {
@@ -104,7 +104,7 @@ final class ReadGatherer {
         new Kind(storeOf(read), settings.deadlineNanos(), settings.retryPolicy(), settings.token());
     long now = caller.clock().nanoTime();
     Waiting one =
-        new Waiting(read, settings, now + settings.deadlineNanos(), new CompletableFuture<>());
+        new Waiting(read, settings, now, new CompletableFuture<>());
     Lane lane;
     List<Waiting> due;
     synchronized (this) {
@@ -113,7 +113,7 @@ final class ReadGatherer {
       lane.isPaused &= now - lane.pauseEndNanoTime < 0;
       boolean isBusy = lane.calls >= CALLS_AT_ONCE && !lane.isPaused && !isClosed;
       if (isBusy && lane.waiting.size() < READS_MAX) {
-        setTimer();
+        setTimer(WAIT_NANOS_MAX);
         return one.reply();
       }
       due = lane.take();
@@ -136,21 +136,31 @@ final class ReadGatherer {
   }
 
   /** One for all, and never cancelled: a busy client would set one for each batch. */
-  private void setTimer() {
+  private void setTimer(long nanos) {
     if (!isTimerSet) {
       isTimerSet = true;
-      caller.clock().schedule(WAIT_NANOS_MAX, this::sendAll);
+      caller.clock().schedule(nanos, this::sendDue);
     }
   }
 
-  private void sendAll() {
+  private void sendDue() {
     Map<Lane, List<Waiting>> due = new HashMap<>();
     synchronized (this) {
       isTimerSet = false;
+      long now = caller.clock().nanoTime();
+      long soonest = Long.MAX_VALUE;
       for (Lane lane : lanes.values()) {
         if (!lane.waiting.isEmpty()) {
-          due.put(lane, lane.take());
+          long left = WAIT_NANOS_MAX - (now - lane.waiting.get(0).beginNanoTime());
+          if (left <= 0 || isClosed) {
+            due.put(lane, lane.take());
+          } else {
+            soonest = Math.min(soonest, left);
+          }
         }
+      }
+      if (soonest != Long.MAX_VALUE) {
+        setTimer(soonest);
       }
     }
     due.forEach((lane, reads) -> send(lane, reads, true));
@@ -232,7 +242,7 @@ final class ReadGatherer {
   }
 
   private CallSettings timeLeft(Waiting one) {
-    long nanos = one.endNanoTime() - caller.clock().nanoTime();
+    long nanos = one.settings().deadlineNanos() - (caller.clock().nanoTime() - one.beginNanoTime());
     return one.settings().withDeadlineNanos(Math.max(1, nanos));
   }
 
@@ -278,6 +288,6 @@ final class ReadGatherer {
     synchronized (this) {
       isClosed = true;
     }
-    sendAll();
+    sendDue();
   }
 }

@@ -9,9 +9,14 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,11 +32,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReadGatherer {
 
-  /** While the node works on one, the client works on the other. More would make batches smaller. */
+  /**
+   * While the node works on one, the client works on the other. More would make batches smaller.
+   */
   static final int CALLS_AT_ONCE = 2;
 
-  /** As the server. */
-  static final int READS_MAX = 32;
+  /**
+   * The server takes twice as many, but then node and client wait for each other: a fifth slower.
+   */
+  static final int READS_MAX = 16;
 
   /** A read about more timelines, or with a large filter, is worth a call. */
   static final int TIMELINES_MAX = 16;
@@ -46,20 +55,50 @@ final class ReadGatherer {
 
   private static final int HANDED_BACK_SHARE = 4;
 
+  /** A node that answers at all answers a batch long before. */
+  private static final long CLOSE_MILLIS_MAX = 1_000;
+
   /** What reads must have in common to share a call. */
   private record Kind(
       String store, long deadlineNanos, RetryPolicy retryPolicy, @Nullable BearerToken token) {}
 
-  private record Waiting(
-      Read read, CallSettings settings, long beginNanoTime, CompletableFuture<ByteString> reply) {}
+  /** A read, and the future of its reply. */
+  private static final class Waiting extends CompletableFuture<ByteString> {
+    private final Read read;
+    private final CallSettings settings;
+    private final long beginNanoTime;
+    private volatile Runnable onCancel = () -> {};
 
-  /** The reads of one kind, while any call of theirs is on its way. Guarded by the gatherer. */
+    Waiting(Read read, CallSettings settings, long beginNanoTime) {
+      this.read = read;
+      this.settings = settings;
+      this.beginNanoTime = beginNanoTime;
+    }
+
+    /** Replaces what was given before; may run twice. */
+    void whenCancelled(Runnable action) {
+      onCancel = action;
+      if (isCancelled()) {
+        action.run();
+      }
+    }
+
+    @Override
+    public boolean cancel(boolean mayInterrupt) {
+      boolean isCancelled = super.cancel(mayInterrupt);
+      if (isCancelled) {
+        onCancel.run();
+      }
+      return isCancelled;
+    }
+  }
+
+  /** The reads of one kind, while any is on its way or they pause. Guarded by the gatherer. */
   private static final class Lane {
     private final Kind kind;
     private List<Waiting> waiting = new ArrayList<>();
     private int calls;
     private boolean isPaused;
-    private long pauseEndNanoTime;
 
     Lane(Kind kind) {
       this.kind = kind;
@@ -78,6 +117,9 @@ final class ReadGatherer {
   private final Executor callbacks;
   private final boolean isOn;
   private final @Nullable BearerToken ownToken;
+
+  /** Those on their way; each completes when its reads are answered or sent again. */
+  private final Set<CompletableFuture<?>> batches = ConcurrentHashMap.newKeySet();
 
   // Guarded by this.
   private final Map<Kind, Lane> lanes = new HashMap<>();
@@ -103,23 +145,21 @@ final class ReadGatherer {
     Kind kind =
         new Kind(storeOf(read), settings.deadlineNanos(), settings.retryPolicy(), settings.token());
     long now = caller.clock().nanoTime();
-    Waiting one =
-        new Waiting(read, settings, now, new CompletableFuture<>());
+    Waiting one = new Waiting(read, settings, now);
     Lane lane;
     List<Waiting> due;
     synchronized (this) {
       lane = lanes.computeIfAbsent(kind, Lane::new);
       lane.waiting.add(one);
-      lane.isPaused &= now - lane.pauseEndNanoTime < 0;
       boolean isBusy = lane.calls >= CALLS_AT_ONCE && !lane.isPaused && !isClosed;
       if (isBusy && lane.waiting.size() < READS_MAX) {
         setTimer(WAIT_NANOS_MAX);
-        return one.reply();
+        return one;
       }
       due = lane.take();
     }
     send(lane, due, false);
-    return one.reply();
+    return one;
   }
 
   /** BatchRead is not for end users. */
@@ -151,7 +191,7 @@ final class ReadGatherer {
       long soonest = Long.MAX_VALUE;
       for (Lane lane : lanes.values()) {
         if (!lane.waiting.isEmpty()) {
-          long left = WAIT_NANOS_MAX - (now - lane.waiting.get(0).beginNanoTime());
+          long left = WAIT_NANOS_MAX - (now - lane.waiting.get(0).beginNanoTime);
           if (left <= 0 || isClosed) {
             due.put(lane, lane.take());
           } else {
@@ -167,73 +207,113 @@ final class ReadGatherer {
   }
 
   /**
-   * @param hasWaited whether the first of them has
+   * @param hasWaited whether the last of them has
    */
   private void send(Lane lane, List<Waiting> reads, boolean hasWaited) {
-    Waiting first = reads.get(0);
-    if (reads.size() == 1) {
-      sendAlone(first, hasWaited ? timeLeft(first) : first.settings(), () -> ended(lane, false));
+    reads.removeIf(Waiting::isDone);
+    if (reads.isEmpty()) {
+      callbacks.execute(() -> ended(lane));
       return;
     }
-    BatchReadRequest.Builder batch = BatchReadRequest.newBuilder().setStore(lane.kind.store());
-    reads.forEach(one -> batch.addReads(one.read()));
-    var unused =
+    Waiting last = reads.get(reads.size() - 1);
+    CallSettings settings = hasWaited ? timeLeft(last) : last.settings;
+    if (reads.size() == 1) {
+      sendAlone(last, settings, () -> ended(lane));
+    } else {
+      sendTogether(lane, reads, settings);
+    }
+  }
+
+  private void sendTogether(Lane lane, List<Waiting> reads, CallSettings settings) {
+    String store = lane.kind.store();
+    BatchReadRequest.Builder batch = BatchReadRequest.newBuilder().setStore(store);
+    reads.forEach(one -> batch.addReads(one.read));
+    CompletableFuture<List<@Nullable ByteString>> call =
         Futures.map(
-                caller.call(
-                    EntryPages.BATCH_READ,
-                    batch.build(),
-                    WriteKind.READ,
-                    lane.kind.store(),
-                    timeLeft(reads.get(reads.size() - 1))),
-                reply -> EntryPages.split(reply, reads.size()))
-            .whenComplete(
-                (replies, failure) -> {
-                  if (failure == null) {
-                    shareOut(lane, reads, replies);
-                  } else {
-                    failed(lane, reads, failure);
-                  }
-                });
+            caller.call(EntryPages.BATCH_READ, batch.build(), WriteKind.READ, store, settings),
+            reply -> EntryPages.split(reply, reads.size()));
+    Runnable cancelIfAllAre =
+        () -> {
+          if (reads.stream().allMatch(Waiting::isCancelled)) {
+            call.cancel(true);
+          }
+        };
+    reads.forEach(one -> one.whenCancelled(cancelIfAllAre));
+    CompletableFuture<?> sharedOut =
+        call.whenComplete(
+            (replies, failure) -> {
+              if (failure == null) {
+                shareOut(lane, reads, replies);
+              } else {
+                failed(lane, reads, failure);
+              }
+              // Last, so that the reads which their callbacks make go together.
+              callbacks.execute(() -> ended(lane));
+            });
+    batches.add(sharedOut);
+    var unused = sharedOut.whenComplete((replies, failure) -> batches.remove(sharedOut));
   }
 
   private void shareOut(Lane lane, List<Waiting> reads, List<@Nullable ByteString> replies) {
+    if (Collections.frequency(replies, null) * HANDED_BACK_SHARE > reads.size()) {
+      pause(lane);
+    }
     for (int place = 0; place < reads.size(); place++) {
       Waiting one = reads.get(place);
       ByteString reply = replies.get(place);
-      callbacks.execute(reply == null ? () -> sendAgain(one) : () -> one.reply().complete(reply));
+      if (reply == null) {
+        sendAgain(one);
+      } else {
+        callbacks.execute(() -> one.complete(reply));
+      }
     }
-    boolean pauses = Collections.frequency(replies, null) * HANDED_BACK_SHARE > reads.size();
-    // Last, so that the reads which these callbacks make go together.
-    callbacks.execute(() -> ended(lane, pauses));
   }
 
   /** What has had its retries holds for all. Of any other refusal each read hears for itself. */
-  private void failed(Lane lane, List<Waiting> reads, Throwable failure) {
-    ended(lane, true);
+  private void failed(Lane lane, List<Waiting> reads, Throwable thrown) {
+    Failure failure = thrown instanceof TidelineException e ? e.failure() : null;
+    if (failure != null) {
+      pause(lane);
+    }
     for (Waiting one : reads) {
-      callbacks.execute(
-          failure instanceof TidelineException e && isOfAll(e.failure())
-              ? () -> one.reply().completeExceptionally(e.failure().toException())
-              : () -> sendAgain(one));
+      if (failure != null && isOfAll(failure)) {
+        callbacks.execute(() -> one.completeExceptionally(failure.toException()));
+      } else {
+        sendAgain(one);
+      }
     }
   }
 
   private static boolean isOfAll(Failure failure) {
-    return failure.isRetryable() || failure.status() == Status.Code.DEADLINE_EXCEEDED;
+    return failure.isRetryable()
+        || failure.status() == Status.Code.DEADLINE_EXCEEDED
+        || failure.code() == ErrorCode.CLIENT_CLOSED;
   }
 
-  private void ended(Lane lane, boolean pauses) {
+  private synchronized void pause(Lane lane) {
+    if (!lane.isPaused && !isClosed) {
+      lane.isPaused = true;
+      caller.clock().schedule(PAUSE_NANOS, () -> resume(lane));
+    }
+  }
+
+  private synchronized void resume(Lane lane) {
+    lane.isPaused = false;
+    forgetIfIdle(lane);
+  }
+
+  private void forgetIfIdle(Lane lane) {
+    if (lane.calls == 0 && !lane.isPaused) {
+      lanes.remove(lane.kind, lane);
+    }
+  }
+
+  private void ended(Lane lane) {
     List<Waiting> due;
     synchronized (this) {
       lane.calls--;
-      if (pauses) {
-        lane.isPaused = true;
-        lane.pauseEndNanoTime = caller.clock().nanoTime() + PAUSE_NANOS;
-      }
       if (lane.waiting.isEmpty() || lane.calls >= CALLS_AT_ONCE) {
-        if (lane.calls == 0) {
-          lanes.remove(lane.kind);
-        }
+        forgetIfIdle(lane);
         return;
       }
       due = lane.take();
@@ -242,12 +322,12 @@ final class ReadGatherer {
   }
 
   private CallSettings timeLeft(Waiting one) {
-    long nanos = one.settings().deadlineNanos() - (caller.clock().nanoTime() - one.beginNanoTime());
-    return one.settings().withDeadlineNanos(Math.max(1, nanos));
+    long waited = caller.clock().nanoTime() - one.beginNanoTime;
+    return one.settings.withDeadlineNanos(Math.max(1, one.settings.deadlineNanos() - waited));
   }
 
   private void sendAgain(Waiting one) {
-    if (!one.reply().isDone()) {
+    if (!one.isDone()) {
       sendAlone(one, timeLeft(one), () -> {});
     }
   }
@@ -256,25 +336,19 @@ final class ReadGatherer {
    * @param onEnd runs before the application hears of it
    */
   private void sendAlone(Waiting one, CallSettings settings, Runnable onEnd) {
-    CompletableFuture<ByteString> call = callAlone(one.read(), settings);
-    var unused =
-        call.whenComplete(
-            (reply, failure) -> {
-              onEnd.run();
-              if (failure == null) {
-                one.reply().complete(reply);
-              } else {
-                one.reply().completeExceptionally(failure);
-              }
-            });
-    var unusedCancel =
-        one.reply()
-            .whenComplete(
-                (reply, failure) -> {
-                  if (one.reply().isCancelled()) {
-                    call.cancel(true);
-                  }
-                });
+    CompletableFuture<ByteString> call = callAlone(one.read, settings);
+    one.whenCancelled(() -> call.cancel(true));
+    BiConsumer<ByteString, Throwable> tell =
+        (reply, failure) -> {
+          onEnd.run();
+          if (failure == null) {
+            one.complete(reply);
+          } else {
+            one.completeExceptionally(failure);
+          }
+        };
+    // Not in this thread, which may have other reads to see to.
+    var unused = call.isDone() ? call.whenCompleteAsync(tell, callbacks) : call.whenComplete(tell);
   }
 
   private CompletableFuture<ByteString> callAlone(Read read, CallSettings settings) {
@@ -283,11 +357,22 @@ final class ReadGatherer {
         : caller.call(EntryPages.SYNC, read.getSync(), WriteKind.READ, storeOf(read), settings);
   }
 
-  /** Sends what waits, and has nothing wait any more; before the caller is closed. */
+  /**
+   * Sends what waits, and has nothing wait any more. Comes before the caller is closed, and waits
+   * for batches: what they hand back needs further calls.
+   */
   void close() {
     synchronized (this) {
       isClosed = true;
     }
     sendDue();
+    try {
+      CompletableFuture.allOf(batches.toArray(new CompletableFuture<?>[0]))
+          .get(CLOSE_MILLIS_MAX, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException | TimeoutException toldToItsReads) {
+      // They end as all calls of a client that is closed.
+    }
   }
 }

@@ -108,8 +108,8 @@ public final class TidelineClientBuilder {
   /**
    * Whether the scans and syncs of a busy client share calls; true by default.
    *
-   * <p>A call costs more than a read from memory. So while two calls for a store are on their
-   * way, further reads wait until one of them ends, for 2 ms at most, and go together. Results and
+   * <p>A call costs more than a read from memory. So while two calls for a store are on their way,
+   * further reads wait until one of them ends, for 2 ms at most, and go together. Results and
    * errors stay the same. A read may wait up to 25 ms for another one that needs a disk or a slow
    * node. Reads with the token of an end user always go alone.
    */

@@ -79,6 +79,20 @@ class ReadGathererTest {
     }
   }
 
+  private void handBackAll() {
+    server
+        .services()
+        .script(
+            "BatchRead",
+            request ->
+                BatchReadResponse.newBuilder()
+                    .addAllResults(
+                        Collections.nCopies(
+                            ((BatchReadRequest) request).getReadsCount(),
+                            ReadResult.getDefaultInstance()))
+                    .build());
+  }
+
   private List<Integer> batches() {
     return server.services().received("BatchRead", BatchReadRequest.class).stream()
         .map(BatchReadRequest::getReadsCount)
@@ -128,19 +142,11 @@ class ReadGathererTest {
 
   @Test
   void whatIsHandedBackGoesAloneAndThenNothingIsGatheredForAWhile() throws InterruptedException {
-    server
-        .services()
-        .script(
-            "BatchRead",
-            request ->
-                BatchReadResponse.newBuilder()
-                    .addAllResults(
-                        Collections.nCopies(
-                            ((BatchReadRequest) request).getReadsCount(),
-                            ReadResult.getDefaultInstance()))
-                    .build());
+    handBackAll();
     beBusy(READS_MAX);
     assertEachHasItsOwn(scans(READS_MAX));
+    stuck.forEach(read -> read.cancel(true));
+    beBusy(0);
 
     assertEachHasItsOwn(scans(5));
     assertThat(batches()).hasSize(1);
@@ -192,7 +198,20 @@ class ReadGathererTest {
   }
 
   @Test
-  void closeSendsWhatWaits() throws InterruptedException {
+  void whatIsCancelledWhileItWaitsIsNotSent() throws InterruptedException {
+    beBusy(2);
+    List<CompletableFuture<Page>> pages = scans(2);
+    scan(0).cancel(true);
+
+    clock.advance(WAIT_NANOS_MAX);
+
+    assertEachHasItsOwn(pages);
+    assertThat(batches()).containsExactly(2);
+  }
+
+  @Test
+  void closeSendsWhatWaitsAndWhatIsHandedBack() throws InterruptedException {
+    handBackAll();
     beBusy(2);
     List<CompletableFuture<Page>> pages = scans(2);
 

@@ -4,6 +4,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PERMISSION_DENIED;
 
 import com.google.common.base.Ascii;
 import com.google.protobuf.Message;
+import io.grpc.Status;
 import io.tideline.proto.v1.Account;
 import io.tideline.proto.v1.AccountKind;
 import io.tideline.proto.v1.Grant;
@@ -31,6 +32,9 @@ final class CheckedPermit implements Permit {
 
   /** The request of a call about content that needs a line only if one of its stores says so. */
   private volatile @Nullable Supplier<Message> unaudited;
+
+  /** Whether the audit log has counted a refusal; a batch of reads is answered all the same. */
+  private volatile boolean isRefused;
 
   /** The last that was let pass, so that a call counts once however often it is checked. */
   private volatile Offences.@Nullable Kind passed;
@@ -101,11 +105,7 @@ final class CheckedPermit implements Permit {
     Offences.Kind kind =
         new Offences.Kind(caller.name(), address(), refusal.limit(), refusal.store());
     if (!isLetPass) {
-      // Refusals are counted, not written one by one.
-      Begun begun = takeLine();
-      if (begun != null) {
-        door.audit().forget(begun);
-      }
+      isRefused = true;
       door.refused(kind, rule, refusal);
       throw refusal;
     }
@@ -236,7 +236,9 @@ final class CheckedPermit implements Permit {
   public void answered(String code, long replyBytes) {
     sent(replyBytes);
     Begun begun = takeLine();
-    if (begun != null) {
+    if (begun != null && isRefused && !code.equals(Status.Code.OK.name())) {
+      door.audit().forget(begun); // Refusals are counted, not written one by one.
+    } else if (begun != null) {
       begun.line().put("result", code);
       door.audit().write(begun);
     }

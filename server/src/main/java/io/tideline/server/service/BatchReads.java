@@ -12,6 +12,7 @@ import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.service.Marshallers.Reply;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadFactory;
@@ -33,6 +34,15 @@ final class BatchReads {
 
   /** For reads that need a disk or other nodes: some seeks, and a hundred round trips. */
   static final long WAIT_MILLIS_MAX = 25;
+
+  /** Of the caller's time: the others must be back in time, and the late ones be made again. */
+  private static final int WAIT_SHARE = 4;
+
+  /** A larger read is worth a call. */
+  private static final int READ_BYTES_MAX = 4 << 10;
+
+  /** Of a parsed request at most: an empty message in it has two bytes. */
+  private static final long HEAP_PER_BYTE = 48;
 
   /** Tags and lengths of a result and of the reply in it. */
   private static final int RESULT_HEADER_BYTES = 12;
@@ -78,12 +88,14 @@ final class BatchReads {
       if (place > 0 && !context.permit().takeAnotherCall()) {
         break;
       }
-      if (!odds.isWorthTrying() || !readAtOnce(place, results, context)) {
+      Read read = request.getReads(place);
+      if (read.getSerializedSize() <= READ_BYTES_MAX
+          && !(odds.isWorthTrying() && readAtOnce(read, place, results, context))) {
         waiting.add(place);
       }
     }
     if (!waiting.isEmpty()) {
-      readInThreads(waiting, results, context);
+      readInThreads(request, waiting, results, context);
     }
     return results.end();
   }
@@ -110,10 +122,9 @@ final class BatchReads {
   }
 
   /** False if it would have to wait. */
-  private boolean readAtOnce(int place, Results results, CallContext context) {
+  private boolean readAtOnce(Read read, int place, Results results, CallContext context) {
     boolean isDone = true;
     try (CallContext.Part part = context.part()) {
-      Read read = results.reads.get(place);
       results.put(place, new MemoryOnly().call(() -> reader.read(read, part.context())));
     } catch (MemoryOnly.Miss wouldWait) {
       isDone = false;
@@ -124,18 +135,22 @@ final class BatchReads {
     return isDone;
   }
 
-  /** Those that are late go on until they see that the call is over. */
-  private void readInThreads(List<Integer> places, Results results, CallContext context)
+  /** Those that are late go on by themselves, so each holds nothing but what is in its part. */
+  private void readInThreads(
+      BatchReadRequest request, List<Integer> places, Results results, CallContext context)
       throws InterruptedException {
     CountDownLatch running = new CountDownLatch(places.size());
     for (int place : places) {
+      Read read = request.getReads(place);
       CallContext.Part part = context.part();
       THREADS
           .newThread(
               () -> {
                 try (part) {
-                  part.context().reserve(CallMemory.CALL_BYTES_MIN);
-                  results.put(place, reader.read(results.reads.get(place), part.context()));
+                  part.context()
+                      .reserve(
+                          CallMemory.CALL_BYTES_MIN + HEAP_PER_BYTE * read.getSerializedSize());
+                  results.put(place, reader.read(read, part.context()));
                 } catch (Exception e) {
                   handBack(e);
                 } finally {
@@ -144,7 +159,8 @@ final class BatchReads {
               })
           .start();
     }
-    var _ = running.await(Math.min(WAIT_MILLIS_MAX, context.millisLeft()), TimeUnit.MILLISECONDS);
+    long millis = Math.min(WAIT_MILLIS_MAX, context.millisLeft() / WAIT_SHARE);
+    var _ = running.await(millis, TimeUnit.MILLISECONDS);
   }
 
   /** Its own call will tell the caller. A defect or damage is logged now: it may not come again. */
@@ -154,50 +170,64 @@ final class BatchReads {
 
   /** The replies of one call, in its memory. Safe for many threads. */
   private final class Results {
-    private final List<Read> reads;
     private final CallContext context;
+
+    /** Of each reply in its result. */
+    private final int[] fields;
 
     // Guarded by this.
     private final @Nullable Reply[] replies;
-    private int bytes;
+    private int replyBytes;
     private boolean isEnded;
 
     Results(List<Read> reads, CallContext context) {
-      this.reads = reads;
       this.context = context;
+      this.fields = new int[reads.size()];
+      Arrays.setAll(
+          fields,
+          place ->
+              reads.get(place).hasScan()
+                  ? ReadResult.SCAN_FIELD_NUMBER
+                  : ReadResult.SYNC_FIELD_NUMBER);
       this.replies = new Reply[reads.size()];
-      this.bytes = RESULT_HEADER_BYTES * reads.size();
     }
 
     /** Takes it if it is in time, fits and has no error in it. */
     void put(int place, Reply reply) throws IOException {
-      if (reads.get(place).hasSync() && reply.hasResultWith(SyncResult.ERROR_FIELD_NUMBER)) {
+      if (fields[place] == ReadResult.SYNC_FIELD_NUMBER
+          && reply.hasResultWith(SyncResult.ERROR_FIELD_NUMBER)) {
         return;
       }
       synchronized (this) {
-        if (!isEnded && (long) bytes + reply.size() <= Limits.REPLY_BYTES_MAX) {
+        if (!isEnded && (long) size() + reply.size() <= Limits.REPLY_BYTES_MAX) {
           context.reserve(reply.bytes().length);
-          bytes += reply.size();
+          replyBytes += reply.size();
           replies[place] = reply;
         }
       }
     }
 
+    private int size() {
+      return RESULT_HEADER_BYTES * replies.length + replyBytes;
+    }
+
     synchronized Reply end() {
       isEnded = true;
       ReplyBuffer all = new ReplyBuffer(context);
-      all.expect(bytes);
+      try {
+        all.expect(size());
+      } catch (FailureException noMemory) {
+        // Alone they may be small enough for the memory that is kept for small calls.
+        Arrays.fill(replies, null);
+      }
       for (int place = 0; place < replies.length; place++) {
         Reply reply = replies[place];
+        replies[place] = null; // Reads that are late still hold this.
         (reply == null ? handedBack : answered).increment();
         if (reply == null) {
           all.message(BatchReadResponse.RESULTS_FIELD_NUMBER, ReadResult.getDefaultInstance());
         } else {
-          int field =
-              reads.get(place).hasScan()
-                  ? ReadResult.SCAN_FIELD_NUMBER
-                  : ReadResult.SYNC_FIELD_NUMBER;
-          all.wrapped(BatchReadResponse.RESULTS_FIELD_NUMBER, field, reply);
+          all.wrapped(BatchReadResponse.RESULTS_FIELD_NUMBER, fields[place], reply);
         }
       }
       return all.toReply();

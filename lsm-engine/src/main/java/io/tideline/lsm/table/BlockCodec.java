@@ -39,13 +39,23 @@ final class BlockCodec {
 
   private BlockCodec() {}
 
-  /** Encodes a block; the result lies in {@code out}, from 0 to the returned length. */
-  static int encode(TableStyle style, byte[] raw, int length, Scratch out) {
+  /**
+   * Encodes a block; the result lies in {@code out}, from 0 to the returned length.
+   *
+   * @param odds of the table that it is for
+   */
+  static int encode(TableStyle style, CompressionOdds odds, byte[] raw, int length, Scratch out) {
     Compression compression = style.compression();
     byte[] target = out.ensure(PREFIX_BYTES + bound(compression, length) + 4);
-    int stored = compress(style, raw, length, target);
+    int stored = -1;
+    boolean hasShrunk = false;
+    if (odds.isWorthTrying()) {
+      stored = compress(style, raw, length, target);
+      hasShrunk = stored >= 0 && stored <= length - length / 8;
+      odds.note(hasShrunk);
+    }
     Compression used = compression;
-    if (stored < 0 || stored > length - length / 8) {
+    if (!hasShrunk) {
       used = Compression.NONE;
       stored = length;
       System.arraycopy(raw, 0, target, PREFIX_BYTES, length);

@@ -43,6 +43,7 @@ public final class TableWriter implements RowSink {
   private final TableStyle style;
   private final BlockBuilder block = new BlockBuilder();
   private final BlockCodec.Scratch encoded = new BlockCodec.Scratch();
+  private final CompressionOdds odds = new CompressionOdds();
   private final Encoder output = new Encoder(WRITE_BYTES + (64 << 10));
   private final Encoder index = new Encoder(8 << 10);
   private int[] indexOffsets = new int[64];
@@ -230,7 +231,7 @@ public final class TableWriter implements RowSink {
 
   private void cutBlock() throws IOException {
     Encoder payload = block.finish();
-    int length = BlockCodec.encode(style, payload.array(), payload.size(), encoded);
+    int length = BlockCodec.encode(style, odds, payload.array(), payload.size(), encoded);
     rawBytes += payload.size();
     if (blocks == indexOffsets.length) {
       indexOffsets = Arrays.copyOf(indexOffsets, blocks * 2);

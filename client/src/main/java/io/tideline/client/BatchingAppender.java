@@ -126,21 +126,27 @@ public final class BatchingAppender implements AutoCloseable {
    */
   public CompletableFuture<AppendResult> add(AppendItem item) {
     PendingAppend append = new PendingAppend(core.prepare(item));
+    CompletableFuture<AppendResult> result = append.future;
     Actions actions = new Actions();
     lock.lock();
     try {
       Failure refusal = awaitRoom(append.cost());
-      if (refusal != null) {
+      if (refusal == null) {
+        enqueue(append);
+      } else {
         counters.rejected(refusal);
-        return CompletableFuture.failedFuture(append.exception(refusal));
+        result = CompletableFuture.failedFuture(append.exception(refusal));
+        if (closed || caller.isClosed()) {
+          return result;
+        }
+        stopAt(refusal);
       }
-      enqueue(append);
       sendDue(actions);
     } finally {
       lock.unlock();
     }
     perform(actions);
-    return append.future;
+    return result;
   }
 
   /** Null once there is room for the cost, which is then to be taken under the same lock. */
@@ -386,6 +392,7 @@ public final class BatchingAppender implements AutoCloseable {
   private void stopAt(Failure failure) {
     if (options.stopAtFailure() && stopped == null) {
       closed = true;
+      room.signalAll();
       stopped =
           Failure.local(
               failure.code(),

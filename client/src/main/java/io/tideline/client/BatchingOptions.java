@@ -114,7 +114,8 @@ public record BatchingOptions(
   /**
    * Close the appender when an item fails for good: nothing more is sent, and all that is not
    * answered fails as with {@link BatchingAppender#closeNow}. What is written of a timeline is then
-   * a prefix of what was added, so that the rest can be added again in order.
+   * a prefix of what was added, so that the rest can be added again in order. An item that found no
+   * room (BUFFER_FULL, or CANCELLED while it waited) has failed for good, too.
    *
    * <p>Not so behind an item that is refused by itself: for its expected last id (CONDITION_FAILED)
    * or for a message key that has another message (MESSAGE_KEY_REUSED). Those behind it in the same

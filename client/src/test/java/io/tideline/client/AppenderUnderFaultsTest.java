@@ -1,6 +1,7 @@
 package io.tideline.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Context;
 import io.grpc.Status;
@@ -22,6 +23,8 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Many threads add to one appender while calls are refused, answers are lost and the server is
@@ -105,6 +108,39 @@ class AppenderUnderFaultsTest {
       }
     }
     assertThat(stops).as("rounds that met a failure; seed %s", seed).isPositive();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"BUFFER_FULL", "CANCELLED"})
+  void oneThatStopsAtAFailureTakesNothingBehindAnItemWithoutRoom(ErrorCode why) throws Exception {
+    BatchingOptions small =
+        BatchingOptions.defaults()
+            .withLinger(Duration.ofSeconds(10))
+            .withMaxBatchBytes(1 << 10)
+            .withMaxPendingBytes(1 << 10)
+            .withStopAtFailure();
+    try (FakeServer server = FakeServer.started();
+        TidelineClient client = TidelineClient.builder().addresses(server.address()).build();
+        BatchingAppender appender =
+            client.batchingAppender(why == ErrorCode.BUFFER_FULL ? small.withFailFast() : small)) {
+      CompletableFuture<AppendResult> first = appender.add(timeline(0, 0), Message.of("n", "1"));
+      if (why == ErrorCode.CANCELLED) {
+        Thread.currentThread().interrupt();
+      }
+      CompletableFuture<AppendResult> large =
+          appender.add(timeline(0, 0), Message.of("n", "2".repeat(1 << 10)));
+      assertThat(Thread.interrupted()).isEqualTo(why == ErrorCode.CANCELLED);
+      CompletableFuture<AppendResult> behind = appender.add(timeline(0, 0), Message.of("n", "3"));
+      appender.flush();
+
+      assertThat(stored(server, 0, 0)).isEmpty();
+      for (CompletableFuture<AppendResult> result : List.of(first, large, behind)) {
+        assertThatThrownBy(result::join)
+            .cause()
+            .isInstanceOfSatisfying(
+                TidelineException.class, failure -> assertThat(failure.code()).isEqualTo(why));
+      }
+    }
   }
 
   /** One call in ten is refused for good, with its first item or as a whole. */

@@ -189,7 +189,7 @@ final class PageReader {
     if (hasMore) {
       return lastLookedAt - 1;
     }
-    long bottom = page.lowGiven() ? page.low() : facts.firstRetained();
+    long bottom = page.lowGiven() ? page.low() : Math.max(page.low(), facts.firstRetained());
     return Math.min(bottom, page.high()) - 1;
   }
 

@@ -232,6 +232,30 @@ final class EndToEndTest {
   }
 
   @Test
+  void aScanFromATimeIsTheScanFromItsFirstId() {
+    ScanRequest whole =
+        ScanRequest.newBuilder().setStore("dense").setTimeline(timeline("since")).build();
+    List<Entry> entries;
+    do {
+      append("since", "m");
+      entries = node.timelines().scan(whole).getEntriesList();
+    } while (entries.stream().map(Entry::getAppendTimeMs).distinct().count() < 3);
+
+    for (Entry entry : entries) {
+      long time = entry.getAppendTimeMs() + 1;
+      long id = 1 + entries.stream().filter(older -> older.getAppendTimeMs() < time).count();
+      for (ScanDirection direction :
+          List.of(ScanDirection.SCAN_DIRECTION_FORWARD, ScanDirection.SCAN_DIRECTION_BACKWARD)) {
+        ScanRequest.Builder ask = whole.toBuilder().setDirection(direction);
+        ScanResponse byTime = node.timelines().scan(ask.clone().setFromTimeMs(time).build());
+        ScanResponse byId = node.timelines().scan(ask.setFromSequenceId(id).build());
+        assertThat(byTime.getEntriesList()).isEqualTo(byId.getEntriesList());
+        assertThat(byTime.getCoverage()).as("%s", ask).isEqualTo(byId.getCoverage());
+      }
+    }
+  }
+
+  @Test
   void trimmedPositionsSaySoAndNumberingGoesOn() {
     for (int i = 0; i < 5; i++) {
       append("a7", "m");

@@ -24,6 +24,7 @@ final class CursorValidator {
     for (int i = 0; i < request.getCursorsCount(); i++) {
       FieldPath path = CURSORS.index(i);
       reader(path.field("reader"), request.getCursors(i).getReader());
+      listable(path.field("reader"), request.getCursors(i).getReader());
       TimelineValidator.validateNotExtreme(
           path.field("sequence_id"), request.getCursors(i).getSequenceId());
     }
@@ -49,6 +50,22 @@ final class CursorValidator {
           1,
           Limits.PAGE_ENTRIES_MAX,
           "leave it unset for " + Limits.PAGE_ENTRIES_DEFAULT);
+    }
+  }
+
+  /**
+   * A cursor's key ends with the length of its reader, whose first byte is 0. Keys are in the order
+   * of their readers, on which page tokens rely, only if no reader has that byte.
+   */
+  private static void listable(FieldPath path, String reader) {
+    int at = reader.indexOf('\0');
+    if (at >= 0) {
+      throw Check.refuse(
+          ERROR_REASON_INVALID_NAME,
+          path,
+          "U+0000 at index " + at,
+          "any character but U+0000",
+          "has the character U+0000; name the reader without it");
     }
   }
 

@@ -120,7 +120,10 @@ final class CursorsEndToEndTest {
       node.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE);
       node.append("im", "a", "text");
       node.append("im", "ab", "text");
-      List<String> names = List.of("a", "ana", "anabel", "b", "你好");
+      List<String> names = List.of("a", "a\1", "ana", "anabel", "b", "你好");
+      // It would stand before "a", and the page that begins at "a" would begin with it again.
+      Refusals.assertRefused(
+          ErrorReason.ERROR_REASON_INVALID_NAME, () -> commit(node, cursor("a", "a\0", 1)));
       for (String name : names) {
         var _ = commit(node, cursor("a", name, 1), cursor("ab", "other", 1));
       }

@@ -78,6 +78,15 @@ public final class ChatMapping {
     others.remove(ChatFormat.SENDER);
     others.remove(ChatFormat.TIME_MILLIS);
     others.remove(ChatFormat.TEXT);
+    Value named = others.remove(ChatFormat.CONVERSATION);
+    if (named != null && !named.equals(Value.of(conversation))) {
+      throw new IllegalArgumentException(
+          "field '"
+              + ChatFormat.CONVERSATION
+              + "' is "
+              + named
+              + ", but in a chat log it is the name of the timeline");
+    }
     others.forEach((name, value) -> put(extra, name, value));
     return new ChatMessage(conversation, sender, timeMillis, text(message, ChatFormat.TEXT), extra);
   }

@@ -5,6 +5,7 @@ import io.tideline.client.IdentifierField;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Meta;
 import io.tideline.client.MetaListSpec;
+import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.Value;
 import io.tideline.tools.cli.ExitCode;
@@ -45,8 +46,8 @@ import picocli.CommandLine.Spec;
       "most one more (more are sorted by name). A message without ts_ms gets the time of its append.",
       "",
       "Checked on the way: ids rise, and nothing was trimmed or has expired; otherwise the export fails",
-      "and leaves no file. Entries that were deleted one by one are counted. Without --conversation all",
-      "timelines that have meta are exported; import gives each conversation meta.",
+      "and leaves no file. In a dense store, entries that were deleted one by one are counted. Without",
+      "--conversation all timelines that have meta are exported; import gives each conversation meta.",
       "",
       "Examples:",
       "  tideline export chat.jsonl.gz",
@@ -112,16 +113,15 @@ public final class ExportCommand implements Callable<Integer> {
   private ExportJob.Summary export(boolean toStandardOutput) throws IOException {
     try (TidelineClient client = connection.connect();
         Progress progress = new Progress(context, "export", "messages")) {
-      requireOneStringField(client);
+      StoreInfo info = client.stores().describe(store).store();
+      requireOneStringField(info.identifierSchema());
       List<String> names = conversations.isEmpty() ? namesWithMeta(client) : conversations;
-      ExportJob job =
-          new ExportJob(client, store, allowTrimmed, !conversations.isEmpty(), progress);
+      ExportJob job = new ExportJob(client, info, allowTrimmed, !conversations.isEmpty(), progress);
       return toStandardOutput ? toStandardOutput(job, names) : toFile(job, names, Path.of(file));
     }
   }
 
-  private void requireOneStringField(TidelineClient client) {
-    List<IdentifierField> schema = client.stores().describe(store).store().identifierSchema();
+  private void requireOneStringField(List<IdentifierField> schema) {
     if (schema.size() != 1 || schema.getFirst().type() != IdentifierType.STRING) {
       throw new ToolException(
           ExitCode.FAILED,

@@ -7,6 +7,8 @@ import io.tideline.client.EntryKind;
 import io.tideline.client.Identifier;
 import io.tideline.client.Page;
 import io.tideline.client.ScanSpec;
+import io.tideline.client.SequenceMode;
+import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
 import io.tideline.tools.cli.ExitCode;
@@ -23,8 +25,12 @@ import java.util.List;
 final class ExportJob {
   private static final int PAGE_ENTRIES = 1_000;
 
+  /** The smallest number itself is no id: it stands before all. */
+  private static final long MANUAL_ID_MIN = Long.MIN_VALUE + 1;
+
   private final TidelineClient client;
   private final String store;
+  private final SequenceMode mode;
   private final boolean allowTrimmed;
   private final boolean mustExist;
   private final Progress progress;
@@ -37,12 +43,13 @@ final class ExportJob {
    */
   ExportJob(
       TidelineClient client,
-      String store,
+      StoreInfo store,
       boolean allowTrimmed,
       boolean mustExist,
       Progress progress) {
     this.client = client;
-    this.store = store;
+    this.store = store.name();
+    this.mode = store.options().sequenceMode();
     this.allowTrimmed = allowTrimmed;
     this.mustExist = mustExist;
     this.progress = progress;
@@ -54,7 +61,8 @@ final class ExportJob {
    * @param conversations conversations
    * @param trimmedConversations of those, without their beginning
    * @param messages messages
-   * @param deletedEntries ids that are missing because their entries were deleted one by one
+   * @param deletedEntries ids that are missing because their entries were deleted one by one; 0
+   *     unless the store is DENSE, for the others leave ids unused
    */
   record Summary(
       long conversations, long trimmedConversations, long messages, long deletedEntries) {
@@ -94,7 +102,8 @@ final class ExportJob {
   private void export(String conversation, OutputStream out, long done, long all)
       throws IOException {
     TimelineKey timeline = new TimelineKey(store, Identifier.of(conversation));
-    long expected = 1;
+    long expected = mode == SequenceMode.MANUAL ? MANUAL_ID_MIN : 1;
+    boolean isTrimmed = false;
     Coverage coverage;
     do {
       Page page =
@@ -107,20 +116,31 @@ final class ExportJob {
             "See which there are: 'tideline meta list " + store + "'.");
       }
       if (coverage.isTrimmed()) {
-        expected = afterGap(conversation, coverage);
+        // In a MANUAL store entries expire anywhere, so that each page may say so.
+        expected = Math.max(expected, afterGap(conversation, coverage));
+        isTrimmed = true;
       }
       for (Entry entry : page.entries()) {
         requireAbove(conversation, expected - 1, entry.sequenceId());
         write(conversation, entry, out);
-        // Ids in between were given to entries that were deleted one by one.
-        deleted += entry.sequenceId() - expected;
+        countDeleted(expected, entry.sequenceId());
         expected = entry.sequenceId() + 1;
       }
       double ofThis =
-          coverage.lastSequenceId() == 0 ? 1 : (double) (expected - 1) / coverage.lastSequenceId();
+          coverage.hasMore()
+              ? Math.max(0, expected - 1.0) / Math.max(1, coverage.lastSequenceId())
+              : 1;
       progress.update(messages, (done + ofThis) / all);
     } while (coverage.hasMore());
-    deleted += coverage.lastSequenceId() + 1 - expected;
+    countDeleted(expected, coverage.lastSequenceId() + 1);
+    trimmedConversations += isTrimmed ? 1 : 0;
+  }
+
+  /** The ids {@code [from, to)} have no entries. Only a DENSE store has given them all. */
+  private void countDeleted(long from, long to) {
+    if (mode == SequenceMode.DENSE) {
+      deleted += to - from;
+    }
   }
 
   private long afterGap(String conversation, Coverage coverage) {
@@ -133,7 +153,6 @@ final class ExportJob {
               + coverage.firstRetainedSequenceId(),
           "Its beginning was trimmed or has expired. Export what is left with --allow-trimmed.");
     }
-    trimmedConversations++;
     return coverage.firstRetainedSequenceId();
   }
 
@@ -157,7 +176,7 @@ final class ExportJob {
       throw new ToolException(
           ExitCode.DATA,
           "entry " + entry.sequenceId() + " of '" + conversation + "': " + notChat.getMessage(),
-          "Only messages with the texts sender and text can be exported; select others with --conversation.",
+          "Only chat messages, with the texts sender and text, can be exported; select others with --conversation.",
           notChat);
     }
     out.write((line + "\n").getBytes(StandardCharsets.UTF_8));

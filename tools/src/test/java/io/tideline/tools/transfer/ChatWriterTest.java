@@ -114,6 +114,10 @@ class ChatWriterTest {
     Message withoutTime = Message.builder().put("sender", "ana").put("text", "x").build();
     assertThat(ChatMapping.toChat("c", withoutTime, Instant.ofEpochMilli(7)).timeMillis())
         .isEqualTo(7);
+    Message naming = ChatMapping.forInbox(chat);
+    assertThat(ChatMapping.toChat("c", naming, Instant.EPOCH).toJson()).isEqualTo(chat.toJson());
+    assertThatThrownBy(() -> ChatMapping.toChat("other", naming, Instant.EPOCH))
+        .hasMessageContaining("field 'conversation'");
     assertThatThrownBy(() -> ChatMapping.toChat("c", Message.of("text", "x"), Instant.EPOCH))
         .hasMessageContaining("'sender'");
   }

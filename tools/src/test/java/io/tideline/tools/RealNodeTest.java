@@ -308,6 +308,48 @@ class RealNodeTest {
             refused -> assertThat(refused.err()).contains("would write every message again"));
   }
 
+  @Test
+  void anImportIntoOtherStoresLeavesTheCheckpointOfTheFirst() throws Exception {
+    String log = chatLog(1).toString();
+    String[] first = {"import", log, "-o", "json"};
+    String[] second = {"import", log, "--conversations", "other", "--no-inbox", "-o", "json"};
+    run(ExitCode.OK, first);
+    assertThat(run(ExitCode.OK, second)).contains("\"resumed_from_line\":0", "\"messages\":1");
+
+    assertThat(run(ExitCode.OK, first)).contains("\"resumed_from_line\":1");
+    assertThat(run(ExitCode.OK, second)).contains("\"resumed_from_line\":1");
+    // The same inboxes as the first; the same conversations as the second.
+    run(ExitCode.DATA, "import", log, "--conversations", "third");
+    run(ExitCode.DATA, "import", log, "--conversations", "other", "--inbox", "third");
+  }
+
+  @Test
+  void exportTakesAllIdsOfAManualStoreAndMissesNone() {
+    run(ExitCode.OK, "store", "create", "manual", "--id", "name", "--mode", "manual");
+    try (TidelineClient client = TidelineClient.connect(endpoint)) {
+      for (long id : new long[] {-5, 0, 7}) {
+        client.put(
+            TimelineKey.of("manual", "c"),
+            id,
+            Message.builder().put("sender", "ana").put("text", "m" + id).build());
+      }
+    }
+    String file = directory.resolve("out.jsonl").toString();
+
+    assertThat(
+            run(
+                ExitCode.OK,
+                "export",
+                file,
+                "--store",
+                "manual",
+                "--conversation",
+                "c",
+                "-o",
+                "json"))
+        .contains("\"messages\":3", "\"deleted_entries\":0");
+  }
+
   @Tag("slow")
   @Test
   void aLineTheNodeWouldRefuseStopsAnImportBeforeWhatIsBehindIt() throws Exception {

@@ -32,6 +32,7 @@ public final class LineReader implements Closeable {
   private int limit;
   private long lineNumber;
   private long offset;
+  private boolean lineIsOpen;
 
   private LineReader(InputStream source) throws IOException {
     CountingStream counted = new CountingStream(source);
@@ -64,9 +65,12 @@ public final class LineReader implements Closeable {
 
   /**
    * The next line without its line break (LF or CRLF), null at the end. A last line without a line
-   * break counts.
+   * break counts, and stays the last if the file grows: what follows is its rest, not a line.
    */
   public byte @Nullable [] next() throws IOException {
+    if (lineIsOpen) {
+      return null;
+    }
     ByteArrayOutputStream line = new ByteArrayOutputStream(256);
     boolean any = false;
     boolean complete = false;
@@ -78,6 +82,7 @@ public final class LineReader implements Closeable {
       return null;
     }
     lineNumber++;
+    lineIsOpen = !complete;
     return withoutCarriageReturn(line.toByteArray());
   }
 
@@ -113,6 +118,11 @@ public final class LineReader implements Closeable {
   /** Number of the line last returned, from 1. */
   public long lineNumber() {
     return lineNumber;
+  }
+
+  /** Whether the line last returned has no line break, so that more of it may yet be written. */
+  public boolean lineIsOpen() {
+    return lineIsOpen;
   }
 
   /** Uncompressed bytes up to the end of the line last returned. */

@@ -24,6 +24,8 @@ import java.util.Optional;
  * @param chain {@link LineKeys#chain} at that line
  * @param attemptedThrough the last line that may have been sent
  * @param attemptedSinceMillis when the first of those lines may have been sent, 0 if none was
+ * @param inputBytes size of the largest file that those lines were sent from; {@link #SIZE_UNKNOWN}
+ *     if one of the inputs was a stream
  */
 record Checkpoint(
     Target target,
@@ -31,7 +33,11 @@ record Checkpoint(
     long offset,
     String chain,
     long attemptedThrough,
-    long attemptedSinceMillis) {
+    long attemptedSinceMillis,
+    long inputBytes) {
+
+  /** No file is as large. */
+  static final long SIZE_UNKNOWN = Long.MAX_VALUE;
 
   private static final String FORMAT = "tideline-import-checkpoint";
   private static final int VERSION = 1;
@@ -45,10 +51,19 @@ record Checkpoint(
    * @param inboxStoreId id of the inbox store, 0 without inboxes
    * @param inboxCap inboxes per message at most, 0 without inboxes
    */
-  record Target(String clusterId, long conversationsStoreId, long inboxStoreId, int inboxCap) {}
+  record Target(String clusterId, long conversationsStoreId, long inboxStoreId, int inboxCap) {
+    boolean sharesAStoreWith(Target other) {
+      return clusterId.equals(other.clusterId)
+          && (writesTo(other.conversationsStoreId) || writesTo(other.inboxStoreId));
+    }
+
+    private boolean writesTo(long storeId) {
+      return storeId != 0 && (storeId == conversationsStoreId || storeId == inboxStoreId);
+    }
+  }
 
   static Checkpoint start(Target target) {
-    return new Checkpoint(target, 0, 0, "", 0, 0);
+    return new Checkpoint(target, 0, 0, "", 0, 0, 0);
   }
 
   /**
@@ -85,7 +100,8 @@ record Checkpoint(
             json.path("offset").asLong(),
             json.path("chain").asText(),
             json.path("attempted_through").asLong(),
-            json.path("attempted_since_ms").asLong()));
+            json.path("attempted_since_ms").asLong(),
+            json.path("input_bytes").asLong(SIZE_UNKNOWN)));
   }
 
   private static ToolException unusable(Path file, String why) {
@@ -109,6 +125,7 @@ record Checkpoint(
     json.put("line", line).put("offset", offset).put("chain", chain);
     json.put("attempted_through", attemptedThrough);
     json.put("attempted_since_ms", attemptedSinceMillis);
+    json.put("input_bytes", inputBytes);
     DurableFiles.replace(file, (Json.write(json) + "\n").getBytes(StandardCharsets.UTF_8));
   }
 }

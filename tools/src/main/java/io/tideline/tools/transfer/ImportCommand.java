@@ -146,12 +146,14 @@ public final class ImportCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    ImportOptions options = options();
+    ImportOptions asked = options();
     Output output = outputOptions.output(context);
-    try (LineReader reader = open(options);
+    try (LineReader reader = open(asked);
         TidelineClient client = connection.connect()) {
       CallerInfo node = client.withDeadline(retryFor).access().caller();
-      Checkpoint start = start(client.withDeadline(retryFor), node.clusterId(), options, output);
+      Checkpoint.Target target = target(client.withDeadline(retryFor), node.clusterId(), asked);
+      ImportOptions options = withCheckpointOf(target, asked, output);
+      Checkpoint start = start(target, options, output);
       if (index) {
         ChatStores.index(client.withDeadline(retryFor), conversations);
       }
@@ -210,10 +212,9 @@ public final class ImportCommand implements Callable<Integer> {
     return LineReader.open(path);
   }
 
-  /** Makes the stores and finds out where to begin. */
-  private Checkpoint start(
-      TidelineClient client, String clusterId, ImportOptions options, Output output)
-      throws IOException {
+  /** Makes the stores that are missing. */
+  private static Checkpoint.Target target(
+      TidelineClient client, String clusterId, ImportOptions options) {
     StoreInfo conversationStore =
         ChatStores.conversations(client, options.target().conversations());
     long inboxStoreId =
@@ -222,32 +223,18 @@ public final class ImportCommand implements Callable<Integer> {
             .inboxes()
             .map(name -> ChatStores.inboxes(client, name, options.inboxTtl()).storeId())
             .orElse(0L);
-    Checkpoint.Target target =
-        new Checkpoint.Target(
-            clusterId, conversationStore.storeId(), inboxStoreId, options.inboxCap());
-    Checkpoint fresh = Checkpoint.start(target);
+    return new Checkpoint.Target(
+        clusterId, conversationStore.storeId(), inboxStoreId, options.inboxCap());
+  }
+
+  /** Finds out where to begin. */
+  private static Checkpoint start(Checkpoint.Target target, ImportOptions options, Output output)
+      throws IOException {
     if (options.checkpoint().isEmpty()) {
-      return fresh;
+      return Checkpoint.start(target);
     }
     Path path = options.checkpoint().get();
     Optional<Checkpoint> found = Checkpoint.read(path);
-    if (found.isPresent() && hasSentTo(found.get(), target)) {
-      throw new ToolException(
-          ExitCode.DATA,
-          path
-              + " is of an import into the same conversations, but into other inboxes or with"
-              + " another --inbox-cap: beginning anew would write every message again",
-          "Name another store with --conversations. Only if that import began less than the store's"
-              + " dedup window ago (24 h by default), remove the checkpoint: existing messages are"
-              + " then recognised.");
-    }
-    if (found.isPresent() && !found.get().target().equals(target)) {
-      output.note(
-          "The checkpoint "
-              + path
-              + " is of an import into other stores; beginning at the first line.");
-      return fresh;
-    }
     found.ifPresent(
         checkpoint ->
             output.note(
@@ -256,15 +243,25 @@ public final class ImportCommand implements Callable<Integer> {
                     + ", from "
                     + path
                     + "."));
-    return found.orElse(fresh);
+    return found.orElse(Checkpoint.start(target));
   }
 
-  /** Whether an import that is not this one has sent lines to the same conversations. */
-  private static boolean hasSentTo(Checkpoint found, Checkpoint.Target target) {
-    return found.attemptedThrough() > 0
-        && !found.target().equals(target)
-        && found.target().clusterId().equals(target.clusterId())
-        && found.target().conversationsStoreId() == target.conversationsStoreId();
+  private static ImportOptions withCheckpointOf(
+      Checkpoint.Target target, ImportOptions options, Output output) throws IOException {
+    if (options.checkpoint().isEmpty()) {
+      return options;
+    }
+    Path first = options.checkpoint().get();
+    Path own = CheckpointFiles.of(target, first);
+    if (!own.equals(first) && !Files.exists(own)) {
+      output.note(
+          "The checkpoint "
+              + first
+              + " is of an import into other stores; beginning at the first line, with "
+              + own
+              + ".");
+    }
+    return options.withCheckpoint(own);
   }
 
   private ImportSummary run(

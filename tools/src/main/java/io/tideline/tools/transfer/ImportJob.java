@@ -30,7 +30,9 @@ import java.util.Set;
  *
  * <p>Before a line is sent that no run has sent before, the checkpoint says so on disk ({@code
  * attemptedThrough}), in blocks, so that a later run knows which keys are old. A run that ends
- * orderly takes back what it has announced and not sent.
+ * orderly takes back what it has announced and not sent. What a killed run has announced beyond the
+ * end of the file is taken back by the run that reaches the end, unless its input may be only a
+ * part of what the killed one read.
  *
  * <p>Not thread-safe: one thread runs it once.
  */
@@ -51,6 +53,9 @@ final class ImportJob {
   private final Checkpoint resumed;
   private final Progress progress;
   private final long fileBytes;
+
+  /** {@link Checkpoint#inputBytes} from this run on. */
+  private final long inputBytes;
 
   private final LineKeys keys = new LineKeys();
   private final Participants participants;
@@ -87,6 +92,10 @@ final class ImportJob {
     this.progress = progress;
     this.participants = new Participants(options.inboxCap());
     this.fileBytes = options.file().isPresent() ? Files.size(options.file().get()) : -1;
+    // A named pipe has the size 0.
+    long own = fileBytes > 0 ? fileBytes : Checkpoint.SIZE_UNKNOWN;
+    this.inputBytes =
+        resumed.attemptedThrough() > resumed.line() ? Math.max(own, resumed.inputBytes()) : own;
   }
 
   /**
@@ -97,12 +106,14 @@ final class ImportJob {
    */
   ImportSummary run() throws IOException, InterruptedException {
     long startNanos = context.nanoClock().getAsLong();
+    ChatWriter.Position end =
+        new ChatWriter.Position(resumed.line(), resumed.offset(), resumed.chain());
     ChatWriter[] self = new ChatWriter[1];
     ChatWriter writer =
         new ChatWriter(
             sink,
             options.target(),
-            new ChatWriter.Position(resumed.line(), resumed.offset(), resumed.chain()),
+            end,
             context.nanoClock(),
             ChatWriter.IN_FLIGHT_MAX,
             options.retryFor(),
@@ -110,7 +121,13 @@ final class ImportJob {
     self[0] = writer;
     try {
       for (byte[] line = reader.next(); line != null; line = reader.next()) {
+        long badBefore = badLineCount;
         accept(line, writer);
+        // The checkpoint stays before such a line: the next run may find it whole.
+        boolean isHalfWritten = badLineCount > badBefore && reader.lineIsOpen();
+        if (reader.lineNumber() > resumed.line() && !isHalfWritten) {
+          end = position();
+        }
         report(writer);
         saveNowAndThen(writer);
       }
@@ -120,9 +137,10 @@ final class ImportJob {
       finishAfter(failure, writer);
       throw failure;
     }
+    boolean hasReadAllThatWasSent = fileBytes >= inputBytes;
     save(
-        new ChatWriter.Position(reader.lineNumber(), reader.offset(), keys.chain()),
-        sentThrough,
+        end,
+        hasReadAllThatWasSent ? Math.min(sentThrough, end.line()) : sentThrough,
         saved.attemptedSinceMillis());
     long elapsed = context.nanoClock().getAsLong() - startNanos;
     return new ImportSummary(
@@ -134,6 +152,10 @@ final class ImportJob {
         badLineCount,
         Duration.ofNanos(elapsed),
         writer.latencyMicros());
+  }
+
+  private ChatWriter.Position position() {
+    return new ChatWriter.Position(reader.lineNumber(), reader.offset(), keys.chain());
   }
 
   private void report(ChatWriter writer) {
@@ -171,12 +193,7 @@ final class ImportJob {
     sentThrough = Math.max(sentThrough, number);
     writer.submit(
         new ChatWriter.Submission(
-            new ChatWriter.Position(number, reader.offset(), keys.chain()),
-            message,
-            key,
-            recipients,
-            firstAttempt(number),
-            first));
+            position(), message, key, recipients, firstAttempt(number), first));
   }
 
   private void skip(long number, MalformedLineException malformed) {
@@ -259,6 +276,8 @@ final class ImportJob {
     if (number > saved.attemptedThrough()) {
       writer.drain();
       save(writer.acknowledged(), number + ANNOUNCED_LINES - 1, context.nowMillis());
+    } else if (inputBytes > saved.inputBytes()) {
+      save(writer.acknowledged(), saved.attemptedThrough(), saved.attemptedSinceMillis());
     }
   }
 
@@ -278,7 +297,8 @@ final class ImportJob {
             position.offset(),
             position.chain(),
             attemptedThrough,
-            attemptedSinceMillis);
+            attemptedSinceMillis,
+            inputBytes);
     Optional<Path> file = options.checkpoint();
     if (file.isPresent() && !next.equals(saved)) {
       next.write(file.get());

@@ -25,6 +25,11 @@ record ImportOptions(
     Duration retryFor,
     long skipBad) {
 
+  ImportOptions withCheckpoint(Path path) {
+    return new ImportOptions(
+        file, target, inboxCap, inboxTtl, Optional.of(path), retryFor, skipBad);
+  }
+
   ImportOptions withoutCheckpoint() {
     return new ImportOptions(file, target, inboxCap, inboxTtl, Optional.empty(), retryFor, skipBad);
   }

@@ -14,7 +14,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class CheckpointTest {
   private static final Checkpoint CHECKPOINT =
-      new Checkpoint(new Checkpoint.Target("c-1", 7, 8, 20), 1_000, 99_999, "abcd", 51_000, 1_234);
+      new Checkpoint(
+          new Checkpoint.Target("c-1", 7, 8, 20), 1_000, 99_999, "abcd", 51_000, 1_234, 500_000);
 
   @TempDir Path directory;
 
@@ -37,7 +38,7 @@ class CheckpointTest {
             "{\"format\":\"tideline-import-checkpoint\",\"version\":1,\"cluster_id\":\"c-1\","
                 + "\"conversations_store_id\":7,\"inbox_store_id\":8,\"inbox_cap\":20,\"line\":1000,"
                 + "\"offset\":99999,\"chain\":\"abcd\",\"attempted_through\":51000,"
-                + "\"attempted_since_ms\":1234}\n");
+                + "\"attempted_since_ms\":1234,\"input_bytes\":500000}\n");
   }
 
   @Test
@@ -49,7 +50,8 @@ class CheckpointTest {
 
     assertThat(Checkpoint.read(file)).contains(CHECKPOINT);
 
-    Checkpoint next = new Checkpoint(CHECKPOINT.target(), 2_000, 199_999, "ef", 51_000, 1_234);
+    Checkpoint next =
+        new Checkpoint(CHECKPOINT.target(), 2_000, 199_999, "ef", 51_000, 1_234, 500_000);
     next.write(file);
     assertThat(Checkpoint.read(file)).contains(next);
     assertThat(directory.resolve("checkpoint.tmp")).doesNotExist();

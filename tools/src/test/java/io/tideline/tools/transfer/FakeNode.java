@@ -25,6 +25,17 @@ final class FakeNode implements AppendSink {
   private final Deque<Runnable> held = new ArrayDeque<>();
   private boolean holding;
   private long appendsLeft = Long.MAX_VALUE;
+  private boolean killing;
+
+  /** Ends an importer as {@code kill -9} does: it tidies nothing up. */
+  static final class Killed extends Error {
+    private static final long serialVersionUID = 1L;
+  }
+
+  /** The next append throws {@link Killed}. */
+  void killTheImporter() {
+    killing = true;
+  }
 
   /** From now on acknowledgements wait for {@link #release}. */
   void hold() {
@@ -50,6 +61,10 @@ final class FakeNode implements AppendSink {
 
   @Override
   public CompletableFuture<AppendResult> append(AppendItem item) {
+    if (killing) {
+      killing = false;
+      throw new Killed();
+    }
     CompletableFuture<AppendResult> answer = new CompletableFuture<>();
     received.add(item);
     if (appendsLeft <= 0) {

@@ -16,9 +16,11 @@ import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -166,6 +168,45 @@ class ImportJobTest {
         .hasSize(2)
         .allSatisfy(item -> assertThat(item.firstAttemptTime()).isEmpty());
     assertThat(texts("conversations", "late")).containsExactly("more");
+  }
+
+  @Test
+  void aLogThatIsStillWrittenMayEndAtAnyByte() throws Exception {
+    skipBad = 1;
+    Path log = log(message("c1", "ana", "one"), message("c1", "bob", "two"));
+    byte[] whole = Files.readAllBytes(log);
+
+    for (int size = 0; size <= whole.length; size++) {
+      run(Files.write(log, Arrays.copyOf(whole, size)));
+    }
+
+    assertThat(node.timelines).isEqualTo(expected(log));
+  }
+
+  @Test
+  void aLineThatIsCompletedWhileItIsReadIsNotTakenForTwo() throws Exception {
+    Path log = Files.writeString(directory.resolve("chat.jsonl"), "{half");
+    try (LineReader reader = LineReader.open(log)) {
+      assertThat(reader.next()).asString().isEqualTo("{half");
+      Files.writeString(log, " and the rest}\n", StandardOpenOption.APPEND);
+
+      assertThat(reader.next()).isNull();
+    }
+  }
+
+  @Test
+  void whatAKilledRunAnnouncedEndsWithTheFileButNotWithAPartOfIt() throws Exception {
+    node.killTheImporter();
+    assertThatThrownBy(() -> run(generated(100))).isInstanceOf(FakeNode.Killed.class);
+    run(generated(50));
+    node.received.clear();
+
+    run(generated(100));
+    assertThat(node.received).isNotEmpty().allMatch(item -> item.firstAttemptTime().isPresent());
+    node.received.clear();
+
+    run(generated(101));
+    assertThat(node.received).isNotEmpty().allMatch(item -> item.firstAttemptTime().isEmpty());
   }
 
   @Test

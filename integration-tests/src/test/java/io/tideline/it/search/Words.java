@@ -1,5 +1,6 @@
 package io.tideline.it.search;
 
+import java.text.Normalizer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -31,7 +32,8 @@ record Words(List<Word> all) {
   static Words of(String text) {
     List<Word> words = new ArrayList<>();
     int characterEnd = -1;
-    for (Matcher word = WORD.matcher(text); word.find(); ) {
+    String composed = Normalizer.normalize(text, Normalizer.Form.NFC);
+    for (Matcher word = WORD.matcher(composed); word.find(); ) {
       boolean isCharacter = word.group(1) != null;
       words.add(
           new Word(fold(word.group()), isCharacter, isCharacter && word.start() == characterEnd));

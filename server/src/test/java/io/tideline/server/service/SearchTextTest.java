@@ -2,22 +2,39 @@ package io.tideline.server.service;
 
 import static io.tideline.server.service.Searches.in;
 import static io.tideline.server.service.Searches.match;
+import static io.tideline.server.service.Searches.pattern;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
+import io.tideline.proto.v1.BoolQuery;
+import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.Query;
+import io.tideline.proto.v1.SearchMessagesRequest;
+import io.tideline.proto.v1.TextAnalyzer;
 import io.tideline.server.node.TestNode;
+import io.tideline.server.search.text.Analyzers;
+import io.tideline.server.search.text.Chain;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
+import java.text.Normalizer;
+import java.text.Normalizer.Form;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What people type finds what they mean: the pairs of the default analyzer. */
 final class SearchTextTest {
+
+  private static final String UNSEEN = "\u00AD\u200B\u200C\u200D\u2060\uFE0F\uDB40\uDD00";
 
   @TempDir private static Path directory;
 
@@ -88,6 +105,13 @@ final class SearchTextTest {
           ข้าว               | กินข้าวหรือยัง           | กินขาว
           ΟΔΟΣ              | η οδος                | η οδο
           हिंदी              | मैं हिंदी बोलता           | मैं हिंद बोलता
+          ខ្ញុំស្រឡាញ់        | ខ្ញុំ\u200Bស្រឡាញ់      | ខ្ញុំ។ស្រឡាញ់
+          葛城              | 葛\uDB40\uDD00城市    | 葛，城市
+          ශ්රී               | ශ්\u200Dරී             | ශ් රී
+          Donauschiff       | Donau\u00ADschiff     | Donau-schiff
+          two               | one\u200Btwo          | one\u2060two
+          خواهم             | می\u200Cخواهم          | میخواهم
+          👩                | 👨\u200D👩\u200D👧    | 👨\u200D👧
           🇺🇸                | 🇩🇪🇺🇸                  | 🇦🇺🇸🇪
           """)
   void pairs(String query, String found, String missed) {
@@ -102,7 +126,9 @@ final class SearchTextTest {
   void everySubstringOfChineseIsFoundAndNothingElse() {
     long seed = Long.getLong("seed", new Random().nextLong());
     Random random = new Random(seed);
-    List<String> texts = Stream.generate(() -> draw(random, "天气好𠮷，", 12)).limit(300).toList();
+    List<String> texts =
+        Stream.generate(() -> draw(random, "天气好𠮷，天气好𠮷，" + UNSEEN, 16)).limit(300).toList();
+    List<String> seen = texts.stream().map(t -> t.replaceAll("[" + UNSEEN + "]", "")).toList();
     Searches drawn = Searches.create(node, "drawn", Searches.CHAT);
     drawn.appendMany(texts.size(), i -> "c", i -> Searches.message("text", texts.get(i)));
 
@@ -110,7 +136,84 @@ final class SearchTextTest {
       String query = draw(random, "天气好𠮷", 5);
       assertThat(drawn.total(match(query)))
           .as("%s with seed %d", query, seed)
-          .isEqualTo(texts.stream().filter(text -> text.contains(query)).count());
+          .isEqualTo(seen.stream().filter(text -> text.contains(query)).count());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"한글", "ガイド", "Việt", "мой", "\u095Bरा", "\uF900"})
+  void canonicallyEqualTextIsFoundAndMarkedAsItWasWritten(String word) {
+    List<String> forms =
+        List.of(word, Normalizer.normalize(word, Form.NFC), Normalizer.normalize(word, Form.NFD));
+    forms.forEach(form -> store.append(word, "text", "e\u0301\u00AD " + form + " end"));
+
+    for (String typed : forms) {
+      SearchMessagesRequest.Builder request = store.request(match(typed)).setScope(in(word));
+      request.getPageBuilder().setHighlight(true);
+      assertThat(store.search(request).getHitsList())
+          .flatExtracting(hit -> hit.getHighlights(0).getFragments(0).getSpansList())
+          .filteredOn(span -> span.getMatched())
+          .extracting(span -> span.getText())
+          .containsExactlyInAnyOrderElementsOf(forms);
+    }
+  }
+
+  @Test
+  void aWildcardIsReadAsTextIs() {
+    store.append("wild", "text", "Việtnam");
+    Query query =
+        Query.newBuilder().setWildcard(pattern("text", "Vie\u0323\u0302\u00ADt*")).build();
+
+    assertThat(store.names(store.request(query).setScope(in("wild")))).containsExactly("wild1");
+  }
+
+  @Test
+  void everyCharacterGivesTheWordsOfItsDecomposition() {
+    IntStream.range(0, 0x30000)
+        .mapToObj(Character::toString)
+        .filter(one -> !Normalizer.isNormalized(one, Form.NFD))
+        .forEach(
+            one ->
+                assertThat(words(Normalizer.normalize(one, Form.NFD)))
+                    .as("U+%X", one.codePointAt(0))
+                    .isEqualTo(words(one)));
+  }
+
+  /** Sorting them all would take minutes, on the thread that indexes. */
+  @Test
+  @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void aHeapOfAccentsOnOneLetterIsNoHeapOfWork() {
+    assertThat(words("a" + "\u0301".repeat(250_000) + "\u0323".repeat(250_000))).hasSize(1);
+  }
+
+  private static List<Analyzers.Word> words(String text) {
+    return Analyzers.words(TextAnalyzer.TEXT_ANALYZER_DEFAULT, Chain.INDEX, text);
+  }
+
+  /** Each of them copies all its positions in a text: here 4 MiB with what is thrown away. */
+  @Test
+  void loneCharactersWithASlopTakeABoundedHeap() {
+    store.append("laugh", "text", "哈".repeat(340_000));
+    assertThat(store.total(match("哈哈"))).isOne();
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+    for (int characters : new int[] {32, 3, 2}) {
+      BoolQuery.Builder all = BoolQuery.newBuilder();
+      for (int slop = 1; slop <= 4; slop++) {
+        all.addMustBuilder()
+            .getPhraseBuilder()
+            .setField("text")
+            .setText("哈 ".repeat(characters))
+            .setSlop(slop);
+      }
+      Query query = Query.newBuilder().setBool(all).build();
+      long before = threads.getTotalThreadAllocatedBytes();
+      if (characters == 2) {
+        assertThat(store.names(query)).containsExactly("laugh1");
+      } else {
+        Refusals.assertRefused(ErrorReason.ERROR_REASON_TOO_MANY, () -> store.names(query));
+      }
+      assertThat(threads.getTotalThreadAllocatedBytes() - before).isLessThan(100L << 20);
     }
   }
 

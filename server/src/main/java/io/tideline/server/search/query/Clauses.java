@@ -21,6 +21,7 @@ final class Clauses {
 
   private int count;
   private int expandingPhrases;
+  private int expandingWords;
   private int bitsets;
   private long automataBytes;
 
@@ -54,7 +55,16 @@ final class Clauses {
     return collecting(query);
   }
 
-  void addExpandingPhrase() {
+  /** Counts a phrase in which so many words stand for all that begin with them. */
+  void addExpandingPhrase(int words) {
+    expandingWords += words;
+    if (expandingWords > SearchLimits.EXPANDING_WORDS_MAX) {
+      throw InvalidSearchException.tooMany(
+          "query",
+          SearchLimits.EXPANDING_WORDS_MAX,
+          "single characters in phrases with a slop, and words that may go on",
+          "write characters together, or leave the slop out");
+    }
     if (++expandingPhrases > SearchLimits.EXPANDING_PHRASES_MAX) {
       throw InvalidSearchException.tooMany(
           "query",

@@ -67,6 +67,7 @@ final class Highlighter {
         String whole = texts.get(i);
         String text = whole.substring(0, boundary(whole, Math.min(room, whole.length())));
         addFragments(highlight, text, matches(mark.getKey(), mark.getValue(), text, requireTime));
+        // However short it is, each string costs an index.
         room -= Math.max(FRAGMENT_CHARS, whole.length());
       }
       if (highlight.getFragmentsCount() > 0) {

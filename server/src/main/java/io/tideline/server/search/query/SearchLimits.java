@@ -44,6 +44,12 @@ public final class SearchLimits {
   /** Phrases with words that stand for others: each takes some mebibytes. */
   public static final int EXPANDING_PHRASES_MAX = 4;
 
+  /**
+   * Such words in all phrases of a query. Lucene copies the positions of each in the text at hand:
+   * 4 MiB if that is a mebibyte of one letter.
+   */
+  public static final int EXPANDING_WORDS_MAX = 8;
+
   /** Half of what lies between the strings of a list. */
   public static final int SLOP_MAX = Analyzers.LIST_GAP / 2;
 

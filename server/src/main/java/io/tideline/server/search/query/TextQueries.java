@@ -116,7 +116,7 @@ final class TextQueries {
     }
     Query query = sequence(field.getName(), words, prefixes, slop);
     if (words.size() > 1 && !prefixes.isEmpty()) {
-      clauses.addExpandingPhrase();
+      clauses.addExpandingPhrase(prefixes.size());
     }
     return query instanceof PrefixQuery prefix
         ? clauses.automaton(prefix)

@@ -102,7 +102,7 @@ public final class Analyzers {
   /** A pattern with its characters as the analyzer indexes them. */
   public static String fold(TextAnalyzer analyzer, String pattern) {
     StringBuilder folded = new StringBuilder();
-    pattern
+    visible(analyzer, pattern)
         .codePoints()
         .map(
             c ->
@@ -114,6 +114,13 @@ public final class Analyzers {
                 })
         .forEach(folded::appendCodePoint);
     return folded.toString();
+  }
+
+  private static String visible(TextAnalyzer analyzer, String text) {
+    boolean isNgram = analyzer == TextAnalyzer.TEXT_ANALYZER_NGRAM;
+    return isNgram || analyzer == TextAnalyzer.TEXT_ANALYZER_DEFAULT
+        ? Objects.toString(VisibleText.of(text.toCharArray(), text.length(), isNgram), text)
+        : text;
   }
 
   private static final class ListAnalyzer extends Analyzer {

@@ -6,6 +6,7 @@ import org.apache.lucene.analysis.Tokenizer;
 import org.apache.lucene.analysis.tokenattributes.CharTermAttribute;
 import org.apache.lucene.analysis.tokenattributes.OffsetAttribute;
 import org.apache.lucene.analysis.tokenattributes.PositionIncrementAttribute;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Cuts chat in any mix of languages into words, in one pass and without a dictionary.
@@ -24,6 +25,8 @@ import org.apache.lucene.analysis.tokenattributes.PositionIncrementAttribute;
  *
  * <p>The position of a token is the ordinal of its word or first character in every chain, so
  * phrases across scripts match.
+ *
+ * <p>What is cut is the {@link VisibleText}; offsets are those of the text as it was written.
  */
 final class ChatTokenizer extends Tokenizer {
 
@@ -59,6 +62,9 @@ final class ChatTokenizer extends Tokenizer {
   private int length;
   private int at;
 
+  /** What {@link #text} holds, if that is not what was written. */
+  private @Nullable VisibleText visible;
+
   /** Positions since the last token. */
   private int skipped;
 
@@ -85,6 +91,13 @@ final class ChatTokenizer extends Tokenizer {
       if (length == text.length) {
         text = Arrays.copyOf(text, 2 * length);
       }
+    }
+    visible = VisibleText.of(text, length, gramsEverywhere);
+    if (visible != null) {
+      String seen = visible.toString();
+      length = seen.length();
+      text = length < text.length ? text : new char[length];
+      seen.getChars(0, length, text, 0);
     }
     at = 0;
     skipped = 0;
@@ -170,9 +183,13 @@ final class ChatTokenizer extends Tokenizer {
       size += Character.toChars(fold(Character.codePointAt(text, i, length)), buffer, size);
     }
     term.setLength(size);
-    offsets.setOffset(correctOffset(start), correctOffset(end));
+    offsets.setOffset(offset(start), offset(end));
     increment.setPositionIncrement(skipped);
     skipped = 0;
+  }
+
+  private int offset(int index) {
+    return correctOffset(visible == null ? index : visible.origin(index));
   }
 
   private int after(int index) {
@@ -208,7 +225,7 @@ final class ChatTokenizer extends Tokenizer {
     return switch (Character.getType(c)) {
       case Character.DECIMAL_DIGIT_NUMBER -> Kind.DIGIT;
       case Character.NON_SPACING_MARK, Character.COMBINING_SPACING_MARK ->
-          isVariationSelector(c) ? Kind.SEPARATOR : hasNoSpaces(c) ? Kind.GRAM : Kind.MARK;
+          hasNoSpaces(c) ? Kind.GRAM : Kind.MARK;
       default ->
           !Character.isAlphabetic(c) ? Kind.SEPARATOR : hasNoSpaces(c) ? Kind.GRAM : Kind.LETTER;
     };
@@ -216,10 +233,6 @@ final class ChatTokenizer extends Tokenizer {
 
   private static boolean isHalfOfFlag(int c) {
     return c >= 0x1f1e6 && c <= 0x1f1ff;
-  }
-
-  private static boolean isVariationSelector(int c) {
-    return (c >= 0xfe00 && c <= 0xfe0f) || (c >= 0xe0100 && c <= 0xe01ef);
   }
 
   /** Korean has spaces, but joins its particles to the words. */
@@ -244,12 +257,13 @@ final class ChatTokenizer extends Tokenizer {
   @Override
   public void end() throws IOException {
     super.end();
-    offsets.setOffset(correctOffset(length), correctOffset(length));
+    offsets.setOffset(offset(length), offset(length));
   }
 
   @Override
   public void close() throws IOException {
     super.close();
+    visible = null;
     if (text.length > BUFFER_CHARS) {
       text = new char[BUFFER_CHARS];
     }

@@ -9,7 +9,7 @@ import io.tideline.server.replica.PartitionReplica;
  * @param mergeId the merge for which it is sealed; 0 if it is not
  * @param unfit why it should not be merged, for people; empty text if it may
  * @param disk names the disk that it is on, among those of its node
- * @param bytes size of its files
+ * @param bytes size of its files, as the merge will count them after a flush
  * @param roomBytes what can still be copied to that disk; may be negative
  */
 public record ReplicaSeal(long mergeId, String unfit, String disk, long bytes, long roomBytes) {
@@ -20,7 +20,7 @@ public record ReplicaSeal(long mergeId, String unfit, String disk, long bytes, l
         seal.isInForce() ? seal.mergeId() : 0,
         replica.unfitToMerge(),
         String.valueOf(replica.directory().getParent()),
-        replica.tableBytes(),
+        replica.fileBytes() + replica.status().stats().memtableBytes(),
         replica.roomBytes());
   }
 

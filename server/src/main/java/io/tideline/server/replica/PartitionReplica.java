@@ -374,9 +374,9 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     return engine.get().liveBytes();
   }
 
-  /** Bytes of tables and indexes: what it takes of a disk. */
+  /** Bytes of tables, shared ones as a whole, and of indexes: what it takes of another disk. */
   public long fileBytes() {
-    return tableBytes() + indexes().map(PartitionIndexes::bytes).orElse(0L);
+    return engine.get().stats().tableBytes() + indexes().map(PartitionIndexes::bytes).orElse(0L);
   }
 
   @Override

@@ -10,7 +10,10 @@ import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.lsm.testing.DelegatingFileSystem;
 import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.FlushPartitionsRequest;
+import io.tideline.proto.v1.IndexFieldType;
 import io.tideline.proto.v1.ListNodesRequest;
+import io.tideline.proto.v1.MergePartitionsRequest;
+import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.StorageType;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.cluster.ClusterClock;
@@ -22,6 +25,9 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class NodeDisksTest {
 
   private static final Duration LONG = Duration.ofSeconds(30);
+  private static final long RESERVE_BYTES = 1L << 30;
 
   @TempDir Path directory;
   private Path data;
@@ -180,6 +187,81 @@ final class NodeDisksTest {
       isFull.set(false);
       await().atMost(LONG).ignoreExceptions().until(() -> node.append("library", "a", "x") > 1);
     }
+  }
+
+  /** Once it is decided, neither of the two serves until they are on one disk. */
+  @Test
+  void neighboursAreNotMergedWhileThereIsRoomForTheirTablesAlone() throws Exception {
+    StoreOptions.Builder options = StoreOptions.newBuilder();
+    options
+        .getMessageIndexBuilder()
+        .addFieldsBuilder()
+        .setName("text")
+        .setType(IndexFieldType.INDEX_FIELD_TYPE_TEXT);
+    List<PartitionStatus> both;
+    try (TestNode node = start("hdd=" + hdd)) {
+      node.createStore("chat", options.build(), "m");
+      String text = IntStream.range(0, 5_000).mapToObj(i -> i + " ").collect(Collectors.joining());
+      assertThat(node.append("chat", "a", text) + node.append("chat", "z", text)).isEqualTo(2);
+      var unused = node.admin().flushPartitions(FlushPartitionsRequest.getDefaultInstance());
+      both = node.partitions("chat");
+    }
+    long left = both.getFirst().getPartition().getPartitionId();
+    long right = both.getLast().getPartition().getPartitionId();
+    putOn(data.resolve("partitions"), left);
+    putOn(hdd, right);
+    NodeConfig config = config("hdd=" + hdd).with("disk.reserve_bytes=" + RESERVE_BYTES);
+    AtomicLong usable = new AtomicLong(RESERVE_BYTES + both.getFirst().getTableBytes() + 2_000);
+    MergePartitionsRequest merge =
+        MergePartitionsRequest.newBuilder()
+            .setLeftPartitionId(left)
+            .setRightPartitionId(right)
+            .build();
+    try (TestNode node = startOn(config, usable)) {
+      await()
+          .atMost(LONG)
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(() -> node.admin().mergePartitions(merge))
+                      .hasMessageContaining("stay as they are")
+                      .hasMessageContaining("neither has room for both"));
+      assertThat(node.scanned("chat", "z")).isEqualTo(1);
+      usable.addAndGet(RESERVE_BYTES);
+      await()
+          .atMost(LONG)
+          .ignoreExceptions()
+          .until(() -> node.admin().mergePartitions(merge).hasMerged());
+      assertThat(node.append("chat", "z", "two")).isEqualTo(2);
+    }
+  }
+
+  private void putOn(Path disk, long partition) throws IOException {
+    String name = Long.toString(partition);
+    Path other = (disk.equals(hdd) ? data.resolve("partitions") : hdd).resolve(name);
+    if (Files.exists(other)) {
+      Files.move(other, disk.resolve(name));
+    }
+  }
+
+  /** On disks that all have so much free. */
+  private static TestNode startOn(NodeConfig config, AtomicLong usableBytes) throws Exception {
+    FileSystem real = new RealFileSystem();
+    FileSystem files =
+        new DelegatingFileSystem() {
+          @Override
+          protected FileSystem delegate() {
+            return real;
+          }
+
+          @Override
+          public long usableBytes(Path path) {
+            return usableBytes.get();
+          }
+        };
+    return TestNode.start(
+        config,
+        new TestCluster.Machine(InstantSource.system(), ClusterClock.MONOTONIC_MILLIS, files),
+        Recovery.NONE);
   }
 
   /** Nobody else has what was on it. */

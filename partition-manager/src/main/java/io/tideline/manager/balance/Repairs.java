@@ -111,8 +111,13 @@ final class Repairs {
     if (to == null) {
       // Those that would stay cannot agree without the one that goes.
       long silent = partition.nodes.stream().filter(node -> node.isSilent).count();
-      return 2 * silent >= partition.nodes.size() && silent > 0
-          ? "most of the nodes that would keep one do not answer"
+      int staying = partition.nodes.size();
+      if (2 * silent >= staying && silent > 0) {
+        return "most of the nodes that would keep one do not answer";
+      }
+      // The leader waits for so many complete copies before it lets one go.
+      return staying - silent < Math.min(state.wanted(partition), staying)
+          ? "fewer of the nodes that would keep one answer than its store asks for"
           : "";
     }
     boolean isLate =

@@ -105,19 +105,49 @@ final class BalancerTest {
     cluster.label("a");
     cluster.create("chat", 1, 4);
     for (int replicas : new int[] {3, 5, 1}) {
-      cluster.apply(
-          CatalogChange.newBuilder()
-              .setAlterStore(
-                  AlterStore.newBuilder()
-                      .setName("chat")
-                      .setOptions(StoreOptions.newBuilder().setReplicas(replicas))
-                      .addUpdateFields("replicas")));
+      askFor(replicas);
       cluster.settle();
       assertThat(cluster.partitions("chat"))
           .allMatch(partition -> partition.replicas().size() == replicas)
           .allMatch(partition -> partition.members().left().isEmpty());
     }
     assertThat(cluster.nodes).allMatch(node -> cluster.copies("chat", node) <= 1);
+  }
+
+  private void askFor(int replicas) {
+    cluster.apply(
+        CatalogChange.newBuilder()
+            .setAlterStore(
+                AlterStore.newBuilder()
+                    .setName("chat")
+                    .setOptions(StoreOptions.newBuilder().setReplicas(replicas))
+                    .addUpdateFields("replicas")));
+  }
+
+  /** The leader lets the fourth copy go only when the three others are complete. */
+  @Test
+  void aCopyTooManyStaysInThePlaceOfOneThatFallsSilent() {
+    cluster.create("chat", 5, 1);
+    cluster.lookUntilReady();
+    askFor(3);
+    Decision fifth = TestCluster.moves(cluster.look().decisions()).getFirst();
+    cluster.begin(fifth);
+    cluster.end(fifth);
+    Decision.Move fourth = (Decision.Move) TestCluster.moves(cluster.look().decisions()).getFirst();
+    cluster.begin(fourth);
+    String silent = cluster.partition(1).replicas().getLast();
+    assertThat(silent).isNotEqualTo(fourth.from());
+    cluster.alive.remove(silent);
+    assertThat(cluster.look().decisions()).as("it may be back in a moment").isEmpty();
+    cluster.nowMillis += TestCluster.REPLACE_MILLIS;
+
+    assertThat(cluster.look().decisions()).singleElement().isInstanceOf(Decision.Cancel.class);
+    cluster.giveUp(fourth);
+    cluster.settle();
+    assertThat(cluster.partition(1).replicas())
+        .hasSize(3)
+        .contains(fourth.from())
+        .doesNotContain(silent);
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.tideline.manager;
 import io.tideline.proto.internal.v1.BeginMove;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Brings the copies of two neighbours to the same nodes, so that they can be merged. */
@@ -24,32 +25,59 @@ public final class MergePlanner {
    *
    * @param moving whose copies go, where they can
    * @param usable ids of the nodes that may have copies and answer
+   * @param places by node id, of the nodes that have labels
    * @return empty while a move is under way, or if none can be made
    */
   public static Optional<BeginMove> nextMove(
-      PartitionDescriptor moving, PartitionDescriptor staying, Collection<String> usable) {
+      PartitionDescriptor moving,
+      PartitionDescriptor staying,
+      Collection<String> usable,
+      Map<String, NodePlace> places) {
     if (moving.members().move() != null || staying.members().move() != null) {
       return Optional.empty();
     }
-    return move(moving, staying, usable).or(() -> move(staying, moving, usable));
+    return move(moving, staying, usable, places).or(() -> move(staying, moving, usable, places));
   }
 
+  /**
+   * The move that leaves the copies spread best. None that spreads them worse than those of both
+   * partitions are: while all nodes are usable, there is always another one.
+   */
   private static Optional<BeginMove> move(
-      PartitionDescriptor moving, PartitionDescriptor staying, Collection<String> usable) {
-    // A node that has yet to delete an old copy gets no new one.
-    Optional<String> to =
-        missing(moving, staying).stream()
-            .filter(node -> usable.contains(node) && !moving.members().mayBeOn(node))
-            .findFirst();
-    Optional<String> from = missing(staying, moving).stream().findFirst();
-    return to.isPresent() && from.isPresent()
-        ? Optional.of(
-            BeginMove.newBuilder()
-                .setPartitionId(moving.partitionId())
-                .setFrom(from.get())
-                .setTo(to.get())
-                .build())
-        : Optional.empty();
+      PartitionDescriptor moving,
+      PartitionDescriptor staying,
+      Collection<String> usable,
+      Map<String, NodePlace> places) {
+    BeginMove best = null;
+    long toBeat =
+        Math.min(spread(moving.replicas(), places), spread(staying.replicas(), places)) - 1;
+    for (String to : missing(moving, staying)) {
+      // A node that has yet to delete an old copy gets no new one.
+      if (!usable.contains(to) || moving.members().mayBeOn(to)) {
+        continue;
+      }
+      for (String from : missing(staying, moving)) {
+        long spread =
+            spread(
+                moving.replicas().stream().map(node -> node.equals(from) ? to : node).toList(),
+                places);
+        if (spread > toBeat) {
+          toBeat = spread;
+          best =
+              BeginMove.newBuilder()
+                  .setPartitionId(moving.partitionId())
+                  .setFrom(from)
+                  .setTo(to)
+                  .build();
+        }
+      }
+    }
+    return Optional.ofNullable(best);
+  }
+
+  private static long spread(List<String> nodes, Map<String, NodePlace> places) {
+    return NodePlace.spread(
+        nodes.stream().map(node -> places.getOrDefault(node, NodePlace.UNKNOWN)).toList());
   }
 
   /** Nodes with a copy of the other partition and none of this one. */

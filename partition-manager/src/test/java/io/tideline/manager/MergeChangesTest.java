@@ -9,6 +9,7 @@ import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.CatalogOutcome;
 import io.tideline.proto.internal.v1.CatalogOutcome.OutcomeCase;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -134,16 +135,18 @@ final class MergeChangesTest {
     for (int moves = 0; !MergePlanner.isAligned(partition(moving), partition(staying)); moves++) {
       assertThat(moves).isLessThan(NODES);
       Optional<BeginMove> next =
-          MergePlanner.nextMove(partition(moving), partition(staying), nodes);
+          MergePlanner.nextMove(partition(moving), partition(staying), nodes, Map.of());
       assertThat(next).isPresent();
       move(next.get());
     }
-    assertThat(MergePlanner.nextMove(partition(moving), partition(staying), nodes)).isEmpty();
+    assertThat(MergePlanner.nextMove(partition(moving), partition(staying), nodes, Map.of()))
+        .isEmpty();
   }
 
   private void move(BeginMove move) {
     done(CatalogChange.newBuilder().setBeginMove(move).build());
-    assertThat(MergePlanner.nextMove(partition(1), partition(2), List.of("n0"))).isEmpty();
+    assertThat(MergePlanner.nextMove(partition(1), partition(2), List.of("n0"), Map.of()))
+        .isEmpty();
     long id = move.getPartitionId();
     done(
         "move_step { partition_id: %d from: '%s' to: '%s' incarnation: %d stage: REPLACED }"
@@ -176,7 +179,7 @@ final class MergeChangesTest {
   void aMoveThatIsCancelledEndsTheMerge() {
     done(begin(1, 2));
     BeginMove move =
-        MergePlanner.nextMove(partition(2), partition(1), List.of("n0", "n1", "n2", "n3"))
+        MergePlanner.nextMove(partition(2), partition(1), List.of("n0", "n1", "n2", "n3"), Map.of())
             .orElseThrow();
     done(CatalogChange.newBuilder().setBeginMove(move).build());
     done(
@@ -197,7 +200,7 @@ final class MergeChangesTest {
   }
 
   private String next(long smaller, long larger, String... usable) {
-    return MergePlanner.nextMove(partition(smaller), partition(larger), List.of(usable))
+    return MergePlanner.nextMove(partition(smaller), partition(larger), List.of(usable), Map.of())
         .map(move -> move.getPartitionId() + " " + move.getFrom() + " " + move.getTo())
         .orElse("");
   }

@@ -3,6 +3,7 @@ package io.tideline.server.catalog;
 import io.grpc.Deadline;
 import io.tideline.manager.CatalogImage;
 import io.tideline.manager.MergePlanner;
+import io.tideline.manager.NodePlace;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.PartitionMerge;
 import io.tideline.manager.StoreDescriptor;
@@ -549,7 +550,8 @@ final class PartitionMerges {
             merge.leftMoves() ? right : left,
             catalog.placeable(store.options().getStorageType()).stream()
                 .filter(alive::contains)
-                .toList());
+                .toList(),
+            NodePlace.of(catalog.image().nodes()));
     boolean isWhole = alive.containsAll(left.replicas()) && alive.containsAll(right.replicas());
     if (move.isEmpty() || !isWhole) {
       var _ =

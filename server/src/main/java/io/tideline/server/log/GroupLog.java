@@ -169,7 +169,7 @@ public final class GroupLog implements Closeable {
     try {
       recovery.run();
       if (recovery.tail() != null) {
-        sealTail(fileSystem, recovery.segments(), recovery.tail());
+        sealTail(fileSystem, absolute, recovery.segments(), recovery.tail());
       }
       log = new GroupLog(fileSystem, absolute, options, listener, lock, recovery, newLogId);
       log.start();
@@ -187,7 +187,7 @@ public final class GroupLog implements Closeable {
    * a new segment. The last batch is written again, for the page cache may show bytes that a failed
    * sync of the run before has left clean and unwritten.
    */
-  private static void sealTail(FileSystem fileSystem, Segments segments, Tail tail)
+  private static void sealTail(FileSystem fileSystem, Path directory, Segments segments, Tail tail)
       throws IOException {
     Segment last = segments.newest();
     try (StorageFile file = fileSystem.open(last.path(), FileSystem.Mode.READ_WRITE)) {
@@ -199,6 +199,9 @@ public final class GroupLog implements Closeable {
       }
       file.force();
       if (last.size() > tail.offset()) {
+        // The run before may have ended before the segment's name was durable.
+        FileHandles.syncDirectory(fileSystem, directory);
+        new NewestSegment(last.number(), tail.offset()).write(fileSystem, directory);
         file.setSize(tail.offset());
         segments.resize(last, tail.offset());
       }

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -76,6 +77,10 @@ final class LogRecovery {
   void run() throws IOException {
     try {
       openSegments();
+      Optional<NewestSegment> noted = NewestSegment.read(fileSystem, directory);
+      if (noted.isPresent()) {
+        noted.get().require(directory, segments.count() == 0 ? null : segments.newest());
+      }
       List<Segment> all = new ArrayList<>();
       segments.all().forEach(all::add);
       for (int i = 0; i < all.size(); i++) {

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  *       that a crash may have torn is known.
  *   <li>A segment gets its name only after it holds its header and checkpoint durably, and only
  *       when all records before it are durable.
+ *   <li>It takes records only after it is noted as the {@link NewestSegment}.
  *   <li>What a group shows was forced, except a truncated prefix.
  * </ol>
  *
@@ -529,6 +530,7 @@ final class LogWriter {
     Path path = directory.resolve(LogFormat.segmentName(id.number()));
     fileSystem.rename(directory.resolve(LogFormat.SPARE_FILE), path);
     FileHandles.syncDirectory(fileSystem, directory);
+    new NewestSegment(id.number(), file.size()).write(fileSystem, directory);
     allocator.named();
     current = new Segment(path, file, header, file.size());
     segments.add(current);

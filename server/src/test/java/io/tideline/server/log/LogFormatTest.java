@@ -146,6 +146,26 @@ class LogFormatTest {
     assertThatThrownBy(() -> open(first))
         .isInstanceOf(CorruptionException.class)
         .hasMessageContaining("an older segment is missing");
+    CrashFileSystem last = disk.crashClone(0, 100);
+    for (int number = 3; number >= 1; number--) {
+      last.delete(DIRECTORY.resolve(LogFormat.segmentName(number)));
+      assertThatThrownBy(() -> open(last))
+          .isInstanceOf(CorruptionException.class)
+          .hasMessageContainingAll(LogFormat.segmentName(3), "the newest segment is missing");
+      assertThat(LogInspector.inspect(last, DIRECTORY, record -> {}).problems()).hasSize(1);
+    }
+  }
+
+  @Test
+  void newestSegmentThatWasCutShortIsNoticed() throws IOException {
+    CrashFileSystem disk = writeLog();
+    Path path = DIRECTORY.resolve(LogFormat.segmentName(2));
+    try (StorageFile file = disk.open(path, Mode.READ_WRITE)) {
+      file.setSize(LogRecovery.readHeader(path, file, 2).checkpointEnd());
+    }
+    assertThatThrownBy(() -> open(disk))
+        .isInstanceOf(CorruptionException.class)
+        .hasMessageContainingAll(path.toString(), "its end is cut off");
   }
 
   @Test

@@ -49,7 +49,6 @@ final class GroupLogStorage implements LogStorage {
   private static final Logger LOG = LoggerFactory.getLogger(GroupLogStorage.class);
 
   private final LogGroup group;
-  private final MembershipHistory history;
   private final Consumer<Throwable> failed;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition closing = lock.newCondition();
@@ -64,9 +63,8 @@ final class GroupLogStorage implements LogStorage {
   /**
    * @param failed told of an error that ends the replica
    */
-  GroupLogStorage(LogGroup group, MembershipHistory history, Consumer<Throwable> failed) {
+  GroupLogStorage(LogGroup group, Consumer<Throwable> failed) {
     this.group = group;
-    this.history = history;
     this.failed = failed;
   }
 
@@ -78,9 +76,7 @@ final class GroupLogStorage implements LogStorage {
       for (long index : group.taggedIndexes()) {
         LogEntry entry = toJRaft(index, group.read(index));
         if (entry != null && entry.getType() == EntryType.ENTRY_TYPE_CONFIGURATION) {
-          Membership membership = Membership.of(entry);
-          history.add(index, membership.encode());
-          known.add(membership.toConfigurationEntry(entry.getId()));
+          known.add(Membership.of(entry).toConfigurationEntry(entry.getId()));
         }
       }
       return true;
@@ -244,7 +240,6 @@ final class GroupLogStorage implements LogStorage {
   /** Does not wait for the disk: JRaft calls it after the snapshot that replaces the entries. */
   @Override
   public boolean truncatePrefix(long firstIndexKept) {
-    history.truncatePrefix(firstIndexKept);
     giveUp(firstIndexKept);
     return true;
   }
@@ -264,7 +259,6 @@ final class GroupLogStorage implements LogStorage {
 
   @Override
   public boolean truncateSuffix(long lastIndexKept) {
-    history.truncateSuffix(lastIndexKept);
     try {
       return awaitWithSpace(() -> group.truncateSuffix(lastIndexKept));
     } catch (IOException e) {
@@ -275,7 +269,6 @@ final class GroupLogStorage implements LogStorage {
 
   @Override
   public boolean reset(long nextLogIndex) {
-    history.clear();
     try {
       return awaitWithSpace(() -> group.reset(nextLogIndex));
     } catch (IOException e) {
@@ -288,11 +281,9 @@ final class GroupLogStorage implements LogStorage {
     long term = entry.getId().getTerm();
     return switch (entry.getType()) {
       case ENTRY_TYPE_DATA -> new io.tideline.server.log.LogEntry(term, 0, bytes(entry.getData()));
-      case ENTRY_TYPE_CONFIGURATION -> {
-        byte[] membership = Membership.of(entry).encode();
-        history.add(entry.getId().getIndex(), membership);
-        yield new io.tideline.server.log.LogEntry(term, TAG_CONFIGURATION, membership);
-      }
+      case ENTRY_TYPE_CONFIGURATION ->
+          new io.tideline.server.log.LogEntry(
+              term, TAG_CONFIGURATION, Membership.of(entry).encode());
       case ENTRY_TYPE_NO_OP -> new io.tideline.server.log.LogEntry(term, TAG_NO_OP, new byte[0]);
       case ENTRY_TYPE_UNKNOWN ->
           throw new IllegalStateException("log entry " + entry.getId() + " has no type");

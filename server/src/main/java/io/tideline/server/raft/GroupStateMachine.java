@@ -3,6 +3,7 @@ package io.tideline.server.raft;
 import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.Iterator;
 import com.alipay.sofa.jraft.Status;
+import com.alipay.sofa.jraft.conf.ConfigurationEntry;
 import com.alipay.sofa.jraft.core.StateMachineAdapter;
 import com.alipay.sofa.jraft.entity.LeaderChangeContext;
 import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
@@ -17,9 +18,9 @@ import io.tideline.server.replica.Proposal;
 import io.tideline.server.replica.ReplicatedState;
 import io.tideline.server.transfer.UnusableSnapshotException;
 import java.io.IOException;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,26 +40,36 @@ final class GroupStateMachine extends StateMachineAdapter {
 
   private final long partitionId;
   private final ReplicatedState state;
-  private final MembershipHistory history;
+  private final LongFunction<@Nullable ConfigurationEntry> membershipAt;
   private final LogCut logCut;
   private final AtomicReference<@Nullable Closure> flushing = new AtomicReference<>();
   private volatile boolean ending;
+
+  /** The state knows of all changes of members up to here. */
   private long membershipIndex;
 
+  /**
+   * @param membershipAt who is in the group at a committed index
+   */
   GroupStateMachine(
-      long partitionId, ReplicatedState state, MembershipHistory history, LogCut logCut) {
+      long partitionId,
+      ReplicatedState state,
+      LongFunction<@Nullable ConfigurationEntry> membershipAt,
+      LogCut logCut) {
     this.partitionId = partitionId;
     this.state = state;
-    this.history = history;
+    this.membershipAt = membershipAt;
     this.logCut = logCut;
     this.membershipIndex = state.durableState().position().index();
   }
 
   @Override
   public void onApply(Iterator entries) {
+    // The same for all of them: a change of members ends JRaft's batch.
+    ConfigurationEntry membership = membershipAt.apply(entries.getIndex());
     while (entries.hasNext()) {
       try {
-        apply(entries);
+        apply(entries, membership);
       } catch (IOException | RuntimeException | AssertionError e) {
         boolean isOfDisk = e instanceof IOException && !(e instanceof FormatException);
         state.failed(isOfDisk ? e : cannotApply(entries.getIndex(), e));
@@ -83,23 +94,24 @@ final class GroupStateMachine extends StateMachineAdapter {
         defect);
   }
 
-  private void apply(Iterator entries) throws IOException {
+  private void apply(Iterator entries, @Nullable ConfigurationEntry membership) throws IOException {
     if (!entries.getData().hasRemaining()) {
       // Of JRaftGroup#commitEntry: that it is committed is all it says.
       Optional.ofNullable(entries.done()).ifPresent(asked -> asked.run(Status.OK()));
       return;
     }
     long index = entries.getIndex();
-    Map.Entry<Long, byte[]> membership = history.newest(membershipIndex, index);
+    byte[] changed =
+        membership != null && membership.getId().getIndex() > membershipIndex
+            ? Membership.of(membership).encode()
+            : null;
     Proposal proposal = entries.done() instanceof ProposalClosure c ? c.proposal() : null;
     state.apply(
         new LogPosition(index, entries.getTerm()),
         GroupLogStorage.bytes(entries.getData()),
-        membership == null ? null : membership.getValue(),
+        changed,
         proposal);
-    if (membership != null) {
-      membershipIndex = membership.getKey();
-    }
+    membershipIndex = index;
   }
 
   @Override

@@ -257,8 +257,14 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
 
   @Override
   public long behindMillis() {
+    MemberNode node = running.node();
     try {
-      return state.leadingSinceMillis() == 0 ? running.node().behindMillis() : 0;
+      // The state hears late of an end, and of another term: only after the entries before them.
+      boolean isCurrent =
+          state.leadingSinceMillis() != 0
+              && leads()
+              && NodeFacts.of(node).term() == state.ledTerm();
+      return isCurrent ? 0 : node.behindMillis();
     } catch (IllegalStateException inErrorOrShutDown) {
       return Long.MAX_VALUE;
     }
@@ -331,6 +337,11 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
   @Override
   public long logBytesHeldFrom(long index) {
     return logGroup.bytesHeldFrom(index);
+  }
+
+  @Override
+  public boolean leads() {
+    return running.node().getNodeState() == State.STATE_LEADER;
   }
 
   @Override

@@ -6,6 +6,7 @@ import com.alipay.remoting.rpc.protocol.RpcProtocolV2;
 import com.alipay.remoting.rpc.protocol.RpcResponseProcessor;
 import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.conf.Configuration;
+import com.alipay.sofa.jraft.core.NodeFacts;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.error.RemotingException;
@@ -348,6 +349,11 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
     }
   }
 
+  /** The membership of a group with one voter and nobody else, as engines store it. */
+  public static byte[] membershipOf(GroupMembers.Name only) {
+    return new Membership(List.of(Membership.peer(only)), List.of(), List.of(), List.of()).encode();
+  }
+
   private void forget(String groupId, Rejoin rejoin) {
     if (open.remove(groupId, rejoin)) {
       append.forget(groupId);
@@ -450,8 +456,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
           state.failed(error);
         };
     LogGroup logGroup = log.group(partitionId);
-    MembershipHistory history = new MembershipHistory();
-    GroupLogStorage logStorage = new GroupLogStorage(logGroup, history, failed);
+    GroupLogStorage logStorage = new GroupLogStorage(logGroup, failed);
     NodeOptions options = nodeOptions(voters);
     options.setServiceFactory(
         new GroupServices(
@@ -459,8 +464,6 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
             meta,
             new EngineSnapshotStorage(state, logCut, () -> logGroup.meta().term(), failed),
             links));
-    GroupStateMachine stateMachine = new GroupStateMachine(partitionId, state, history, logCut);
-    options.setFsm(stateMachine);
     MemberNode node =
         new MemberNode(
             names.of(partitionId),
@@ -478,6 +481,10 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
             meta::isSaved,
             () -> logStorage.waitsForSpace() || !state.hasRoom(),
             backlog);
+    GroupStateMachine stateMachine =
+        new GroupStateMachine(
+            partitionId, state, index -> NodeFacts.membershipAt(node, index), logCut);
+    options.setFsm(stateMachine);
     if (!node.init(options)) {
       node.shutdown();
       throw new IOException("partition " + partitionId + " cannot join its group", cause.get());

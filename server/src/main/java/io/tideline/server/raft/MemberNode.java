@@ -167,7 +167,7 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
     this.backlog = backlog.join(this::getLastAppliedLogIndex);
   }
 
-  /** As {@link LeaderContact#behindMillis}; not to be asked of a leader. */
+  /** As {@link LeaderContact#behindMillis}; what it has applied as a leader does not count. */
   long behindMillis() {
     return contact.behindMillis(getLastAppliedLogIndex());
   }

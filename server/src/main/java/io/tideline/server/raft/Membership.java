@@ -52,6 +52,14 @@ record Membership(
         orEmpty(entry.getOldLearners()));
   }
 
+  static Membership of(ConfigurationEntry entry) {
+    return new Membership(
+        entry.getConf().getPeers(),
+        List.copyOf(entry.getConf().getLearners()),
+        entry.getOldConf().getPeers(),
+        List.copyOf(entry.getOldConf().getLearners()));
+  }
+
   static Membership of(SnapshotMeta meta) throws FormatException {
     return new Membership(
         parse(meta.getPeersList()),

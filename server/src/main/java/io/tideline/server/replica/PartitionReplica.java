@@ -480,7 +480,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
 
   /** As far as this replica knows. */
   public boolean leads() {
-    return term != 0;
+    return term != 0 && group.leads();
   }
 
   /** Raft's term in which this replica leads; 0 if it does not. */

@@ -88,6 +88,12 @@ public interface RaftGroup extends AutoCloseable {
    */
   long logBytesHeldFrom(long index);
 
+  /**
+   * Whether this member leads at this moment. The state is told only in turn with the entries it
+   * applies, which may be much later. Takes no lock.
+   */
+  boolean leads();
+
   PartitionStatus.Role role();
 
   /** Id of the node that leads, as far as this one knows; empty while nobody does. */

@@ -37,7 +37,7 @@ final class FakeState implements ReplicatedState {
 
   volatile long term;
   volatile @Nullable Thread applier;
-  private volatile byte[] membership = {};
+  volatile byte[] membership = {};
   volatile @Nullable RuntimeException failApply;
 
   FakeState(EngineState durable) {

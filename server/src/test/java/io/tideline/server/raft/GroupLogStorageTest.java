@@ -31,8 +31,7 @@ class GroupLogStorageTest {
     List<Throwable> failures = Collections.synchronizedList(new ArrayList<>());
     try (GroupLog log =
         GroupLog.open(disk, Path.of("/data/log"), options, new Listener(failures))) {
-      GroupLogStorage storage =
-          new GroupLogStorage(log.group(1), new MembershipHistory(), failures::add);
+      GroupLogStorage storage = new GroupLogStorage(log.group(1), failures::add);
       assertThat(storage.appendEntry(entry(1, 100))).isTrue();
       disk.setCapacityBytes(disk.usedBytes());
       CompletableFuture<Boolean> waits =
@@ -55,8 +54,7 @@ class GroupLogStorageTest {
     try (GroupLog log =
         GroupLog.open(
             disk, Path.of("/data/log"), GroupLogOptions.DEFAULT, new Listener(failures))) {
-      GroupLogStorage storage =
-          new GroupLogStorage(log.group(1), new MembershipHistory(), failures::add);
+      GroupLogStorage storage = new GroupLogStorage(log.group(1), failures::add);
       CompletableFuture<Boolean> reset = CompletableFuture.supplyAsync(() -> storage.reset(5));
       await().until(() -> storage.waitsForSpace() || reset.isDone());
       disk.setCapacityBytes(1L << 30);

@@ -301,7 +301,7 @@ final class JRaftGroupsTest {
     FakeState ending = new FakeState(new EngineState(new LogPosition(1, 1), new byte[0], 0, 0));
     GroupStateMachine machine =
         new GroupStateMachine(
-            PARTITION, ending, new MembershipHistory(), new LogCut(log, log.group(PARTITION)));
+            PARTITION, ending, index -> null, new LogCut(log, log.group(PARTITION)));
     List<Status> ended = new ArrayList<>();
 
     machine.abandonFlush();

@@ -8,7 +8,6 @@ import io.tideline.server.command.FormatException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 final class MembershipTest {
@@ -49,21 +48,5 @@ final class MembershipTest {
     byte[] newer = good.clone();
     newer[0] = 2;
     assertThatThrownBy(() -> Membership.decode(newer)).hasMessageContaining("version 2");
-  }
-
-  @Test
-  void theHistoryTellsWhatCameIntoForceSinceTheLastCall() {
-    MembershipHistory history = new MembershipHistory();
-    history.add(1, new byte[] {1});
-    history.add(7, new byte[] {7});
-    history.add(9, new byte[] {9});
-    assertThat(history.newest(0, 6)).isNotNull().extracting(Map.Entry::getKey).isEqualTo(1L);
-    assertThat(history.newest(1, 6)).isNull();
-    assertThat(history.newest(1, 8)).isNotNull().extracting(Map.Entry::getKey).isEqualTo(7L);
-    history.truncateSuffix(8);
-    assertThat(history.newest(1, 20)).isNotNull().extracting(Map.Entry::getKey).isEqualTo(7L);
-    history.truncatePrefix(8);
-    assertThat(history.newest(0, 6)).isNull();
-    assertThat(history.newest(0, 20)).isNotNull().extracting(Map.Entry::getKey).isEqualTo(7L);
   }
 }

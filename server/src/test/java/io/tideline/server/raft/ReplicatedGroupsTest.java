@@ -113,6 +113,62 @@ final class ReplicatedGroupsTest {
         .until(() -> RaftHosts.applied(full, 1).equals(List.of("before", "one", "two")));
   }
 
+  /** That it was deposed is told by the thread that applies entries, when their turn is over. */
+  @Test
+  void aLeaderThatIsStuckInAnEntryDoesNotPassForCurrentOnceItIsDeposed() throws Exception {
+    start(1);
+    cluster.write(1, "before", SOON);
+    Host stuck = cluster.leader(1, SOON);
+    Host next = cluster.hosts.stream().filter(h -> h != stuck).findFirst().orElseThrow();
+    RaftGroup group = stuck.groups.get(1L);
+    FakeState state = stuck.states.get(1L);
+    state.applier = null;
+    state.mayApply = new CompletableFuture<>();
+    try {
+      var _ = RaftHosts.propose(stuck, 1, "held up");
+      await().atMost(SOON).until(() -> state.applier != null);
+      assertThat(group.behindMillis()).isZero();
+      assertThat(group.leads()).isTrue();
+      handOver(stuck, next);
+      cluster.write(1, "missed", SOON);
+      assertThat(group.behindMillis()).isPositive();
+      assertThat(group.behindMillisAtOnce()).isPositive();
+      assertThat(group.leads()).isFalse();
+      handOver(next, stuck);
+      assertThat(group.behindMillis()).as("elected again, and still stuck").isPositive();
+    } finally {
+      state.mayApply.complete(null);
+    }
+    await().atMost(SOON).until(() -> group.behindMillis() == 0);
+  }
+
+  private static void handOver(Host from, Host to) {
+    await()
+        .atMost(SOON)
+        .until(
+            () -> {
+              node(from, 1).transferLeadershipTo(Membership.first(to.name()));
+              return node(to, 1).isLeader();
+            });
+  }
+
+  /** The followers are a majority without it. */
+  @Test
+  void aLeaderWithASlowDiskAppliesEntriesUnderTheMembersOfTheirPlace() throws Exception {
+    start(1);
+    cluster.write(1, "before", SOON);
+    Host leader = cluster.leader(1, SOON);
+    leader.forceMillis = 700;
+    cluster.write(1, "keeps the disk busy", SOON);
+    CompletableFuture<Status> added = new CompletableFuture<>();
+    node(leader, 1).addLearners(List.of(Membership.first("port-1")), added::complete);
+    assertThat(added.get(20, TimeUnit.SECONDS).isOk()).isTrue();
+    cluster.write(1, "after", SOON);
+    leader.forceMillis = 0;
+    assertThat(Membership.decode(leader.states.get(1L).membership).learners())
+        .containsExactly(Membership.first("port-1"));
+  }
+
   @Test
   void aReadOnAnyMemberSeesWhatWasAcknowledged() throws Exception {
     start(1);

@@ -98,6 +98,11 @@ public final class FakeGroup implements RaftGroup {
   }
 
   @Override
+  public boolean leads() {
+    return true;
+  }
+
+  @Override
   public PartitionStatus.Role role() {
     return PartitionStatus.Role.LEADER;
   }

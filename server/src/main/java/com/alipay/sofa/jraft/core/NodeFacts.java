@@ -3,6 +3,9 @@ package com.alipay.sofa.jraft.core;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.conf.ConfigurationEntry;
 import com.alipay.sofa.jraft.error.RaftError;
+import com.alipay.sofa.jraft.storage.LogManager;
+import java.lang.invoke.VarHandle;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a node knows of its group and tells nobody outside this package.
@@ -12,6 +15,9 @@ import com.alipay.sofa.jraft.error.RaftError;
  *     every snapshot
  */
 public record NodeFacts(long term, ConfigurationEntry membership) {
+
+  private static final VarHandle LOG =
+      WaitingReads.field(NodeImpl.class, "logManager", LogManager.class);
 
   public static NodeFacts of(NodeImpl node) {
     return new NodeFacts(node.getCurrentTerm(), node.getConf());
@@ -23,6 +29,14 @@ public record NodeFacts(long term, ConfigurationEntry membership) {
    */
   public static long committedIndex(NodeImpl node) {
     return node.getBallotBox().getLastCommittedIndex();
+  }
+
+  /**
+   * Who is in the group at an index behind the last snapshot; null if nothing says. It is known
+   * before the log has it on disk: a leader may apply entries that only its followers have stored.
+   */
+  public static @Nullable ConfigurationEntry membershipAt(NodeImpl node, long index) {
+    return ((LogManager) LOG.get(node)).getConfiguration(index);
   }
 
   /** Has a node begin to wait for a leader, which JRaft leaves out for one that was a learner. */

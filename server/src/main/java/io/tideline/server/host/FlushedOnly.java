@@ -22,6 +22,8 @@ import io.tideline.server.log.LogGroup;
 import io.tideline.server.partition.CatalogFollower;
 import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.partition.PartitionHost;
+import io.tideline.server.raft.JRaftGroups;
+import io.tideline.server.replica.GroupMembers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -89,7 +91,6 @@ final class FlushedOnly {
 
   private void goOn(IOException why) throws IOException {
     CatalogImage image;
-    byte[] membership;
     try (Engine catalog = open(PartitionHost.CATALOG_PARTITION, 0)) {
       EngineState durable = catalog.durableState();
       if (durable.position().index() == 0) {
@@ -100,7 +101,6 @@ final class FlushedOnly {
             why);
       }
       image = CatalogReplica.stored(catalog);
-      membership = durable.configuration();
     }
     Path data = settings.dataDirectory();
     if (files.exists(data.resolve(ReplicaHost.LOG_DIRECTORY))) {
@@ -111,13 +111,13 @@ final class FlushedOnly {
       if (store.state() != StoreState.PURGING) {
         // Those that were split or merged are opened, too, until the catalog has forgotten them.
         for (PartitionDescriptor partition : store.formerPartitions()) {
-          moveOn(partition.partitionId(), store, membership);
+          moveOn(partition, store);
         }
         for (PartitionDescriptor partition : store.partitions()) {
           long id = partition.partitionId();
           // One that was just merged is yet to be made of the others, and must not begin empty.
           if (!store.isYetToBeMade(id) || files.exists(disks.path(id))) {
-            moveOn(id, store, membership);
+            moveOn(partition, store);
           }
         }
       }
@@ -176,8 +176,13 @@ final class FlushedOnly {
    * One that was never flushed begins anew, with the options of its store. If it may have been on a
    * lost disk it is left out instead: it would give ids again.
    */
-  private void moveOn(long partitionId, StoreDescriptor store, byte[] membership)
-      throws IOException {
+  private void moveOn(PartitionDescriptor partition, StoreDescriptor store) throws IOException {
+    long partitionId = partition.partitionId();
+    String self = settings.members().self().nodeId();
+    // Each copy has an incarnation of its own: it, or the catalog, may have come later.
+    byte[] membership =
+        JRaftGroups.membershipOf(
+            new GroupMembers.Name(self, partition.members().incarnation(self)));
     try (Engine engine = open(partitionId, store.options().getTtlMs())) {
       if (engine.durableState().position().index() > 0) {
         earliestMillis = Math.min(earliestMillis, engine.durableState().timeMillis());

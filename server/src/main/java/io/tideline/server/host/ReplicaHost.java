@@ -141,6 +141,9 @@ public final class ReplicaHost implements AutoCloseable {
   private final ReplicaRepair repair;
   private final HostWarnings warnings;
 
+  /** Whether it was told to get over a loss, and has found none so far. */
+  private volatile boolean isLossExpected;
+
   /** Opens in order and, when a step fails, closes what is open already in reverse order. */
   private ReplicaHost(
       HostSettings settings,
@@ -279,10 +282,21 @@ public final class ReplicaHost implements AutoCloseable {
       awaitCatalog();
     }
     stores.resume();
+    if (isLossExpected) {
+      LOG.info("the data is complete: no need to rejoin, nothing is lost");
+    }
     catalog.set(stores);
     var _ =
         timer.scheduleWithFixedDelay(
             this::maintain, MAINTENANCE_MILLIS, MAINTENANCE_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  /**
+   * Whether what {@link #serve} has met is of the log. It may be only a store's partition that
+   * shows the log to be old; {@link #openAfterLoss} has to be told of that.
+   */
+  public boolean isOfLog(CorruptionException damage) {
+    return damage.file().toAbsolutePath().startsWith(log.directory());
   }
 
   private List<DamagedCopy> damagedCopies() {
@@ -394,7 +408,7 @@ public final class ReplicaHost implements AutoCloseable {
     if (missing.isEmpty()) {
       try {
         ReplicaHost host = open(settings, resources, clock, fatal);
-        LOG.info("the data is complete: no need to rejoin, nothing is lost");
+        host.isLossExpected = true;
         return host;
       } catch (CorruptionException e) {
         LostLog.requireOfLog(settings.dataDirectory(), e);

@@ -10,6 +10,7 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.FixedRecvByteBufAllocator;
+import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.RealFileSystem;
@@ -114,6 +115,9 @@ public final class TidelineServer implements AutoCloseable {
 
   private volatile boolean serving;
 
+  /** Whether the log was opened, and then found not to fit; of the thread that starts the node. */
+  private boolean hasUnfitLog;
+
   /** Something to close, and what to call it in the log. */
   private record Part(String name, AutoCloseable closeable) {}
 
@@ -183,17 +187,35 @@ public final class TidelineServer implements AutoCloseable {
       throws ConfigException, StartException, IOException, InterruptedException {
     TidelineServer server = new TidelineServer(config, clock, monotonicMillis, files, recovery);
     try {
-      server.open();
-      return server;
+      return server.started(List.of());
+    } catch (CorruptionException e) {
+      if (recovery == Recovery.NONE || !server.hasUnfitLog) {
+        throw e;
+      }
+      log.warn("{}: the node starts again, without this log", e.getMessage());
+      return new TidelineServer(config, clock, monotonicMillis, files, recovery)
+          .started(List.of(String.valueOf(e.getMessage())));
+    }
+  }
+
+  /**
+   * @param lost what an attempt before has found to be lost, for people
+   */
+  private TidelineServer started(List<String> lost)
+      throws ConfigException, StartException, IOException, InterruptedException {
+    try {
+      open(lost);
+      return this;
     } catch (Throwable e) {
-      server.stop();
+      stop();
       throw e;
     }
   }
 
   // --- Start, top to bottom ---
 
-  private void open() throws ConfigException, StartException, IOException, InterruptedException {
+  private void open(List<String> lost)
+      throws ConfigException, StartException, IOException, InterruptedException {
     MemoryPlan memory = MemoryPlan.of(config, Machine.heapLimitBytes(), Machine.memoryBytes());
     config.requireRoomInLog();
     Machine.limitNetworkMemory(memory.networkBytes());
@@ -233,7 +255,7 @@ public final class TidelineServer implements AutoCloseable {
     resources.setCompactionBytesPerSecond(config.number(ConfigKey.ENGINE_COMPACTION_RATE));
     resources.setScrubPeriodMillis(config.number(ConfigKey.ENGINE_SCRUB_PERIOD));
     resources.setBackgroundReadBytesPerSecond(config.number(ConfigKey.ENGINE_SCRUB_RATE));
-    ReplicaHost host = openHost(directory, resources, memory, transport);
+    ReplicaHost host = openHost(directory, resources, memory, transport, lost);
     opened("flush before the stop", () -> flush(host, directory));
     tls.ifPresent(it -> closing.watch(host.catalog(), it));
 
@@ -253,7 +275,12 @@ public final class TidelineServer implements AutoCloseable {
     InboundBudget inbound = new InboundBudget(memory.networkBytes());
     // Before the host serves: other members may need its snapshots to make a majority with it.
     Server grpc = openGrpc(grpcAddress, http, host, door, runner, inbound, health, metrics);
-    host.serve();
+    try {
+      host.serve();
+    } catch (CorruptionException e) {
+      hasUnfitLog = host.isOfLog(e);
+      throw e;
+    }
     closing.noteServing();
     host.catalog()
         .standsAt(
@@ -366,7 +393,8 @@ public final class TidelineServer implements AutoCloseable {
       DataDirectory directory,
       EngineResources resources,
       MemoryPlan memory,
-      PeerTransport transport)
+      PeerTransport transport,
+      List<String> lost)
       throws InterruptedException, ConfigException, StartException, IOException {
     String raftHost = ClusterSetup.raftHost(config, config.members());
     InetSocketAddress raftAddress = Ports.address(raftHost, config.count(ConfigKey.RAFT_PORT));
@@ -435,7 +463,7 @@ public final class TidelineServer implements AutoCloseable {
         "replicas",
         ReplicaHost.openAfterLoss(
             settings,
-            directory.problems(),
+            lost.isEmpty() ? directory.problems() : lost,
             !directory.identity().lostDisks().isEmpty(),
             alone ? directory::completeWithoutLog : directory::renew,
             resources,

@@ -38,6 +38,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Tag;
@@ -308,6 +309,13 @@ final class ClusterGrowthTest {
       cluster.stop(1);
       cluster.start(1);
       assertThat(cluster.node(1).scanned("old", "a")).isEqualTo(3);
+      // The node's incarnation in the catalog's group is not that of each of its copies.
+      cluster.node(1).createStore("new", SequenceMode.SEQUENCE_MODE_DENSE);
+      cluster.stop(1);
+      Files.move(directory.resolve("n2").resolve("log"), directory.resolve("lost"));
+      TestNode alone = cluster.beginStart(1, Recovery.ACCEPT_LOSS).get(15, TimeUnit.SECONDS);
+      assertThat(alone.append("old", "a", "four")).isEqualTo(4);
+      assertThat(alone.append("new", "a", "one")).isEqualTo(1);
     }
   }
 

@@ -179,6 +179,22 @@ final class MissingPartsTest {
     readAndGoOn(data);
   }
 
+  /** The copy has the catalog's term, so only the store's partitions show that it is old. */
+  @Test
+  void aLogFromBeforeAStoreIsGivenUpWhenTheNodeIsTold() throws Exception {
+    Path log = data.resolve("log");
+    try (TestNode node = TestNode.start(data)) {
+      copy(log, elsewhere);
+      node.createStore("chat", SequenceMode.SEQUENCE_MODE_DENSE, "m");
+      appendAll(node);
+    }
+    delete(log);
+    Files.move(elsewhere, log);
+    TidelineServer.start(TestNode.config(data), Recovery.ACCEPT_LOSS).close();
+    assertThat(data.resolve("set-aside-1").resolve("log")).exists();
+    readAndGoOn(data);
+  }
+
   /** The catalog has not forgotten the partition yet, so it is opened. */
   @Test
   void theLogMayBeLostRightAfterASplit() throws Exception {

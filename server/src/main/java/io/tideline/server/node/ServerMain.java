@@ -20,15 +20,16 @@ import org.slf4j.LoggerFactory;
 /**
  * The process of a node: configuration, start, signals, exit code.
  *
- * <p>Exit codes: 0 stopped by a signal; 70 the disk failed or stored data is damaged; 78 the
- * configuration, the data directory or a port must be changed first (as in sysexits.h).
+ * <p>Exit codes: 0 stopped by a signal; 70 the disk failed, stored data is damaged, or the start
+ * failed in an unforeseen way; 78 the configuration, the data directory or a port must be changed
+ * first (as in sysexits.h).
  */
 public final class ServerMain {
 
   /** Stopped on request. */
   public static final int EXIT_OK = 0;
 
-  /** The disk failed, or what is stored is damaged. */
+  /** The disk failed, what is stored is damaged, or the start failed in an unforeseen way. */
   public static final int EXIT_FAILURE = 70;
 
   /** Something must be changed before it can start. */
@@ -100,6 +101,10 @@ public final class ServerMain {
       return notStarted(onSignal, EXIT_CONFIG);
     } catch (IOException e) {
       log.error("cannot start: {}", e.getMessage(), e);
+      return notStarted(onSignal, EXIT_FAILURE);
+    } catch (RuntimeException | Error e) {
+      // Left to the JVM, it would run the hook, which ends the process as after a signal.
+      log.error("cannot start: {}", e.toString(), e);
       return notStarted(onSignal, EXIT_FAILURE);
     } catch (InterruptedException e) {
       log.info("start was interrupted");

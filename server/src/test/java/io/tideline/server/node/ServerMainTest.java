@@ -52,6 +52,15 @@ final class ServerMainTest {
     assertThat(output()).contains("tideline certs create", "security.mode: open");
   }
 
+  /** No path has a zero in it, and nothing looks for one. */
+  @Test
+  void startThatFailsUnforeseenIsNoOrderlyStop() throws Exception {
+    Path file = Files.writeString(directory.resolve("node.yaml"), "tls:\n  directory: \"a\\0\"\n");
+    Process process = start("--config", file.toString());
+    assertThat(exitCode(process)).as(output()).isEqualTo(ServerMain.EXIT_FAILURE);
+    assertThat(output()).contains("cannot start", "InvalidPathException");
+  }
+
   @Test
   void signalIsAnOrderlyStop() throws Exception {
     Path data = directory.resolve("data");

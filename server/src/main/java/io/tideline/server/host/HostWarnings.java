@@ -54,8 +54,12 @@ final class HostWarnings {
     Refusal refusal = admission.nodeRefusal();
     if (refusal != null) {
       warnings.add(ReplicaHost.REFUSES_WRITES + ": " + refusal.detail());
-    } else {
-      warnings.addAll(refusingPartitions());
+    }
+    // Whoever leads: followers on a full disk take no entries, and may be needed for a majority.
+    List<Refusal> fullDisks = partitions.disks().refusals();
+    fullDisks.forEach(full -> warnings.add(ReplicaHost.REFUSES_WRITES + ": " + full.detail()));
+    if (refusal == null) {
+      warnings.addAll(refusingPartitions(!fullDisks.isEmpty()));
     }
     if (log.stats().logBytes() > logBytesMax / LOG_TOLD_PART * (LOG_TOLD_PART - 1)) {
       log.longestHolder().ifPresent(holder -> warnings.add(heldBack(holder)));
@@ -65,11 +69,12 @@ final class HostWarnings {
   }
 
   /** Each cause once: a full disk, say, stops all partitions on it. */
-  private List<String> refusingPartitions() {
+  private List<String> refusingPartitions(boolean isFullDiskTold) {
     Map<Refusal.Reason, List<String>> causes = new EnumMap<>(Refusal.Reason.class);
     for (PartitionReplica replica : partitions.replicas()) {
       replica
           .refusesWrites()
+          .filter(why -> !isFullDiskTold || why.reason() != Refusal.Reason.DISK_FULL)
           .ifPresent(
               why ->
                   causes

@@ -5,6 +5,7 @@ import io.tideline.manager.Media;
 import io.tideline.proto.internal.v1.Medium;
 import io.tideline.proto.v1.StorageType;
 import io.tideline.server.replica.DiskRoom;
+import io.tideline.server.replica.Refusal;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Path;
@@ -184,6 +185,19 @@ public final class PartitionDisks {
   /** Whether a disk has no room for writes, but for that of the data directory. */
   public boolean isAnyFull() {
     return rooms.values().stream().anyMatch(DiskRoom::isFull);
+  }
+
+  /** Why each of those disks takes no writes, in the order of the disks. */
+  public List<Refusal> refusals() {
+    List<Refusal> refusals = new ArrayList<>();
+    for (Disk disk : disks) {
+      DiskRoom room = rooms.get(disk);
+      Refusal full = room == null ? null : room.refusal();
+      if (full != null) {
+        refusals.add(full);
+      }
+    }
+    return refusals;
   }
 
   /** Looks how much is free. A disk that does not tell takes no writes. */

@@ -29,7 +29,7 @@ public final class DiskRoom {
   }
 
   /** Why writes are refused; null while they are not. */
-  @Nullable Refusal refusal() {
+  public @Nullable Refusal refusal() {
     return isFull() ? full() : null;
   }
 

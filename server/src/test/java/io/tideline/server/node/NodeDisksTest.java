@@ -154,10 +154,7 @@ final class NodeDisksTest {
     assertThat(DataCheck.problems(config(disks))).singleElement().asString().contains(why);
   }
 
-  @Test
-  void aFullDiskStopsItsOwnPartitionsAlone() throws Exception {
-    write();
-    AtomicBoolean isFull = new AtomicBoolean();
+  private TestNode startWithHddThatMayFill(AtomicBoolean isFull) throws Exception {
     FileSystem real = new RealFileSystem();
     FileSystem files =
         new DelegatingFileSystem() {
@@ -171,11 +168,35 @@ final class NodeDisksTest {
             return isFull.get() && path.startsWith(hdd) ? 0 : real.usableBytes(path);
           }
         };
-    try (TestNode node =
-        TestNode.start(
-            config("hdd=" + hdd),
-            new TestCluster.Machine(InstantSource.system(), ClusterClock.MONOTONIC_MILLIS, files),
-            Recovery.NONE)) {
+    return TestNode.start(
+        config("hdd=" + hdd),
+        new TestCluster.Machine(InstantSource.system(), ClusterClock.MONOTONIC_MILLIS, files),
+        Recovery.NONE);
+  }
+
+  private static List<String> warnings(TestNode node) {
+    return node.admin()
+        .listNodes(ListNodesRequest.getDefaultInstance())
+        .getNodes(0)
+        .getWarningsList();
+  }
+
+  /** Followers on it take no entries either, and may be missed for a majority. */
+  @Test
+  void aFullDiskIsToldOfThoughNoPartitionOnItLeads() throws Exception {
+    try (TestNode node = startWithHddThatMayFill(new AtomicBoolean(true))) {
+      assertThat(warnings(node))
+          .singleElement()
+          .asString()
+          .contains("refuses writes", "the disk at " + hdd);
+    }
+  }
+
+  @Test
+  void aFullDiskStopsItsOwnPartitionsAlone() throws Exception {
+    write();
+    AtomicBoolean isFull = new AtomicBoolean();
+    try (TestNode node = startWithHddThatMayFill(isFull)) {
       isFull.set(true);
       await()
           .atMost(LONG)
@@ -184,8 +205,10 @@ final class NodeDisksTest {
                   assertThatThrownBy(() -> node.append("library", "b", "refused"))
                       .hasMessageContaining("the disk at " + hdd));
       assertThat(node.append("inbox", "a", "two")).isEqualTo(2);
+      assertThat(warnings(node)).singleElement().asString().contains("the disk at " + hdd);
       isFull.set(false);
       await().atMost(LONG).ignoreExceptions().until(() -> node.append("library", "a", "x") > 1);
+      assertThat(warnings(node)).isEmpty();
     }
   }
 

@@ -48,9 +48,10 @@ final class NodeJoins implements Joins {
 
   private static final long LOOK_MILLIS = 50;
 
-  /** What a call to a node that is down ends with. */
+  /** What a call to a node that is down ends with; the last, if another one has its address. */
   private static final Set<Status.Code> SILENT =
-      Set.of(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED);
+      Set.of(
+          Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED, Status.Code.FAILED_PRECONDITION);
 
   private static final Logger LOG = LoggerFactory.getLogger(NodeJoins.class);
 

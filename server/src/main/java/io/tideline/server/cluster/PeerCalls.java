@@ -35,6 +35,10 @@ public final class PeerCalls {
   public static final Metadata.Key<String> SENDER =
       Metadata.Key.of("tideline-node", Metadata.ASCII_STRING_MARSHALLER);
 
+  /** Header of all calls of a member: the id of the node that it means to call. */
+  public static final Metadata.Key<String> RECIPIENT =
+      Metadata.Key.of("tideline-to-node", Metadata.ASCII_STRING_MARSHALLER);
+
   /** Header that names the cluster a call is meant for, and tells callers which one answers. */
   public static final Metadata.Key<String> CLUSTER_ID =
       Metadata.Key.of("tideline-cluster-id", Metadata.ASCII_STRING_MARSHALLER);

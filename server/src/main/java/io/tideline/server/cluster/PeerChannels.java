@@ -62,15 +62,9 @@ final class PeerChannels implements AutoCloseable {
 
   private final Members members;
   private final Map<Connection, Open> channels = new ConcurrentHashMap<>();
-  private final ClientInterceptor bound;
 
-  /** Names the cluster with every call, so that a node of another one refuses it. */
   PeerChannels(Members members) {
     this.members = members;
-    Metadata headers = new Metadata();
-    headers.put(PeerCalls.CLUSTER_ID, members.clusterId());
-    headers.put(PeerCalls.SENDER, members.self().nodeId());
-    this.bound = MetadataUtils.newAttachHeadersInterceptor(headers);
   }
 
   ManagedChannel to(Member member) {
@@ -104,13 +98,22 @@ final class PeerChannels implements AutoCloseable {
         members
             .transport()
             .toNode(member.nodeId(), address)
-            .intercept(bound)
+            .intercept(boundTo(member))
             .maxInboundMessageSize(MESSAGE_BYTES_MAX)
             .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .build();
     watch(member, channel, ConnectivityState.IDLE);
     return channel;
+  }
+
+  /** Names cluster and node with every call, so that another one at that address refuses it. */
+  private ClientInterceptor boundTo(Member member) {
+    Metadata headers = new Metadata();
+    headers.put(PeerCalls.CLUSTER_ID, members.clusterId());
+    headers.put(PeerCalls.SENDER, members.self().nodeId());
+    headers.put(PeerCalls.RECIPIENT, member.nodeId());
+    return MetadataUtils.newAttachHeadersInterceptor(headers);
   }
 
   /** Follows a channel's state from the one last seen, and hurries it while it cannot connect. */

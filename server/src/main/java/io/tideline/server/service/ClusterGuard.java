@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Refuses calls that are meant for another cluster, before anything of them is looked at: addresses
  * pass from one cluster to another, and both may have a store of the same name. Who does not say
- * which cluster it means is told which one this is.
+ * which cluster it means is told which one this is. A member's call for another node of this
+ * cluster is refused, too.
  */
 public final class ClusterGuard implements ServerInterceptor {
 
@@ -36,7 +37,10 @@ public final class ClusterGuard implements ServerInterceptor {
       return next.startCall(new Introducing<>(call), headers);
     }
     if (meant.equals(clusterId)) {
-      return next.startCall(call, headers);
+      @Nullable String recipient = headers.get(PeerCalls.RECIPIENT);
+      return recipient == null || recipient.equals(nodeId)
+          ? next.startCall(call, headers)
+          : refuse(call, forAnotherNode(recipient));
     }
     return refuse(
         call,
@@ -52,6 +56,16 @@ public final class ClusterGuard implements ServerInterceptor {
                     + " the client's or the nodes' settings")
             .withField("tideline-cluster-id")
             .withValue(clusterId));
+  }
+
+  /** With the reason on which members go on to another node, and know that nothing was done. */
+  private Failure forAnotherNode(String recipient) {
+    return Failure.of(
+            ERROR_REASON_WRONG_CLUSTER,
+            "the call is for node %s, but node %s now has its address; nothing was done. Start that node at another address, or remove it"
+                .formatted(Texts.shorten(recipient, Limits.ERROR_VALUE_CHARS_MAX), nodeId))
+        .withField(PeerCalls.RECIPIENT.name())
+        .withValue(nodeId);
   }
 
   /** Ends a call whose request nobody has asked for. */

@@ -1,7 +1,10 @@
 package io.tideline.server.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
 
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -10,17 +13,22 @@ import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.MetadataUtils;
 import io.tideline.proto.v1.ErrorDetail;
 import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.ListNodesRequest;
 import io.tideline.proto.v1.ListStoresRequest;
+import io.tideline.proto.v1.NodeDescriptor;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.FreePorts;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.config.ConfigKey;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Addresses pass from one cluster to another; data does not. */
@@ -70,6 +78,30 @@ final class StrangeClusterTest {
   }
 
   @Test
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void aNewNodeAtTheAddressOfAMemberDoesNotAnswerInItsName() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 1)) {
+      cluster.join(0);
+      cluster.stop(1);
+      cluster.join(
+          0,
+          "raft.port=" + cluster.config(1).count(ConfigKey.RAFT_PORT),
+          "grpc.port=" + cluster.config(1).count(ConfigKey.GRPC_PORT));
+      var admin = cluster.node(0).admin();
+      await()
+          .during(Duration.ofSeconds(3)) // Connections that have failed are tried each second.
+          .untilAsserted(
+              () ->
+                  assertThat(admin.listNodes(ListNodesRequest.getDefaultInstance()).getNodesList())
+                      .extracting(NodeDescriptor::getNodeId, NodeDescriptor::getAlive)
+                      .containsExactly(tuple("n1", true), tuple("n2", false), tuple("n3", true)));
+      cluster.configure(1, "raft.port=" + FreePorts.take(), "grpc.port=" + FreePorts.take());
+      cluster.configure(1, "node.data_directory=" + directory.resolve("new-disk"));
+      cluster.start(1); // Nor is it taken for a namesake that runs.
+    }
+  }
+
+  @Test
   void aCallForAnotherClusterIsRefusedAndOneForNoneIsToldWhichThisIs() throws Exception {
     try (TestNode node = TestNode.start(directory)) {
       String id = node.server().info().clusterId();
@@ -80,10 +112,12 @@ final class StrangeClusterTest {
                   MetadataUtils.newCaptureMetadataInterceptor(headers, new AtomicReference<>()))
               .listStores(ListStoresRequest.getDefaultInstance());
       assertThat(headers.get().get(PeerCalls.CLUSTER_ID)).isEqualTo(id);
-      list(node, id);
+      list(node, id, "node-1");
+      assertThatThrownBy(() -> list(node, id, "node-2"))
+          .hasMessageContaining("the call is for node node-2, but node node-1");
 
       StatusRuntimeException refusal =
-          catchThrowableOfType(StatusRuntimeException.class, () -> list(node, "another"));
+          catchThrowableOfType(StatusRuntimeException.class, () -> list(node, "another", "node-1"));
       assertThat(refusal.getStatus().getCode()).isEqualTo(Status.Code.FAILED_PRECONDITION);
       ErrorDetail detail =
           StatusProto.fromThrowable(refusal).getDetails(0).unpack(ErrorDetail.class);
@@ -92,9 +126,10 @@ final class StrangeClusterTest {
     }
   }
 
-  private static void list(TestNode node, String clusterId) {
+  private static void list(TestNode node, String clusterId, String nodeId) {
     Metadata headers = new Metadata();
     headers.put(PeerCalls.CLUSTER_ID, clusterId);
+    headers.put(PeerCalls.RECIPIENT, nodeId);
     var unused =
         node.stores()
             .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))

@@ -29,7 +29,8 @@ cluster:
   # nodes of the cluster: others are added with cluster.join. Hosts and ports may change: a node that has moved
   # informs the others. A host name must have an address before its node serves (Kubernetes:
   # publishNotReadyAddresses).
-  # Empty: a node on its own. Name only this node if others are to join it later.
+  # Empty: a node on its own. Name only this node if others are to join it later; with a certificate or cluster.id,
+  # from its second start on.
   members: ""
   # To add this node to a running cluster: gRPC addresses of some of its nodes, 10.0.0.1:7420, 10.0.0.2:7420.
   # The others reach it at network.advertised_address and the ports below; leave cluster.members empty. It counts

@@ -148,6 +148,7 @@ final class ClusterSetup {
    * The identity of a node that begins, or joins a running cluster; that blocks until it may.
    *
    * @param members as configured
+   * @throws StartException if it cannot join, or might found a cluster for the second time
    */
   static NodeIdentity begin(NodeConfig config, List<Member> members, PeerTransport transport)
       throws StartException, InterruptedException {
@@ -156,6 +157,16 @@ final class ClusterSetup {
     Optional<String> clusterId =
         transport.tls().map(tls -> tls.identity().clusterId()).or(config::clusterId);
     if (config.joinAddresses().isEmpty()) {
+      if (members.size() == 1 && clusterId.isPresent()) {
+        // Others may have joined it since, and nobody can be asked: see newClusterId.
+        throw new StartException(
+            ("data directory %s is empty, and cluster.members names only this node. It would begin"
+                    + " cluster %s, which its certificate or cluster.id names and which may exist"
+                    + " already. Is a disk not mounted? Mount it. If the disk is lost and other nodes"
+                    + " have joined, set cluster.join to their addresses. If the cluster is new, start"
+                    + " the node once without cluster.members, and then with it")
+                .formatted(config.dataDirectory(), clusterId.get()));
+      }
       return NodeIdentity.first(
           clusterId.orElseGet(() -> newClusterId(members)), nodeId, dataId, members);
     }

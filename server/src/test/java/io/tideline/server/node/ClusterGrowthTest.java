@@ -31,6 +31,7 @@ import io.tideline.server.FreePorts;
 import io.tideline.server.command.RecordTables;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.tls.TestCertificates;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,6 +44,7 @@ import java.util.stream.Collectors;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes join a running cluster and leave it, while it serves. */
@@ -129,6 +131,48 @@ final class ClusterGrowthTest {
       write(third, written);
       assertThat(third.scanned("old", "a")).isEqualTo(1);
       assertThat(third.append("old", "a", "two")).isEqualTo(2);
+    }
+  }
+
+  /** Its certificate gives it the id of the cluster that the others still are. */
+  @Test
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void theFirstNodeOfAClosedClusterDoesNotFoundItAgainOnAnEmptyDisk() throws Exception {
+    TestCertificates certificates = new TestCertificates(directory.resolve("certs"));
+    try (TestCluster cluster = TestCluster.startSecure(directory, 1, certificates)) {
+      cluster.join(0, "tls.directory=" + certificates.node("n2"));
+      TestNode third = cluster.join(0, "tls.directory=" + certificates.node("n3"));
+      await(Duration.ofMinutes(1)).until(() -> voters(third, 0) == 3);
+      third.createStore("chat", THREE);
+      third.append("chat", "a", "one");
+      cluster.stop(0);
+      cluster.configure(0, "node.data_directory=" + directory.resolve("new-disk"));
+      assertThatThrownBy(() -> cluster.start(0)).hasMessageContaining("set cluster.join");
+
+      cluster.configure(0, "cluster.join=" + cluster.grpcAddress(2));
+      cluster.start(0);
+      await(Duration.ofMinutes(1)).until(() -> cluster.node(0).scanned("chat", "a") == 1);
+    }
+  }
+
+  @Test
+  void aLoneMemberWithoutDataDoesNotBeginUnderAnIdThatOthersMayHave() throws Exception {
+    int raft = FreePorts.take();
+    int grpc = FreePorts.take();
+    NodeConfig lone =
+        TestNode.config(directory.resolve("data"))
+            .with(
+                "raft.port=" + raft,
+                "grpc.port=" + grpc,
+                "cluster.members=node-1=127.0.0.1:" + raft + "/" + grpc);
+    TestCertificates certificates = new TestCertificates(directory.resolve("certs"));
+    for (String id :
+        List.of(
+            "tls.directory=" + certificates.node("node-1"),
+            "cluster.id=" + certificates.clusterId())) {
+      assertThatThrownBy(() -> TidelineServer.start(lone.with(id)).close())
+          .isInstanceOf(StartException.class)
+          .hasMessageContainingAll("set cluster.join", "without cluster.members");
     }
   }
 

@@ -101,6 +101,9 @@ public final class TestCluster implements AutoCloseable {
       cluster.configs.set(
           i, cluster.config(i).with("tls.directory=" + certificates.node("n" + (i + 1))));
     }
+    if (size == 1) { // With a certificate, a lone member must have begun on its own.
+      TidelineServer.start(cluster.config(0).with("cluster.members=")).close();
+    }
     return started(cluster);
   }
 

@@ -145,7 +145,11 @@ class ClusterDamageIT {
 
     assertThat(node.process().awaitExit(PATIENCE)).as(node.log()).isEqualTo(DAMAGED_LOG_EXIT);
     assertThat(node.log())
-        .contains("THE LOG IS DAMAGED", segment.toString(), "offset", "`tideline server --rejoin`");
+        .contains(
+            "THE LOG IS DAMAGED",
+            segment.toString(),
+            "offset",
+            "`tideline server --rejoin --data ");
     assertThat(Files.readAllBytes(segment)).as("the damaged segment").isEqualTo(damaged);
     append(20);
 

@@ -43,7 +43,6 @@ import io.tideline.server.transfer.SnapshotTransfers;
 import io.tideline.server.transfer.TransferLimits;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -465,7 +464,7 @@ public final class ReplicaHost implements AutoCloseable {
   }
 
   /** By which entries are stamped, whatever this machine's shows. */
-  public InstantSource clock() {
+  public ClusterClock clock() {
     return clock;
   }
 
@@ -556,7 +555,9 @@ public final class ReplicaHost implements AutoCloseable {
           -1,
           "this member's newest data",
           "an old copy; the other members know newer data. Was a disk not mounted for a while?"
-              + " Start this node with `tideline server --rejoin`");
+              + " Start this node with `tideline server --rejoin --data "
+              + settings.dataDirectory().toAbsolutePath()
+              + "`");
     }
   }
 
@@ -574,12 +575,13 @@ public final class ReplicaHost implements AutoCloseable {
           settings.members().isAlone()
               ? "Restore the file from a copy; `tideline inspect --data "
                   + data
-                  + "` shows more. Without a copy, `tideline server --accept-loss` continues from"
-                  + " the last flush"
+                  + "` shows more. Without a copy, `tideline server --accept-loss --data "
+                  + data.toAbsolutePath()
+                  + "` continues from the last flush"
               : "The other members have it too: if all of them serve (`tideline cluster health`),"
-                  + " start this node with `tideline server --rejoin`. It sets "
-                  + data
-                  + " aside, copies everything from them, and votes when it has caught up");
+                  + " start this node with `tideline server --rejoin --data "
+                  + data.toAbsolutePath()
+                  + "`. It sets its data aside, copies everything from them, and votes when it has caught up");
       throw e;
     }
   }

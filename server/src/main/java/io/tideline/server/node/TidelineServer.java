@@ -53,6 +53,7 @@ import io.tideline.server.tls.PeerTransport;
 import io.tideline.server.tls.TlsOrPlainText;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -157,7 +158,8 @@ public final class TidelineServer implements AutoCloseable {
    * As {@link #start(NodeConfig)}, but also if the log is damaged in the middle or a part of the
    * data is gone.
    *
-   * @throws StartException also if this recovery is not for such a node
+   * @throws StartException also if this recovery is not for such a node, or no node has used the
+   *     data directory
    * @throws IOException also if the other members do not answer or are not well, or nothing was
    *     flushed; nothing was changed then
    */
@@ -216,6 +218,7 @@ public final class TidelineServer implements AutoCloseable {
 
   private void open(List<String> lost)
       throws ConfigException, StartException, IOException, InterruptedException {
+    requireDataToRecover();
     MemoryPlan memory = MemoryPlan.of(config, Machine.heapLimitBytes(), Machine.memoryBytes());
     config.requireRoomInLog();
     Machine.limitNetworkMemory(memory.networkBytes());
@@ -315,6 +318,21 @@ public final class TidelineServer implements AutoCloseable {
           "{} partitions COULD NOT BE OPENED and are not served: {}",
           failures.size(),
           failures.stream().map(f -> f.partitionId() + " (" + f.place() + ")").toList());
+    }
+  }
+
+  /** In a wrong directory the node would begin anew, and its real data be an old copy for good. */
+  private void requireDataToRecover() throws StartException {
+    Path data = config.dataDirectory();
+    if (recovery != Recovery.NONE && !IdentityFile.exists(files, data)) {
+      throw new StartException(
+          ("data directory %s has no %s, so there is nothing to recover; nothing was changed. Name"
+                  + " the node's directory with --data (/var/lib/tideline if it was installed as a"
+                  + " package), or mount it. A node on a new, empty disk starts without %s")
+              .formatted(
+                  data.toAbsolutePath(),
+                  IdentityFile.NAME,
+                  recovery == Recovery.REJOIN ? "--rejoin" : "--accept-loss"));
     }
   }
 
@@ -483,20 +501,25 @@ public final class TidelineServer implements AutoCloseable {
   }
 
   private static String incomplete(DataDirectory directory, Members members) {
+    String data = " --data " + directory.path().toAbsolutePath() + "`";
     return "the data of this node is not complete: "
         + String.join("; ", directory.problems())
         + ". Acknowledged entries would be missing. Is a disk not mounted? Mount it, and start"
         + " again. "
         + (members.isAlone()
             ? directory.hasPartitions()
-                ? "There is no other copy. If the data is lost, `tideline server --accept-loss`"
+                ? "There is no other copy. If the data is lost, `tideline server --accept-loss"
+                    + data
                     + " continues from the last flush; all later writes are lost"
                 : directory.lacksOnlyDisks()
-                    ? "There is no other copy. If the disk is lost, `tideline server --accept-loss`"
+                    ? "There is no other copy. If the disk is lost, `tideline server --accept-loss"
+                        + data
                         + " serves the partitions that are elsewhere"
                     : "There is no other copy. If the data is lost, start in an empty directory"
             : "If the data is lost and all other members serve (`tideline cluster health`), start"
-                + " this node with `tideline server --rejoin`: it copies everything from them."
+                + " this node with `tideline server --rejoin"
+                + data
+                + ": it copies everything from them."
                 + " Never restore a member from an older copy: it would lack acknowledged"
                 + " writes");
   }

@@ -125,6 +125,16 @@ final class MissingPartsTest {
     readAndGoOn(data);
   }
 
+  /** As when it is run by hand, and only the service's command line names the data directory. */
+  @ParameterizedTest
+  @EnumSource(names = {"REJOIN", "ACCEPT_LOSS"})
+  void nothingIsRecoveredInADirectoryThatNoNodeHasUsed(Recovery recovery) {
+    assertThatThrownBy(() -> TidelineServer.start(TestNode.config(data), recovery).close())
+        .isInstanceOf(StartException.class)
+        .hasMessageContainingAll(data + " has no IDENTITY", "--data");
+    assertThat(data).doesNotExist();
+  }
+
   /** Its disk is lost, or only was not mounted that day. */
   @ParameterizedTest
   @EnumSource(names = {"SEQUENCE_MODE_DENSE", "SEQUENCE_MODE_MONOTONIC"})
@@ -211,7 +221,8 @@ final class MissingPartsTest {
                       .build());
     }
     delete(data.resolve("log"));
-    assertThatThrownBy(() -> TestNode.start(data).close()).hasMessageContaining("--accept-loss");
+    assertThatThrownBy(() -> TestNode.start(data).close())
+        .hasMessageContaining("--accept-loss --data " + data);
     TidelineServer.start(TestNode.config(data), Recovery.ACCEPT_LOSS).close();
     readAndGoOn(data);
   }

@@ -33,8 +33,9 @@ record DataPartsCheck(NodeConfig config) implements Check {
                           name(),
                           problem,
                           "The node cannot start. Mount the disk, and set cluster.members as it"
-                              + " was. If a member's data is lost, 'tideline server --rejoin'"
-                              + " copies everything from the others; never restore it from an older"
+                              + " was. If a member's data is lost, 'tideline server --rejoin --data "
+                              + config.dataDirectory().toAbsolutePath()
+                              + "' copies everything from the others; never restore it from an older"
                               + " copy. A node on its own that lost its log continues with"
                               + " --accept-loss."))
               .toList();

@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
       "",
       "A node on its own has no other copy of its log. If the log is lost or damaged,",
       "--accept-loss continues from the last flush. ALL LATER WRITES ARE LOST: restore or mount",
-      "the log if possible.",
+      "the log if possible. Both options refuse a data directory that no node has used.",
       "",
       "Examples:",
       "  tideline server --data /var/lib/tideline",

@@ -77,6 +77,7 @@ public final class AuditLog implements AutoCloseable {
 
   private final AuditFiles files;
   private final InstantSource clock;
+  private final InstantSource passed;
   private final ScheduledExecutorService writer =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("audit").factory());
@@ -92,18 +93,22 @@ public final class AuditLog implements AutoCloseable {
   /** Why the last lines could not be written; null if they could. */
   private volatile @Nullable String failure;
 
-  AuditLog(AuditFiles files, InstantSource clock) {
+  AuditLog(AuditFiles files, InstantSource clock, InstantSource passed) {
     this.files = files;
     this.clock = clock;
+    this.passed = passed;
   }
 
   /**
    * Begins to write.
    *
    * @param keep how long lines are kept; zero for ever
+   * @param clock whose time lines bear
+   * @param passed by which they are deleted: the time that has surely passed
    */
-  public static AuditLog open(Path directory, Duration keep, InstantSource clock) {
-    AuditLog log = new AuditLog(new AuditFiles(directory, keep), clock);
+  public static AuditLog open(
+      Path directory, Duration keep, InstantSource clock, InstantSource passed) {
+    AuditLog log = new AuditLog(new AuditFiles(directory, keep), clock, passed);
     var _ = log.writer.scheduleAtFixedRate(log::sync, 0, SYNC_MILLIS, TimeUnit.MILLISECONDS);
     var _ =
         log.writer.scheduleAtFixedRate(
@@ -203,7 +208,7 @@ public final class AuditLog implements AutoCloseable {
       refusals.clear();
     }
     try {
-      files.deleteOld(clock.instant());
+      files.deleteOld(passed.instant());
     } catch (IOException e) {
       LOG.warn("old files of the audit log in {} cannot be deleted: {}", files, e.toString());
     }

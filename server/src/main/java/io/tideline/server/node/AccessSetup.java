@@ -12,7 +12,6 @@ import io.tideline.server.config.MemoryPlan;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.config.SecurityMode;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.function.UnaryOperator;
 
 /** Makes the doorkeeper that {@code security.mode} asks for. */
@@ -20,13 +19,13 @@ final class AccessSetup {
   private AccessSetup() {}
 
   /**
-   * @param clock by which tokens end
+   * @param clock by which tokens end, and lines of the audit log
    * @param opened is given the audit log, if there is one, and closes it after the ports
    */
   static Doorkeeper doorkeeper(
       NodeConfig config,
       Catalog catalog,
-      InstantSource clock,
+      ClusterClock clock,
       MemoryPlan memory,
       UnaryOperator<AuditLog> opened)
       throws ConfigException {
@@ -38,7 +37,8 @@ final class AccessSetup {
         AuditLog.open(
             config.dataDirectory().resolve(AuditLog.DIRECTORY),
             Duration.ofMillis(config.number(ConfigKey.AUDIT_KEEP)),
-            clock);
+            clock,
+            clock::passed);
     return new Doorkeeper(
         mode == SecurityMode.OBSERVE
             ? AccessMode.ACCESS_MODE_OBSERVE

@@ -40,10 +40,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -155,7 +158,7 @@ final class AuditTest {
   @Test
   void whileItCannotBeWrittenPeopleAreRefusedAndNoLineIsLost() throws IOException {
     Path folder = Files.createFile(directory.resolve("audit"));
-    try (AuditLog log = new AuditLog(new AuditFiles(folder, Duration.ZERO), NOON)) {
+    try (AuditLog log = new AuditLog(new AuditFiles(folder, Duration.ZERO), NOON, NOON)) {
       log.write(begin(log, Room.CONTENT));
       log.sync();
       assertThatThrownBy(() -> begin(log, Room.CONTENT)).hasMessageContaining("cannot be written");
@@ -172,7 +175,7 @@ final class AuditTest {
 
   @Test
   void callsUnderWayKeepRoomForTheirLinesAndLeaveOtherRightsTheirs() throws IOException {
-    try (AuditLog log = new AuditLog(new AuditFiles(directory, Duration.ZERO), NOON)) {
+    try (AuditLog log = new AuditLog(new AuditFiles(directory, Duration.ZERO), NOON, NOON)) {
       Begun early = begin(log, Room.CONTENT);
       AuditLine large = new AuditLine("ana", "", "x".repeat((int) AuditLog.CONTENT_CHARS_MAX));
       Begun filling = log.begin(large, Room.CONTENT);
@@ -192,6 +195,24 @@ final class AuditTest {
     }
 
     assertThat(lines(directory).size()).isEqualTo(5);
+  }
+
+  @Test
+  void aClockThatStepsFarAheadDeletesOnlyWhatWasOldBefore() throws Exception {
+    Path data = directory.resolve("data");
+    AtomicReference<Duration> ahead = new AtomicReference<>(Duration.ZERO);
+    LocalDate today = LocalDate.now(ZoneOffset.UTC);
+    Path old = data.resolve(AuditLog.DIRECTORY).resolve(today.minusDays(92) + ".jsonl");
+    Path recent = old.resolveSibling(today.minusDays(1) + ".jsonl");
+    try (Callers callers = new Callers(directory);
+        TestNode _ = callers.start(data, () -> Instant.now().plus(ahead.get()))) {
+      Files.createDirectories(old.getParent());
+      Files.createFile(old);
+      Files.createFile(recent);
+      ahead.set(Duration.ofDays(100));
+    }
+    assertThat(old).doesNotExist();
+    assertThat(recent).exists();
   }
 
   @Test
@@ -282,7 +303,7 @@ final class AuditTest {
 
   @Test
   void strangersOfAThousandAddressesGetAHundredLinesAndAreAllCounted() throws IOException {
-    try (AuditLog log = new AuditLog(new AuditFiles(directory, Duration.ZERO), NOON)) {
+    try (AuditLog log = new AuditLog(new AuditFiles(directory, Duration.ZERO), NOON, NOON)) {
       for (int i = 0; i < 1_000; i++) {
         Offences.Kind kind = new Offences.Kind("anonymous", "host" + i, "credentials", "");
         log.refused(new AuditLog.Refusal(kind, "A/B", ERROR_REASON_UNAUTHENTICATED));

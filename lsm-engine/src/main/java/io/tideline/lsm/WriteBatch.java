@@ -43,6 +43,12 @@ public final class WriteBatch {
 
   private static final byte[] NO_VALUE = new byte[0];
 
+  /**
+   * An empty batch keeps room for so many changes, 7 KiB: a node has one for each partition. A
+   * larger batch costs far more to apply than to grow again.
+   */
+  private static final int KEPT_CHANGES_MAX = 256;
+
   // One element per change: a batch is filled and applied without an object per change.
   private Type[] types = new Type[16];
   private byte[][] keys = new byte[16][];
@@ -66,10 +72,13 @@ public final class WriteBatch {
   private long timeMillis;
   private long expireBeforeMillis;
 
-  /** Empties the batch and sets the log entry it belongs to. */
+  /** Empties the batch, letting go of keys and values, and sets the log entry it belongs to. */
   public WriteBatch clear(LogPosition newPosition) {
     Arrays.fill(keys, 0, size, NO_VALUE);
     Arrays.fill(values, 0, size, NO_VALUE);
+    if (types.length > KEPT_CHANGES_MAX) {
+      resize(KEPT_CHANGES_MAX);
+    }
     size = 0;
     payloadBytes = 0;
     keyBytes = 0;
@@ -196,7 +205,7 @@ public final class WriteBatch {
 
   private void add(Type type, byte[] key, long id, long time, int tag, byte[] value) {
     if (size == types.length) {
-      grow();
+      resize(size * 2);
     }
     types[size] = type;
     keys[size] = key;
@@ -209,14 +218,13 @@ public final class WriteBatch {
     keyBytes += key.length;
   }
 
-  private void grow() {
-    int wider = size * 2;
-    types = Arrays.copyOf(types, wider);
-    keys = Arrays.copyOf(keys, wider);
-    values = Arrays.copyOf(values, wider);
-    ids = Arrays.copyOf(ids, wider);
-    millis = Arrays.copyOf(millis, wider);
-    tags = Arrays.copyOf(tags, wider);
+  private void resize(int changes) {
+    types = Arrays.copyOf(types, changes);
+    keys = Arrays.copyOf(keys, changes);
+    values = Arrays.copyOf(values, changes);
+    ids = Arrays.copyOf(ids, changes);
+    millis = Arrays.copyOf(millis, changes);
+    tags = Arrays.copyOf(tags, changes);
   }
 
   /** Changes in this batch. */

@@ -98,7 +98,11 @@ public final class TimelineStateMachine implements StateMachine {
       throws IOException {
     List<CommandResult> results = incomplete;
     if (results == null) {
-      results = change(position, batch, configuration);
+      try {
+        results = change(position, batch, configuration);
+      } finally {
+        out.clear(position); // Else a quiet partition holds its last entry, which nothing counts.
+      }
       incomplete = results;
     }
     completeTrims(batch.commands(), results);

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.proto.v1.SequenceMode;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
@@ -58,6 +59,21 @@ final class TimelineStateMachineTest {
         last = appended(result).sequenceId();
       }
     }
+  }
+
+  /** No budget counts it, and a node has thousands of partitions that are quiet. */
+  @Test
+  void theLastEntryIsNotKeptInMemory() throws Exception {
+    fixture.apply(1, options(SequenceMode.SEQUENCE_MODE_DENSE, 0, DAY));
+    WeakReference<byte[]> value = applyLargeValue();
+    System.gc();
+    assertThat(value.refersTo(null)).as("the value is collected").isTrue();
+  }
+
+  private WeakReference<byte[]> applyLargeValue() throws IOException {
+    Command.Append append = append("a", "", "x".repeat(1 << 20));
+    fixture.apply(2, append);
+    return new WeakReference<>(append.value());
   }
 
   /** As after a restart, when the log is applied again faster than it can be flushed. */

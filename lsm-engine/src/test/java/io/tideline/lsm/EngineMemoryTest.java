@@ -6,8 +6,11 @@ import io.tideline.lsm.testing.Await;
 import io.tideline.lsm.testing.CrashFileSystem;
 import io.tideline.lsm.testing.CrashFileSystem.Order;
 import io.tideline.lsm.testing.GatedFileSystem;
+import java.lang.management.BufferPoolMXBean;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /** What an engine holds in memory, and what a read brings into it. */
@@ -38,6 +41,31 @@ class EngineMemoryTest {
       append(engine, 1, 1);
       assertThat(resources.memtableBytesUsed()).isEqualTo(16 << 10);
     }
+  }
+
+  /** Only a collection frees direct buffers, and a node that merges and is idle has none. */
+  @Test
+  void readsOfLargeBlocksLeaveNoDirectBuffersBehind() throws Exception {
+    byte[] noise = new byte[512 << 10];
+    new SplittableRandom(1).nextBytes(noise);
+    try (EngineResources resources = EngineResources.create(disk, 32 << 20, 1 << 20, 1);
+        Engine engine = Engine.open(DIRECTORY, EngineOptions.DEFAULTS, resources)) {
+      for (int id = 1; id <= 8; id++) {
+        engine.apply(
+            new WriteBatch().clear(new LogPosition(id, 1)).append(key(1, 8), id, id, 0, noise));
+      }
+      engine.flush().get();
+      long before = directBytes();
+      engine.compactAll().get();
+      assertThat(directBytes() - before).isLessThan(noise.length);
+    }
+  }
+
+  private static long directBytes() {
+    return ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
+        .filter(pool -> pool.getName().equals("direct"))
+        .mapToLong(BufferPoolMXBean::getTotalCapacity)
+        .sum();
   }
 
   /** They take minutes, and the memory is for writers of all engines. */

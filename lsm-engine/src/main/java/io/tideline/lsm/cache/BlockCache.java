@@ -33,7 +33,7 @@ public final class BlockCache implements AutoCloseable {
   private static final int BUFFERS_MAX = 32;
 
   /** Stored blocks up to this size are read into a kept buffer. */
-  private static final int BUFFER_BYTES = 128 << 10;
+  public static final int BUFFER_BYTES = 128 << 10;
 
   /** Rounds while the whole budget is loaded anew: Caffeine counts up to 15 uses of a block. */
   private static final int ROUNDS = 32;
@@ -146,18 +146,17 @@ public final class BlockCache implements AutoCloseable {
     }
   }
 
-  /** A direct little-endian buffer with {@code length} bytes to its limit. */
+  /** A direct little-endian buffer with {@code length} bytes, {@link #BUFFER_BYTES} at most. */
   public ByteBuffer takeBuffer(int length) {
-    ByteBuffer kept = length <= BUFFER_BYTES ? buffers.poll() : null;
+    ByteBuffer kept = buffers.poll();
     if (kept == null) {
-      kept =
-          ByteBuffer.allocateDirect(Math.max(length, BUFFER_BYTES)).order(ByteOrder.LITTLE_ENDIAN);
+      kept = ByteBuffer.allocateDirect(BUFFER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
     }
     return kept.clear().limit(length);
   }
 
   public void giveBack(ByteBuffer buffer) {
-    if (buffer.capacity() == BUFFER_BYTES && !buffers.offer(buffer)) {
+    if (!buffers.offer(buffer)) {
       return; // Enough are kept: the collector frees this one.
     }
   }

@@ -210,10 +210,18 @@ public final class TableReader implements AutoCloseable {
   PinnedBlock load(int number) throws IOException {
     long offset = blockOffset(number);
     int length = checkedLength(number);
+    if (length > BlockCache.BUFFER_BYTES) {
+      // Not a direct buffer of its own: only a collection would free that.
+      MemorySegment large = cache.memory().allocate(length);
+      try {
+        return readThrough(large.asByteBuffer().order(ByteOrder.LITTLE_ENDIAN), offset, length);
+      } finally {
+        cache.memory().free(large);
+      }
+    }
     ByteBuffer stored = cache.takeBuffer(length);
     try {
-      file.read(stored, offset);
-      return decode(stored.flip(), offset, length);
+      return readThrough(stored, offset, length);
     } finally {
       cache.giveBack(stored);
     }
@@ -225,6 +233,11 @@ public final class TableReader implements AutoCloseable {
     int length = checkedLength(number);
     ByteBuffer stored = window.read(this, offset, length, backward);
     return stored == null ? load(number) : decode(stored, offset, length);
+  }
+
+  private PinnedBlock readThrough(ByteBuffer stored, long offset, int length) throws IOException {
+    file.read(stored, offset);
+    return decode(stored.flip(), offset, length);
   }
 
   private int checkedLength(int number) throws IOException {

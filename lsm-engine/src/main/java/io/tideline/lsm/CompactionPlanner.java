@@ -74,9 +74,7 @@ final class CompactionPlanner {
     if (plans.size() == 1
         && (!dropsExpired(plans.getFirst())
             || waitingRuns(runs, durable) > CompactionPicker.RUNS_SOFT_MAX)) {
-      long newest = plans.getFirst().newestRun();
-      List<Run> newer =
-          runs.stream().takeWhile(r -> r.generation() > newest && !damaged.test(r)).toList();
+      List<Run> newer = newerThan(plans.getFirst().newestRun(), runs, damaged);
       picker
           .pickBeside(candidates(newer, durable), clock(durable))
           .ifPresent(choice -> plans.push(plan(newer, choice, nextFileId)));
@@ -89,8 +87,9 @@ final class CompactionPlanner {
   }
 
   /**
-   * What frees space without regard to merges that are due, for these may not fit. Of runs that can
-   * be rewritten the newest is tried first, then each older one.
+   * What goes before a plan that does not fit: dropping what has expired, smaller merges, rewriting
+   * what has mostly expired. If one of these does not fit either, the next has only newer runs for
+   * a merge, an older one for a rewrite: so each gets its turn.
    */
   private Optional<CompactionPlan> makeRoom(
       CompactionPlan waits,
@@ -103,10 +102,31 @@ final class CompactionPlanner {
         run -> waits.work() != Work.RECLAIM || run.generation() < waits.oldestRun();
     return choose(runs, damaged, durable, nextFileId)
         .filter(CompactionPlanner::dropsExpired)
+        .or(() -> smallerMerge(waits, runs, damaged, durable, nextFileId))
         .or(
             () ->
                 reclaim(runs, untried.and(reclaimable), nextFileId)
                     .map(plan -> plan.withUrgency(Urgency.TOO_MANY_RUNS)));
+  }
+
+  private Optional<CompactionPlan> smallerMerge(
+      CompactionPlan waits,
+      List<Run> runs,
+      Predicate<Run> damaged,
+      EngineState durable,
+      long nextFileId) {
+    if (waits.work() != Work.MERGE && waits.work() != Work.ALL) {
+      return Optional.empty();
+    }
+    List<Run> newer = newerThan(waits.oldestRun(), runs, damaged);
+    return picker
+        .pickInstead(candidates(newer, durable), clock(durable))
+        .map(choice -> plan(newer, choice, nextFileId));
+  }
+
+  /** The newest runs, up to a generation or a damaged one. */
+  private static List<Run> newerThan(long generation, List<Run> runs, Predicate<Run> damaged) {
+    return runs.stream().takeWhile(r -> r.generation() > generation && !damaged.test(r)).toList();
   }
 
   private static boolean dropsExpired(CompactionPlan plan) {

@@ -151,7 +151,8 @@ final class Compactor {
       }
       long free = output.room();
       Room room =
-          (pieces, keys) -> bytesToWrite(plan, parts(runs, pieces, keys), durable.state()) <= free;
+          (pieces, keys) ->
+              bytesToWrite(plan, runs, parts(runs, pieces, keys), durable.state()) <= free;
       List<List<TableMeta>> tables = runs.stream().map(run -> run.meta().tables()).toList();
       List<Slice> slices =
           plan.nextJob(
@@ -218,22 +219,48 @@ final class Compactor {
 
   /**
    * What a job writes of some tables, about. Large timelines have tables of their own: of one that
-   * has expired at most a head is left, and none of it has to fit beside it.
+   * has expired or is trimmed at most a head is left, and none of it has to fit beside it.
+   *
+   * @param runs of the plan: only their trim marks leave rows out
    */
   private static long bytesToWrite(
-      CompactionPlan plan, Stream<TableMeta> tables, EngineState durable) {
-    return plan.work() == Work.DROP_ROWS // Which writes only heads and records, and makes room.
-        ? 0
-        : tables
-            .filter(table -> !isExpiredPartOfATimeline(table.properties(), durable))
-            .mapToLong(TableMeta::liveBytes)
-            .sum();
+      CompactionPlan plan, List<Run> runs, Stream<TableMeta> tables, EngineState durable)
+      throws IOException {
+    if (plan.work() == Work.DROP_ROWS) {
+      return 0; // It writes only heads and records, and makes room.
+    }
+    long bytes = 0;
+    for (TableMeta table : tables.toList()) {
+      TableProperties its = table.properties();
+      boolean goes = isOfOneTimeline(its) && (hasExpired(its, durable) || isTrimmed(its, runs));
+      bytes += goes ? 0 : table.liveBytes();
+    }
+    return bytes;
   }
 
-  private static boolean isExpiredPartOfATimeline(TableProperties table, EngineState durable) {
-    return Arrays.equals(table.minKey(), table.maxKey())
-        && !table.has(TableProperties.HAS_RECORDS | TableProperties.HAS_OTHER_THAN_APPENDS)
+  private static boolean isOfOneTimeline(TableProperties table) {
+    return Arrays.equals(table.minKey(), table.maxKey()) && !table.has(TableProperties.HAS_RECORDS);
+  }
+
+  private static boolean hasExpired(TableProperties table, EngineState durable) {
+    return !table.has(TableProperties.HAS_OTHER_THAN_APPENDS)
         && table.maxMillis() < durable.expireBeforeMillis();
+  }
+
+  /** Whether one of some runs has a trim mark above all rows of a table of one timeline. */
+  private static boolean isTrimmed(TableProperties table, List<Run> runs) throws IOException {
+    for (Run run : runs) {
+      if (run.hasTrims()) {
+        try (GroupSource groups = run.rows().groups(true)) {
+          if (groups.seek(table.minKey())
+              && Arrays.equals(groups.key(), table.minKey())
+              && groups.head().trimmedThrough() >= table.maxSequenceId()) {
+            return true;
+          }
+        }
+      }
+    }
+    return false;
   }
 
   /** The runs of a plan: neighbours in age, as all between two of them are the plan's too. */
@@ -296,7 +323,7 @@ final class Compactor {
       }
       long inputBytes = tables().mapToLong(TableMeta::liveBytes).sum();
       if (plan.work() != Work.DROP_ROWS) {
-        output.requireSpace(bytesToWrite(plan, tables(), state));
+        output.requireSpace(bytesToWrite(plan, runs, tables(), state));
       }
       RunWriter writer =
           new RunWriter(output.target(style(), minLogIndex(), maxLogIndex()), retention(), pace);

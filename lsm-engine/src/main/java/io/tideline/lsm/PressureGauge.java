@@ -29,11 +29,14 @@ final class PressureGauge {
   private static final double LOG_DELAY = 0.50;
   private static final double LOG_REFUSE = 0.90;
 
-  /** Compaction gathers eight runs at a time: twice that means it has fallen behind. */
-  private static final int RUNS_DELAY = 16;
+  /** Compaction gathers eight runs at a time by default: twice that means it has fallen behind. */
+  private static final int RUNS_DELAY_MIN = 16;
 
-  /** More than what is left of each day of the longest short lifetime, if that is altered. */
-  private static final int RUNS_REFUSE = 40;
+  /**
+   * So many more, 40 at least, are refused: more than what is left of each day of the longest short
+   * lifetime, if that is altered.
+   */
+  private static final int RUNS_DELAYED = 24;
 
   private final EngineResources resources;
   private final MemoryPool pool;
@@ -46,6 +49,11 @@ final class PressureGauge {
 
   /** Log bytes that advise a flush. */
   private final long flushLogBytes;
+
+  /** Waiting runs from which on writers are slowed: twice what is gathered at a time. */
+  private final int runsDelay;
+
+  private final int runsRefuse;
 
   /** A flush found the disk full and none has succeeded since. */
   private volatile boolean flushesWait;
@@ -62,6 +70,8 @@ final class PressureGauge {
     this.siblings = Objects.requireNonNull(directory.toAbsolutePath().getParent());
     diskReserveBytes = options.diskReserveBytes();
     flushLogBytes = options.flushLogBytes();
+    runsDelay = Math.max(RUNS_DELAY_MIN, 2 * options.runsPerTier());
+    runsRefuse = runsDelay + RUNS_DELAYED;
   }
 
   /** Looks up the free space. */
@@ -82,8 +92,8 @@ final class PressureGauge {
     Pressure count =
         graded(
             Pressure.Reason.RUN_COUNT,
-            (double) waitingRuns / RUNS_REFUSE,
-            (double) RUNS_DELAY / RUNS_REFUSE,
+            (double) waitingRuns / runsRefuse,
+            (double) runsDelay / runsRefuse,
             1.0);
     Pressure backlog =
         graded(
@@ -113,7 +123,7 @@ final class PressureGauge {
   }
 
   boolean isCompactionBehind() {
-    return waitingRuns >= RUNS_DELAY;
+    return waitingRuns >= runsDelay;
   }
 
   private static Pressure graded(Pressure.Reason reason, double fill, double delay, double refuse) {

@@ -641,6 +641,50 @@ class EngineCompactionTest {
     assertThat(rows("a")).isEqualTo(8);
   }
 
+  /** The fold is due for good, and there is no room for it. */
+  @Test
+  void aTimelineLargerThanTheRoomLeftKeepsNoTierFromBeingMerged() throws Exception {
+    open(OPTIONS.withDiskReserveBytes(0).withRunsPerTier(3));
+    engine.apply(batch().append(key("a"), 1, 1, 0, noise(500 << 10)));
+    flush();
+    leaveRoom(1_400 << 10);
+    for (int id = 2; id <= 5; id++) {
+      engine.apply(batch().append(key("a"), id, id, 0, noise(id == 2 ? 520 << 10 : 130 << 10)));
+      engine.flush().get();
+    }
+    Await.until("the three of a tier are merged", () -> engine.stats().runs() == 3);
+    assertThat(rows("a")).isEqualTo(5);
+    disk.setCapacityBytes(1L << 30);
+    Await.until("the fold is done when it fits", () -> engine.stats().runs() == 1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 2})
+  void aTimelineNeedsNoRoomForWhatIsDeletedOrTrimmed(int kept) throws Exception {
+    open(OPTIONS.withDiskReserveBytes(0).withRunsPerTier(32));
+    for (int id = 1; id <= 20; id++) {
+      engine.apply(batch().append(key("a"), id, id, 0, noise(48 << 10)));
+    }
+    flush();
+    engine.compactAll().get();
+    long full = leaveRoom(200 << 10);
+    engine.apply(kept == 0 ? batch().deleteTimeline(key("a")) : batch().trim(key("a"), 20 - kept));
+    flush();
+    engine.compactAll().get(5, TimeUnit.SECONDS);
+    Await.until("its space is free", () -> disk.usedBytes() < full - (800 << 10));
+    assertThat(rows("a")).isEqualTo(kept);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 16, 17, 32})
+  void writersAreNotDelayedWhileNothingIsToBeMerged(int runsPerTier) throws Exception {
+    open(OPTIONS.withRunsPerTier(runsPerTier).withScheme(CompactionScheme.shortTtl(WINDOW)));
+    for (int id = 1; id <= runsPerTier + 1; id++) {
+      flushRows(1, id, id);
+      assertThat(engine.pressure()).as("after %d flushes", id).isEqualTo(Pressure.NONE);
+    }
+  }
+
   /** Fills the disk up to so many bytes, once merged files are deleted; returns what is in use. */
   private long leaveRoom(int bytes) {
     Await.until("merged files are deleted", () -> tableFiles() == engine.stats().tables());

@@ -332,13 +332,10 @@ public final class CompactionPicker {
     }
     Urgency urgency = urgency(runs, clock);
     List<Long> bytes = bytes(runs);
-    for (Stretch stretch : List.of(fold(bytes), tiers.due(bytes, tiers.highest(bytes)))) {
+    for (Stretch stretch : List.of(fold(bytes), gather(bytes))) {
       if (stretch.count() > 1) {
         return merge(0, stretch, urgency);
       }
-    }
-    if (runs.size() > RUNS_SOFT_MAX) {
-      return merge(0, Tiers.mostEqual(bytes, runsPerTier), urgency);
     }
     Choice reclaim = reclaim(runs, Long.MIN_VALUE);
     if (reclaim.count() > 0) {
@@ -348,6 +345,14 @@ public final class CompactionPicker {
     return last >= 0 && runs.get(last).coolable()
         ? new Choice(last, last + 1, Work.COOL, Urgency.COLD)
         : NOTHING;
+  }
+
+  /** Neighbours of one tier, or else, if there are too many runs, those most alike. */
+  private Stretch gather(List<Long> bytes) {
+    Stretch due = tiers.due(bytes, tiers.highest(bytes));
+    return due.isEmpty() && bytes.size() > RUNS_SOFT_MAX
+        ? Tiers.mostEqual(bytes, runsPerTier)
+        : due;
   }
 
   /** The gathered runs and the last one, if they are as large as it. */
@@ -373,6 +378,20 @@ public final class CompactionPicker {
         switch (scheme.kind()) {
           case SHORT_TTL -> pickInOneWindow(newer, clock, Urgency.MERGE, 0);
           case LONG_LIVED -> merge(0, tiers.due(bytes(newer), 0), Urgency.MERGE);
+        };
+    return Optional.ofNullable(choice.count() == 0 ? null : choice);
+  }
+
+  /**
+   * Picks among runs that are newer than the oldest of a merge for which the disk has no room. A
+   * fold stays due, perhaps for good: tiers must be gathered all the same. An open window needs no
+   * more than {@link #pickBeside}.
+   */
+  public Optional<Choice> pickInstead(List<Candidate> newer, Clock clock) {
+    Choice choice =
+        switch (scheme.kind()) {
+          case SHORT_TTL -> NOTHING;
+          case LONG_LIVED -> merge(0, gather(bytes(newer)), urgency(newer, clock));
         };
     return Optional.ofNullable(choice.count() == 0 ? null : choice);
   }

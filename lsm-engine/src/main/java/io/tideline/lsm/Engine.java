@@ -1,6 +1,5 @@
 package io.tideline.lsm;
 
-import io.tideline.lsm.file.Syncs;
 import io.tideline.lsm.memtable.Memtable;
 import io.tideline.lsm.version.Run;
 import io.tideline.lsm.version.Version;
@@ -131,7 +130,7 @@ public final class Engine implements Closeable {
    */
   public static Engine open(Path directory, EngineOptions options, EngineResources resources)
       throws IOException {
-    Syncs.createDirectories(resources.fileSystem(), directory);
+    EngineOpener.makeDirectory(resources.fileSystem(), directory);
     Closeable lock = resources.fileSystem().lock(directory);
     DeadTables deadTables = new DeadTables(resources.fileSystem(), resources.flushThreads());
     try {

@@ -1,6 +1,7 @@
 package io.tideline.lsm;
 
 import io.tideline.lsm.file.FileNames;
+import io.tideline.lsm.file.Syncs;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.StorageFile;
 import io.tideline.lsm.manifest.Manifest;
@@ -23,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recovery: from a directory to an open manifest and open runs. Nothing is changed before
- * everything the manifest names has been found sound; then files it does not name are deleted.
+ * Recovery: from a directory to an open manifest and open runs. What the manifest says is made
+ * durable. When everything it names has been found sound, files it does not name are deleted.
  */
 final class EngineOpener {
 
@@ -45,6 +46,16 @@ final class EngineOpener {
 
   /** What was found. */
   record Opened(Manifest manifest, long nextFileId, List<Run> runs) {}
+
+  /** Makes the directory of an engine unless it is there; the name of a new engine's is durable. */
+  static void makeDirectory(FileSystem fileSystem, Path directory) throws IOException {
+    Path parent = directory.toAbsolutePath().getParent();
+    if (!fileSystem.exists(directory)) {
+      Syncs.createDirectories(fileSystem, directory);
+    } else if (parent != null && !fileSystem.exists(directory.resolve(FileNames.MANIFEST))) {
+      Syncs.directory(fileSystem, parent); // Who made it may have died before that.
+    }
+  }
 
   Opened open() throws IOException {
     Manifest manifest = openManifest();

@@ -21,7 +21,7 @@ final class FlushQueue {
    * After so many failures in a row, two minutes, the engine stops: nothing becomes durable here,
    * and another replica may do better.
    */
-  private static final int FAILURES_MAX = 8;
+  static final int FAILURES_MAX = 9;
 
   /** Writes a memtable out and makes it part of the engine. */
   interface Job {

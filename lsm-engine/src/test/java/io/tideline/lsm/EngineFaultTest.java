@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.lsm.FaultBench.Outcome;
+import io.tideline.lsm.file.FileNames;
+import io.tideline.lsm.file.Syncs;
 import io.tideline.lsm.testing.Await;
 import io.tideline.lsm.testing.CrashFileSystem;
 import io.tideline.lsm.testing.CrashFileSystem.Order;
@@ -25,6 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A failing disk: the n-th operation fails, for n = 1, 2, 3 … until a run meets no failure.
@@ -119,6 +122,81 @@ class EngineFaultTest {
           .hasMessageContaining("stopped after a failure");
       assertThat(engine.flush()).isCompletedExceptionally();
     }
+  }
+
+  /** The next start reads the edit from the system's cache, and deletes what was merged. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aMergeWhoseEditWasNotSyncedSurvivesARestartAndAPowerCut(boolean isFull) throws Exception {
+    CrashFileSystem disk = new CrashFileSystem(Order.ORDERED);
+    FaultFileSystem faulty = new FaultFileSystem(disk, 1);
+    EngineLog log = new EngineLog(1, 20, 100);
+    try (EngineResources resources = EngineResources.create(faulty, 8 << 20, 1 << 20, 1)) {
+      try (Engine engine = Engine.open(DIRECTORY, OPTIONS, resources)) {
+        for (int run = 0; run < 2; run++) {
+          engine.apply(log.next());
+          engine.flush().get();
+        }
+        faulty.arm(
+            FaultRule.always(
+                Fault.IO_ERROR,
+                Set.of(FaultRule.Operation.FORCE),
+                path -> path.endsWith(FileNames.MANIFEST)));
+        assertThat(engine.compactAll()).failsWithin(Duration.ofSeconds(10));
+      }
+      faulty.disarm();
+      if (isFull) {
+        disk.setCapacityBytes(disk.usedBytes());
+      }
+      try (Engine engine = Engine.open(DIRECTORY, OPTIONS, resources)) {
+        assertThat(engine.stats().runs()).isEqualTo(1);
+        disk.syncDirectory(DIRECTORY); // The system may do so at any time.
+        FaultBench.assertSurvivesPowerCuts(disk, engine);
+      }
+    }
+  }
+
+  /** Who made it died, or failed, before its name was synced. */
+  @Test
+  void anEngineMadeInADirectoryThatWasThereSurvivesAPowerCut() throws Exception {
+    CrashFileSystem disk = new CrashFileSystem(Order.ORDERED);
+    Syncs.createDirectories(disk, Path.of("/data"));
+    disk.createDirectories(DIRECTORY);
+    try (EngineResources resources = EngineResources.create(disk, 8 << 20, 1 << 20, 1);
+        Engine engine = Engine.open(DIRECTORY, OPTIONS, resources)) {
+      engine.apply(new EngineLog(1, 20, 100).next());
+      engine.flush().get();
+      FaultBench.assertSurvivesPowerCuts(disk, engine);
+    }
+  }
+
+  /** A node starts thousands. */
+  @Test
+  void anEngineThatWasInOrderOpensWithoutASync() throws Exception {
+    CrashFileSystem disk = new CrashFileSystem(Order.ORDERED);
+    try (EngineResources resources = EngineResources.create(disk, 8 << 20, 1 << 20, 1)) {
+      try (Engine engine = Engine.open(DIRECTORY, OPTIONS, resources)) {
+        engine.apply(new EngineLog(1, 20, 100).next());
+        engine.flush().get();
+      }
+      long before = disk.syncPoints();
+      Engine.open(DIRECTORY, OPTIONS, resources).close();
+      assertThat(disk.syncPoints()).isEqualTo(before);
+    }
+  }
+
+  @Test
+  void flushesAreTriedForTwoMinutes() {
+    Retries retries = new Retries();
+    int seconds = 0;
+    while (retries.failures() < FlushQueue.FAILURES_MAX) {
+      while (retries.isWaiting()) {
+        retries.tick();
+        seconds++;
+      }
+      retries.note(FaultHandler.Outcome.FAILED_ONCE);
+    }
+    assertThat(seconds).isBetween(120, 130);
   }
 
   @Test

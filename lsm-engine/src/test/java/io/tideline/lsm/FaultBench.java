@@ -2,7 +2,11 @@ package io.tideline.lsm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.lsm.file.FileNames;
+import io.tideline.lsm.file.Syncs;
 import io.tideline.lsm.inspect.EngineChecker;
+import io.tideline.lsm.manifest.ManifestReader;
+import io.tideline.lsm.manifest.ManifestState;
 import io.tideline.lsm.testing.CrashFileSystem;
 import io.tideline.lsm.testing.CrashFileSystem.Order;
 import io.tideline.lsm.testing.EngineLog;
@@ -59,6 +63,7 @@ final class FaultBench implements AutoCloseable {
    */
   Outcome run(Fault fault, int n, World world) throws Exception {
     CrashFileSystem disk = new CrashFileSystem(Order.ORDERED);
+    Syncs.createDirectories(disk, Path.of("/data"));
     FaultFileSystem faulty = new FaultFileSystem(disk, world.seed() + n);
     faulty.arm(FaultRule.nth(n, fault, operations(fault)));
     EngineLog log = new EngineLog(world);
@@ -71,7 +76,7 @@ final class FaultBench implements AutoCloseable {
     faulty.disarm();
     assertThat(disk.openHandles()).as("open files").isZero();
     disks.use(disk);
-    IOException damage = recover(disk, options, log, acknowledged.get());
+    IOException damage = recover(disk, options, log, acknowledged.get(), fault);
     if (!fired) {
       assertThat(damage).isNull();
       return Outcome.NO_FAULT;
@@ -91,9 +96,12 @@ final class FaultBench implements AutoCloseable {
 
   /** Opens, compares, replays, compares, flushes; returns the damage that was told, if any. */
   private @Nullable IOException recover(
-      CrashFileSystem disk, EngineOptions options, EngineLog log, long acknowledged)
+      CrashFileSystem disk, EngineOptions options, EngineLog log, long acknowledged, Fault fault)
       throws Exception {
     try (Engine engine = Engine.open(DIRECTORY, options, resources)) {
+      if (fault == Fault.IO_ERROR || fault == Fault.LOSE_PAGES) {
+        assertSurvivesPowerCuts(disk, engine);
+      }
       log.assertRecovered(engine);
       assertThat(engine.durableState().position().index()).isBetween(acknowledged, log.lastIndex());
       log.replayAndCheck(engine, log.lastIndex());
@@ -105,6 +113,21 @@ final class FaultBench implements AutoCloseable {
     }
     assertThat(EngineChecker.check(disk, DIRECTORY)).isEmpty();
     return null;
+  }
+
+  /** What an engine was opened with is on the disk, and not only in the system's cache. */
+  static void assertSurvivesPowerCuts(CrashFileSystem disk, Engine engine) throws IOException {
+    EngineState durable = engine.durableState();
+    for (int keptPercent : new int[] {0, 50}) {
+      CrashFileSystem left = disk.crashClone(keptPercent, keptPercent);
+      Path manifest = DIRECTORY.resolve(FileNames.MANIFEST);
+      ManifestState found =
+          left.exists(manifest) ? ManifestReader.read(left, manifest).state() : ManifestState.EMPTY;
+      assertThat(found.state()).as("the state after a power cut").isEqualTo(durable);
+      assertThat(found.runs().stream().flatMap(run -> run.tables().stream()))
+          .as("the tables after a power cut")
+          .allMatch(table -> left.exists(DIRECTORY.resolve(FileNames.table(table.fileId()))));
+    }
   }
 
   private static IOException requireDamage(Throwable e) {

@@ -45,7 +45,7 @@ public final class Manifest implements Closeable {
   private final Path directory;
   private final UUID engineId;
 
-  /** Null from when the file is written anew until the next edit, which opens it. */
+  /** Null until the first edit since the file was read or written anew, which opens it. */
   private @Nullable StorageFile file;
 
   private ManifestState state;
@@ -64,7 +64,6 @@ public final class Manifest implements Closeable {
       FileSystem fileSystem,
       Path directory,
       UUID engineId,
-      @Nullable StorageFile file,
       ManifestState state,
       long firstEnd,
       long end,
@@ -72,31 +71,35 @@ public final class Manifest implements Closeable {
     this.fileSystem = fileSystem;
     this.directory = directory;
     this.engineId = engineId;
-    this.file = file;
     this.state = state;
     this.firstEnd = firstEnd;
     this.end = end;
     this.editNumber = editNumber;
   }
 
-  /** Opens the manifest of a directory for appending. */
+  /**
+   * Opens the manifest of a directory for appending. Its {@link #state} is durable on return, on a
+   * full disk too; a file that ends with a seal costs no sync.
+   */
   public static Manifest open(FileSystem fileSystem, Path directory) throws IOException {
     Path path = directory.resolve(FileNames.MANIFEST);
     ManifestReader.Content content = ManifestReader.read(fileSystem, path);
-    StorageFile file = fileSystem.open(path, FileSystem.Mode.READ_WRITE);
     Manifest manifest =
         new Manifest(
             fileSystem,
             directory,
             content.engineId(),
-            file,
             content.state(),
             content.edits().size() > 1 ? content.edits().get(1).offset() : content.end(),
             content.end(),
             content.edits().size());
-    if (content.torn()) {
+    if (content.torn() || !content.sealed()) {
       try {
+        if (!content.sealed()) {
+          manifest.forceAgain(content.edits().getLast().offset());
+        }
         manifest.rewriteIfPossible();
+        manifest.openFile();
       } catch (Throwable e) {
         manifest.close();
         throw e;
@@ -105,13 +108,34 @@ public final class Manifest implements Closeable {
     return manifest;
   }
 
+  /**
+   * Forces the last edit, which may be only in the system's cache: its writer died before the
+   * force, or that failed. After a failure Linux takes the pages for clean, so they are written
+   * once more. This needs no room, unlike the new file that is made next, which is safer still.
+   *
+   * @param from where the edit begins
+   */
+  private void forceAgain(long from) throws IOException {
+    StorageFile open = openFile();
+    ByteBuffer edit = ByteBuffer.allocate(Math.toIntExact(end - from));
+    open.read(edit, from);
+    try {
+      open.write(edit.flip(), from);
+    } catch (DiskFullException e) {
+      // Where overwriting needs room, as on Btrfs, pages that failed do not stay in the cache.
+      log.warn("{}: no room to write the last edit again: {}", directory, e.getMessage());
+    }
+    Syncs.force(open);
+    seal(open);
+  }
+
   /** Makes a manifest with one edit in a directory that has none, durable on return. */
   public static Manifest create(
       FileSystem fileSystem, Path directory, UUID engineId, ManifestState state)
       throws IOException {
     long end = write(fileSystem, directory, engineId, state);
     Syncs.directory(fileSystem, directory);
-    return new Manifest(fileSystem, directory, engineId, null, state, end, end, 1);
+    return new Manifest(fileSystem, directory, engineId, state, end, end, 1);
   }
 
   /**

@@ -29,10 +29,16 @@ public final class ManifestReader {
    *
    * @param edits every valid edit in order, with its place
    * @param end offset after the last valid edit
+   * @param sealed whether the last edit is known to have been forced
    * @param torn whether bytes of an edit that was never acknowledged follow
    */
   public record Content(
-      UUID engineId, ManifestState state, List<Placed> edits, long end, boolean torn) {}
+      UUID engineId,
+      ManifestState state,
+      List<Placed> edits,
+      long end,
+      boolean sealed,
+      boolean torn) {}
 
   /** An edit and the offset of its record. */
   public record Placed(long offset, VersionEdit edit) {}
@@ -81,7 +87,7 @@ public final class ManifestReader {
       throw new CorruptionException(path, at, "a first edit", "none that is whole");
     }
     refuseValidRecordAfter(rest, number);
-    return new Content(engineId, build(state), edits, at, rest < size);
+    return new Content(engineId, build(state), edits, at, sealed, rest < size);
   }
 
   /** A record after a bad one shows that the bad one was durable once: damage, not a torn write. */

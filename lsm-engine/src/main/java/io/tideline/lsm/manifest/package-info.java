@@ -41,7 +41,8 @@
  * <p>A <em>seal</em> has no body and the number of the edit before it. The next edit overwrites it.
  * The first seal of a file is forced with the first edit. Later seals are written after their edit
  * was forced, and are not forced. If a later edit is damaged and a valid record follows, the file
- * is corrupt. If none follows, readers ignore the edit as torn by a crash.
+ * is corrupt. If none follows, readers ignore the edit as torn by a crash. A whole last edit
+ * without a seal may not be durable: it is made so before the engine relies on it.
  *
  * <h2>Example</h2>
  *

@@ -43,7 +43,6 @@ import io.tideline.server.transfer.SnapshotTransfers;
 import io.tideline.server.transfer.TransferLimits;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -140,6 +139,9 @@ public final class ReplicaHost implements AutoCloseable {
   private final NodeListInquiry inquiry;
   private final ReplicaRepair repair;
   private final HostWarnings warnings;
+
+  /** Whether it was told to get over a loss, and has found none so far. */
+  private volatile boolean isLossExpected;
 
   /** Opens in order and, when a step fails, closes what is open already in reverse order. */
   private ReplicaHost(
@@ -279,10 +281,21 @@ public final class ReplicaHost implements AutoCloseable {
       awaitCatalog();
     }
     stores.resume();
+    if (isLossExpected) {
+      LOG.info("the data is complete: no need to rejoin, nothing is lost");
+    }
     catalog.set(stores);
     var _ =
         timer.scheduleWithFixedDelay(
             this::maintain, MAINTENANCE_MILLIS, MAINTENANCE_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  /**
+   * Whether what {@link #serve} has met is of the log. It may be only a store's partition that
+   * shows the log to be old; {@link #openAfterLoss} has to be told of that.
+   */
+  public boolean isOfLog(CorruptionException damage) {
+    return damage.file().toAbsolutePath().startsWith(log.directory());
   }
 
   private List<DamagedCopy> damagedCopies() {
@@ -394,7 +407,7 @@ public final class ReplicaHost implements AutoCloseable {
     if (missing.isEmpty()) {
       try {
         ReplicaHost host = open(settings, resources, clock, fatal);
-        LOG.info("the data is complete: no need to rejoin, nothing is lost");
+        host.isLossExpected = true;
         return host;
       } catch (CorruptionException e) {
         LostLog.requireOfLog(settings.dataDirectory(), e);
@@ -451,7 +464,7 @@ public final class ReplicaHost implements AutoCloseable {
   }
 
   /** By which entries are stamped, whatever this machine's shows. */
-  public InstantSource clock() {
+  public ClusterClock clock() {
     return clock;
   }
 
@@ -542,7 +555,9 @@ public final class ReplicaHost implements AutoCloseable {
           -1,
           "this member's newest data",
           "an old copy; the other members know newer data. Was a disk not mounted for a while?"
-              + " Start this node with `tideline server --rejoin`");
+              + " Start this node with `tideline server --rejoin --data "
+              + settings.dataDirectory().toAbsolutePath()
+              + "`");
     }
   }
 
@@ -560,12 +575,13 @@ public final class ReplicaHost implements AutoCloseable {
           settings.members().isAlone()
               ? "Restore the file from a copy; `tideline inspect --data "
                   + data
-                  + "` shows more. Without a copy, `tideline server --accept-loss` continues from"
-                  + " the last flush"
+                  + "` shows more. Without a copy, `tideline server --accept-loss --data "
+                  + data.toAbsolutePath()
+                  + "` continues from the last flush"
               : "The other members have it too: if all of them serve (`tideline cluster health`),"
-                  + " start this node with `tideline server --rejoin`. It sets "
-                  + data
-                  + " aside, copies everything from them, and votes when it has caught up");
+                  + " start this node with `tideline server --rejoin --data "
+                  + data.toAbsolutePath()
+                  + "`. It sets its data aside, copies everything from them, and votes when it has caught up");
       throw e;
     }
   }

@@ -10,6 +10,7 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.FixedRecvByteBufAllocator;
+import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.RealFileSystem;
@@ -52,6 +53,7 @@ import io.tideline.server.tls.PeerTransport;
 import io.tideline.server.tls.TlsOrPlainText;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -114,6 +116,9 @@ public final class TidelineServer implements AutoCloseable {
 
   private volatile boolean serving;
 
+  /** Whether the log was opened, and then found not to fit; of the thread that starts the node. */
+  private boolean hasUnfitLog;
+
   /** Something to close, and what to call it in the log. */
   private record Part(String name, AutoCloseable closeable) {}
 
@@ -153,7 +158,8 @@ public final class TidelineServer implements AutoCloseable {
    * As {@link #start(NodeConfig)}, but also if the log is damaged in the middle or a part of the
    * data is gone.
    *
-   * @throws StartException also if this recovery is not for such a node
+   * @throws StartException also if this recovery is not for such a node, or no node has used the
+   *     data directory
    * @throws IOException also if the other members do not answer or are not well, or nothing was
    *     flushed; nothing was changed then
    */
@@ -183,17 +189,36 @@ public final class TidelineServer implements AutoCloseable {
       throws ConfigException, StartException, IOException, InterruptedException {
     TidelineServer server = new TidelineServer(config, clock, monotonicMillis, files, recovery);
     try {
-      server.open();
-      return server;
+      return server.started(List.of());
+    } catch (CorruptionException e) {
+      if (recovery == Recovery.NONE || !server.hasUnfitLog) {
+        throw e;
+      }
+      log.warn("{}: the node starts again, without this log", e.getMessage());
+      return new TidelineServer(config, clock, monotonicMillis, files, recovery)
+          .started(List.of(String.valueOf(e.getMessage())));
+    }
+  }
+
+  /**
+   * @param lost what an attempt before has found to be lost, for people
+   */
+  private TidelineServer started(List<String> lost)
+      throws ConfigException, StartException, IOException, InterruptedException {
+    try {
+      open(lost);
+      return this;
     } catch (Throwable e) {
-      server.stop();
+      stop();
       throw e;
     }
   }
 
   // --- Start, top to bottom ---
 
-  private void open() throws ConfigException, StartException, IOException, InterruptedException {
+  private void open(List<String> lost)
+      throws ConfigException, StartException, IOException, InterruptedException {
+    requireDataToRecover();
     MemoryPlan memory = MemoryPlan.of(config, Machine.heapLimitBytes(), Machine.memoryBytes());
     config.requireRoomInLog();
     Machine.limitNetworkMemory(memory.networkBytes());
@@ -233,7 +258,7 @@ public final class TidelineServer implements AutoCloseable {
     resources.setCompactionBytesPerSecond(config.number(ConfigKey.ENGINE_COMPACTION_RATE));
     resources.setScrubPeriodMillis(config.number(ConfigKey.ENGINE_SCRUB_PERIOD));
     resources.setBackgroundReadBytesPerSecond(config.number(ConfigKey.ENGINE_SCRUB_RATE));
-    ReplicaHost host = openHost(directory, resources, memory, transport);
+    ReplicaHost host = openHost(directory, resources, memory, transport, lost);
     opened("flush before the stop", () -> flush(host, directory));
     tls.ifPresent(it -> closing.watch(host.catalog(), it));
 
@@ -253,7 +278,12 @@ public final class TidelineServer implements AutoCloseable {
     InboundBudget inbound = new InboundBudget(memory.networkBytes());
     // Before the host serves: other members may need its snapshots to make a majority with it.
     Server grpc = openGrpc(grpcAddress, http, host, door, runner, inbound, health, metrics);
-    host.serve();
+    try {
+      host.serve();
+    } catch (CorruptionException e) {
+      hasUnfitLog = host.isOfLog(e);
+      throw e;
+    }
     closing.noteServing();
     host.catalog()
         .standsAt(
@@ -288,6 +318,21 @@ public final class TidelineServer implements AutoCloseable {
           "{} partitions COULD NOT BE OPENED and are not served: {}",
           failures.size(),
           failures.stream().map(f -> f.partitionId() + " (" + f.place() + ")").toList());
+    }
+  }
+
+  /** In a wrong directory the node would begin anew, and its real data be an old copy for good. */
+  private void requireDataToRecover() throws StartException {
+    Path data = config.dataDirectory();
+    if (recovery != Recovery.NONE && !IdentityFile.exists(files, data)) {
+      throw new StartException(
+          ("data directory %s has no %s, so there is nothing to recover; nothing was changed. Name"
+                  + " the node's directory with --data (/var/lib/tideline if it was installed as a"
+                  + " package), or mount it. A node on a new, empty disk starts without %s")
+              .formatted(
+                  data.toAbsolutePath(),
+                  IdentityFile.NAME,
+                  recovery == Recovery.REJOIN ? "--rejoin" : "--accept-loss"));
     }
   }
 
@@ -366,7 +411,8 @@ public final class TidelineServer implements AutoCloseable {
       DataDirectory directory,
       EngineResources resources,
       MemoryPlan memory,
-      PeerTransport transport)
+      PeerTransport transport,
+      List<String> lost)
       throws InterruptedException, ConfigException, StartException, IOException {
     String raftHost = ClusterSetup.raftHost(config, config.members());
     InetSocketAddress raftAddress = Ports.address(raftHost, config.count(ConfigKey.RAFT_PORT));
@@ -435,7 +481,7 @@ public final class TidelineServer implements AutoCloseable {
         "replicas",
         ReplicaHost.openAfterLoss(
             settings,
-            directory.problems(),
+            lost.isEmpty() ? directory.problems() : lost,
             !directory.identity().lostDisks().isEmpty(),
             alone ? directory::completeWithoutLog : directory::renew,
             resources,
@@ -455,20 +501,25 @@ public final class TidelineServer implements AutoCloseable {
   }
 
   private static String incomplete(DataDirectory directory, Members members) {
+    String data = " --data " + directory.path().toAbsolutePath() + "`";
     return "the data of this node is not complete: "
         + String.join("; ", directory.problems())
         + ". Acknowledged entries would be missing. Is a disk not mounted? Mount it, and start"
         + " again. "
         + (members.isAlone()
             ? directory.hasPartitions()
-                ? "There is no other copy. If the data is lost, `tideline server --accept-loss`"
+                ? "There is no other copy. If the data is lost, `tideline server --accept-loss"
+                    + data
                     + " continues from the last flush; all later writes are lost"
                 : directory.lacksOnlyDisks()
-                    ? "There is no other copy. If the disk is lost, `tideline server --accept-loss`"
+                    ? "There is no other copy. If the disk is lost, `tideline server --accept-loss"
+                        + data
                         + " serves the partitions that are elsewhere"
                     : "There is no other copy. If the data is lost, start in an empty directory"
             : "If the data is lost and all other members serve (`tideline cluster health`), start"
-                + " this node with `tideline server --rejoin`: it copies everything from them."
+                + " this node with `tideline server --rejoin"
+                + data
+                + ": it copies everything from them."
                 + " Never restore a member from an older copy: it would lack acknowledged"
                 + " writes");
   }

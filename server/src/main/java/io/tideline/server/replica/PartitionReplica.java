@@ -374,9 +374,9 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     return engine.get().liveBytes();
   }
 
-  /** Bytes of tables and indexes: what it takes of a disk. */
+  /** Bytes of tables, shared ones as a whole, and of indexes: what it takes of another disk. */
   public long fileBytes() {
-    return tableBytes() + indexes().map(PartitionIndexes::bytes).orElse(0L);
+    return engine.get().stats().tableBytes() + indexes().map(PartitionIndexes::bytes).orElse(0L);
   }
 
   @Override
@@ -480,7 +480,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
 
   /** As far as this replica knows. */
   public boolean leads() {
-    return term != 0;
+    return term != 0 && group.leads();
   }
 
   /** Raft's term in which this replica leads; 0 if it does not. */

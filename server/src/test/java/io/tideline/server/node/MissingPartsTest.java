@@ -125,6 +125,16 @@ final class MissingPartsTest {
     readAndGoOn(data);
   }
 
+  /** As when it is run by hand, and only the service's command line names the data directory. */
+  @ParameterizedTest
+  @EnumSource(names = {"REJOIN", "ACCEPT_LOSS"})
+  void nothingIsRecoveredInADirectoryThatNoNodeHasUsed(Recovery recovery) {
+    assertThatThrownBy(() -> TidelineServer.start(TestNode.config(data), recovery).close())
+        .isInstanceOf(StartException.class)
+        .hasMessageContainingAll(data + " has no IDENTITY", "--data");
+    assertThat(data).doesNotExist();
+  }
+
   /** Its disk is lost, or only was not mounted that day. */
   @ParameterizedTest
   @EnumSource(names = {"SEQUENCE_MODE_DENSE", "SEQUENCE_MODE_MONOTONIC"})
@@ -179,6 +189,22 @@ final class MissingPartsTest {
     readAndGoOn(data);
   }
 
+  /** The copy has the catalog's term, so only the store's partitions show that it is old. */
+  @Test
+  void aLogFromBeforeAStoreIsGivenUpWhenTheNodeIsTold() throws Exception {
+    Path log = data.resolve("log");
+    try (TestNode node = TestNode.start(data)) {
+      copy(log, elsewhere);
+      node.createStore("chat", SequenceMode.SEQUENCE_MODE_DENSE, "m");
+      appendAll(node);
+    }
+    delete(log);
+    Files.move(elsewhere, log);
+    TidelineServer.start(TestNode.config(data), Recovery.ACCEPT_LOSS).close();
+    assertThat(data.resolve("set-aside-1").resolve("log")).exists();
+    readAndGoOn(data);
+  }
+
   /** The catalog has not forgotten the partition yet, so it is opened. */
   @Test
   void theLogMayBeLostRightAfterASplit() throws Exception {
@@ -195,7 +221,8 @@ final class MissingPartsTest {
                       .build());
     }
     delete(data.resolve("log"));
-    assertThatThrownBy(() -> TestNode.start(data).close()).hasMessageContaining("--accept-loss");
+    assertThatThrownBy(() -> TestNode.start(data).close())
+        .hasMessageContaining("--accept-loss --data " + data);
     TidelineServer.start(TestNode.config(data), Recovery.ACCEPT_LOSS).close();
     readAndGoOn(data);
   }

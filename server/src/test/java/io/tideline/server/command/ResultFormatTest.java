@@ -3,6 +3,7 @@ package io.tideline.server.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tideline.lsm.testing.Golden;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -51,6 +52,11 @@ class ResultFormatTest {
         .usingRecursiveComparison()
         .isEqualTo(ALL);
     assertThat(ResultFormat.decode(ResultFormat.encode(List.of()))).isEmpty();
+  }
+
+  @Test
+  void bytesAreThoseOfTheGoldenFile() {
+    Golden.assertSame("results-v1", ResultFormat.encode(ALL));
   }
 
   @Test

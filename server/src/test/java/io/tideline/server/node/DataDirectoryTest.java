@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.server.cluster.Member;
+import io.tideline.server.node.NodeIdentity.NodeDisk;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,6 +58,33 @@ final class DataDirectoryTest {
             moved node-2=b:3/b:4
             crc32c 01659de5
             """);
+  }
+
+  @Test
+  void identityFileWithAllOptionalLinesIsGolden() throws Exception {
+    NodeIdentity identity =
+        IDENTITY
+            .withNodes(List.of(at("node-3", "c", 5)))
+            .withIncarnation(2)
+            .withDisks(
+                List.of(new NodeDisk("d1", "/mnt/one", true), new NodeDisk("d2", "/two", false)),
+                List.of(new NodeDisk("d3", "/mnt/three", true)));
+    String golden =
+        """
+        tideline-data 1
+        cluster 6f1c2a30-5b7e-4a83-9d3c-0c1d7c1f6a55
+        node node-1
+        data 0b6a1f6e-86a5-4a1b-9c55-7f6f0b1d2c3e
+        members node-1=a:1/a:2,node-2=[::1]:2/[::1]:3
+        moved node-2=b:3/b:4
+        nodes node-3=c:5/c:6
+        incarnation 2
+        disks d1=mounted:/mnt/one,d2=/two
+        lost d3=mounted:/mnt/three
+        crc32c 0da03321
+        """;
+    assertThat(new String(identity.encode(), StandardCharsets.UTF_8)).isEqualTo(golden);
+    assertThat(NodeIdentity.decode(golden.getBytes(StandardCharsets.UTF_8))).isEqualTo(identity);
   }
 
   @Test

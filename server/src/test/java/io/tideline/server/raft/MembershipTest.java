@@ -34,6 +34,17 @@ final class MembershipTest {
   }
 
   @Test
+  void theBytesOfAGroupInAJointChangeNeverChange() {
+    assertThat(HexFormat.of().formatHex(JOINT.encode()))
+        .isEqualTo(
+            "01"
+                + "020a6e6f64652d313a303a310a6e6f64652d323a303a31"
+                + "010a6e6f64652d333a303a31"
+                + "010a6e6f64652d313a303a31"
+                + "00");
+  }
+
+  @Test
   void aNodeThatReturnsAfterItLeftIsAnotherMember() {
     assertThat(Membership.first("node-1")).isNotEqualTo(new PeerId("node-1", 0, 2));
   }

@@ -93,6 +93,18 @@ class CheckpointTest {
     assertThat(other.next(a)).isNotEqualTo(keyAA);
   }
 
+  /** Else an import that goes on after an upgrade would write its last lines twice. */
+  @Test
+  void keysAreTheSameInEveryVersion() {
+    LineKeys keys = new LineKeys();
+    keys.next("a".getBytes(StandardCharsets.UTF_8));
+
+    assertThat(keys.next("bc".getBytes(StandardCharsets.UTF_8)))
+        .isEqualTo("TKnHQwR3Ykxf8nR08htEMw");
+    assertThat(keys.chain())
+        .isEqualTo("4ca9c7430477624c5ff27474f21b44331792e26e984c59cba7e3702e68cf8058");
+  }
+
   @Test
   void lineBreaksCannotBeMovedWithoutChangingKeys() {
     LineKeys one = new LineKeys();

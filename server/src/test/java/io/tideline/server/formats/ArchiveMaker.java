@@ -1,0 +1,328 @@
+package io.tideline.server.formats;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import com.google.protobuf.TextFormat;
+import io.tideline.proto.v1.AppendResponse;
+import io.tideline.proto.v1.CreateStoreResponse;
+import io.tideline.proto.v1.CreateTokenResponse;
+import io.tideline.proto.v1.ListPartitionsResponse;
+import io.tideline.proto.v1.ScanResponse;
+import io.tideline.proto.v1.SearchMessagesResponse;
+import io.tideline.server.access.IssuerKeys;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPairGenerator;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Makes the archive of this version for {@link UpgradeTest}: uses every feature of a node, copies
+ * its directory while it runs, and records what the node answers from then on.
+ *
+ * <p>Every kind of write is done twice: for the timelines "a-…" and "z-…" of round "tables", which
+ * are flushed and split, and for those of round "log", which are in the log alone. A new feature
+ * that stores something gets a line in {@link #write} and one in {@link #ask}.
+ */
+final class ArchiveMaker {
+
+  private static final Pattern HOLE = Pattern.compile("\\?");
+  private static final Duration PAUSE = Duration.ofHours(1);
+  private static final List<String> STORES = List.of("dense", "monotonic", "manual", "brief");
+  private static final List<String> TIMELINES = List.of("a-tables", "z-tables", "a-log", "z-log");
+
+  private static final String INDEX =
+      """
+      { fields { name: 'text' type: INDEX_FIELD_TYPE_TEXT }
+        fields { name: 'n' type: INDEX_FIELD_TYPE_LONG }
+        fields { name: 'tags' type: INDEX_FIELD_TYPE_KEYWORD suffixes: true }
+        fields { name: 'share' type: INDEX_FIELD_TYPE_DOUBLE }
+        fields { name: 'seen' type: INDEX_FIELD_TYPE_BOOL }
+        fields { name: 'place' type: INDEX_FIELD_TYPE_GEO_POINT } }
+      """;
+
+  private static final List<String> QUERIES =
+      List.of(
+          "match { field: 'text' text: 'TIDE' }",
+          "match { field: 'text' text: 'edited' }",
+          "phrase { field: 'text' text: '潮汐' }",
+          "suffix { field: 'tags' pattern: 'g-6' }",
+          "terms { field: 'tags' values { string_value: 'tag-5' } }",
+          "terms { field: 'seen' values { bool_value: true } }",
+          "range { field: 'n' from { int64_value: 5 } }",
+          "range { field: 'share' from { double_value: 5.25 } }",
+          "geo_distance { field: 'place' center { latitude: 6 longitude: 10 } meters: 1000 }");
+
+  private final SampleNode node;
+  private final StringBuilder dialogue = new StringBuilder();
+  private boolean isRecording;
+  private String token = "";
+  private ByteString session = ByteString.EMPTY;
+
+  private ArchiveMaker(SampleNode node) {
+    this.node = node;
+  }
+
+  static void make(Path zip, Path scratch) throws Exception {
+    AtomicReference<Instant> now = new AtomicReference<>(UpgradeTest.NOW.minus(PAUSE));
+    Path data = scratch.resolve(UpgradeTest.DATA);
+    try (SampleNode node =
+        new SampleNode(data, scratch.resolve("certs"), () -> requireNonNull(now.get()))) {
+      ArchiveMaker maker = new ArchiveMaker(node);
+      long partition = maker.createStores();
+      maker.createAccess("tables");
+      maker.write("a-tables");
+      maker.write("z-tables");
+      maker.call("SplitPartition", "partition_id: ? split_point ?", partition, id("m"));
+      maker.call("FlushPartitions", "");
+      now.set(UpgradeTest.NOW);
+      maker.changeStores();
+      maker.createAccess("log");
+      maker.write("a-log");
+      maker.write("z-log");
+
+      Archive archive = Archive.of(data, UpgradeTest.DATA);
+      maker.requireTablesAndLog();
+      assertThat(archive.names()).as("a commit of an index").anyMatch(n -> n.contains("segments_"));
+      maker.isRecording = true;
+      maker.ask();
+      maker.writeOn();
+      archive.add(UpgradeTest.DIALOGUE, maker.dialogue.toString().getBytes(StandardCharsets.UTF_8));
+      archive.writeTo(zip);
+    }
+  }
+
+  /** Returns the partition of the store "dense". */
+  private long createStores() throws IOException {
+    create("monotonic", "sequence_mode: SEQUENCE_MODE_MONOTONIC retention_max_bytes: 600");
+    create("manual", "sequence_mode: SEQUENCE_MODE_MANUAL");
+    create("brief", "sequence_mode: SEQUENCE_MODE_DENSE ttl_ms: " + PAUSE.toMillis() / 2);
+    create("dropped", "sequence_mode: SEQUENCE_MODE_DENSE");
+    String indexes = "message_index " + INDEX + "meta_index " + INDEX;
+    return create("dense", "sequence_mode: SEQUENCE_MODE_DENSE " + indexes)
+        .getPartitions(0)
+        .getPartitionId();
+  }
+
+  private CreateStoreResponse create(String store, String options) throws IOException {
+    return (CreateStoreResponse)
+        call(
+            "CreateStore",
+            "name: '?' identifier_schema { name: 'name' type: IDENTIFIER_TYPE_STRING }"
+                + " identifier_schema { name: 'number' type: IDENTIFIER_TYPE_INT64 }"
+                + " identifier_schema { name: 'raw' type: IDENTIFIER_TYPE_BYTES }"
+                + " options { dedup_window_ms: 86400000 ? }",
+            store,
+            options);
+  }
+
+  private void changeStores() throws IOException {
+    call("DropStore", "name: 'dropped'");
+    call(
+        "AlterStore",
+        "name: 'brief' options { retention_max_entries: 4 } update_fields: 'retention_max_entries'");
+  }
+
+  private void createAccess(String name) throws IOException, GeneralSecurityException {
+    call(
+        "CreateAccount",
+        "name: '?' kind: ACCOUNT_KIND_SERVICE grants { stores: 'dense' rights: RIGHT_READ }",
+        name);
+    token = ((CreateTokenResponse) call("CreateToken", "account: '?'", name)).getToken();
+    KeyPairGenerator keys = KeyPairGenerator.getInstance("EC");
+    keys.initialize(256);
+    call(
+        "CreateIssuer",
+        "name: '?' keys { key_id: '1' public_key_pem: '?' }"
+            + " policy { rules { store: 'dense' timelines: USER_TIMELINES_OWN } }",
+        name,
+        TextFormat.escapeBytes(
+            ByteString.copyFromUtf8(IssuerKeys.toPem(keys.generateKeyPair().getPublic()))));
+    call("RevokeUser", "issuer: '?' user: 'ana'", name);
+  }
+
+  private void write(String timeline) throws IOException {
+    String dense = at("dense", timeline);
+    for (int n = 1; n <= 7; n++) {
+      session = append("dense", timeline, n).getSessionToken();
+      append("monotonic", timeline, n);
+      append("brief", timeline, n);
+      call("Put", "? sequence_id: ? message ?", at("manual", timeline), 10 * n - 30, message(n));
+    }
+    call("Trim", "? through_sequence_id: 1", dense);
+    update(timeline);
+    call("Recall", "? sequence_id: 3 announce: true", dense);
+    call("Delete", "? sequence_id: 4", dense);
+    fanOut(timeline);
+    call("PutMeta", "? fields ?", dense, message(5));
+    call("UpdateMeta", "? remove_fields: 'seen'", dense);
+    for (String reader : List.of("ana", "bob")) {
+      call(
+          "CommitCursors",
+          "store: 'dense' cursors { timeline ? reader: '?' sequence_id: 5 }",
+          id(timeline),
+          reader);
+    }
+    String gone = timeline + "-gone";
+    append("dense", gone, 1);
+    call("PutMeta", "? fields ?", at("dense", gone), message(1));
+    call("DeleteMeta", "?", at("dense", gone));
+    call("DeleteTimeline", "?", at("dense", gone));
+  }
+
+  private void requireTablesAndLog() throws IOException {
+    assertThat(
+            ((ListPartitionsResponse) call("ListPartitions", "store: 'dense'")).getPartitionsList())
+        .hasSize(2)
+        .allMatch(partition -> partition.getTableFiles() > 0)
+        .allMatch(partition -> partition.getAppliedIndex() > partition.getFlushedIndex());
+  }
+
+  private void ask() throws IOException {
+    call("ListStores", "include_dropped: true");
+    call("ListAccounts", "");
+    call("ListIssuers", "");
+    for (String store : STORES) {
+      pages("ListTimelines", "store: '%s' limit: 3 PAGE".formatted(store));
+      for (String timeline : TIMELINES) {
+        ScanResponse scan = (ScanResponse) call("Scan", "?", at(store, timeline));
+        boolean hasExpired = store.equals("brief") && timeline.endsWith("tables");
+        assertThat(scan.getEntriesList().isEmpty()).as("%s", scan).isEqualTo(hasExpired);
+      }
+    }
+    pages("ListMeta", "store: 'dense' limit: 3 PAGE");
+    for (String timeline : TIMELINES) {
+      pages("ListCursors", at("dense", timeline) + " limit: 1 PAGE");
+    }
+    for (String query : QUERIES) {
+      assertThat(search(query).getHitsList()).as(query).isNotEmpty();
+    }
+    String tide = "store: 'dense' query { %s } ".formatted(QUERIES.getFirst());
+    pages("SearchMessages", tide + "page { sort { field: 'n' } limit: 10 PAGE }");
+    pages("SearchMeta", tide + "page { sort { field: 'n' } limit: 3 PAGE }");
+    call("Aggregate", "? index: INDEX_KIND_MESSAGES group_by { field: 'tags' }", tide);
+    callAs(
+        token,
+        "Scan",
+        "%s read { consistency: READ_CONSISTENCY_SESSION session_token: '%s' }"
+            .formatted(at("dense", "z-log"), TextFormat.escapeBytes(session)));
+  }
+
+  /** Repeats old writes, which must be known, and goes on with new ones whose ids are certain. */
+  private void writeOn() throws IOException {
+    for (String timeline : TIMELINES) {
+      assertThat(append("dense", timeline, 7).getDuplicate()).isTrue();
+      assertThat(append("monotonic", timeline, 7).getDuplicate()).isTrue();
+      update(timeline);
+      fanOut(timeline);
+      for (String store : List.of("dense", "brief")) {
+        assertThat(append(store, timeline, 8).getDuplicate()).isFalse();
+      }
+      append("dense", timeline + "-gone", 2);
+      call("PutMeta", "? fields ?", at("dense", timeline + "-gone"), message(2));
+    }
+    call("FlushPartitions", "");
+    for (String timeline : TIMELINES) {
+      call("Scan", "?", at("dense", timeline));
+      call("Scan", "?", at("monotonic", timeline));
+    }
+    search(QUERIES.getFirst());
+  }
+
+  private AppendResponse append(String store, String timeline, int n) throws IOException {
+    return (AppendResponse)
+        call("Append", "? message ? message_key: 'key-?'", at(store, timeline), message(n), n);
+  }
+
+  private void update(String timeline) throws IOException {
+    call(
+        "Update",
+        "? sequence_id: 2 set_fields { key: 'text' value { string_value: 'edited' } }"
+            + " announce: true request_id: 'edit'",
+        at("dense", timeline));
+  }
+
+  private void fanOut(String timeline) throws IOException {
+    call(
+        "FanOut",
+        "message_key: 'fan' message ? conversation { ? } inbox_store: 'monotonic' inboxes ?",
+        message(9),
+        at("dense", timeline),
+        id(timeline));
+  }
+
+  private SearchMessagesResponse search(String query) throws IOException {
+    return (SearchMessagesResponse)
+        call(
+            "SearchMessages",
+            "store: 'dense' query { ? }"
+                + " page { sort { field: 'n' } limit: 100 projection { ids_only: true } }",
+            query);
+  }
+
+  /** Reads all pages, of which there must be several; PAGE in the request is the token's place. */
+  private void pages(String method, String request) throws IOException {
+    ByteString page = ByteString.EMPTY;
+    int count = 0;
+    do {
+      String field = "page_token: '" + TextFormat.escapeBytes(page) + "'";
+      Message reply = call(method, request.replace("PAGE", field));
+      page =
+          (ByteString)
+              reply.getField(reply.getDescriptorForType().findFieldByName("next_page_token"));
+      count++;
+    } while (!page.isEmpty());
+    assertThat(count).as("pages of %s", request).isGreaterThan(1);
+  }
+
+  /** Calls as the administrator; each "?" of the request stands for the next of the values. */
+  private Message call(String method, String request, Object... values) throws IOException {
+    Iterator<Object> next = List.of(values).iterator();
+    String filled =
+        HOLE.matcher(request).replaceAll(_ -> Matcher.quoteReplacement(next.next().toString()));
+    return callAs(SampleNode.ADMIN, method, filled);
+  }
+
+  private Message callAs(String caller, String method, String request) throws IOException {
+    Message reply = node.call(caller, method, request);
+    if (isRecording) {
+      String answer = TextFormat.printer().emittingSingleLine(true).printToString(reply);
+      dialogue.append(String.join("\t", caller, method, request, answer)).append('\n');
+    }
+    return reply;
+  }
+
+  static String at(String store, String timeline) {
+    return "store: '" + store + "' timeline " + id(timeline);
+  }
+
+  private static String id(String timeline) {
+    return "{ fields { string_value: '%s' } fields { int64_value: -7 } fields { bytes_value: '\\000\\377' } }"
+        .formatted(timeline);
+  }
+
+  /** With a value of every type. */
+  private static String message(int n) {
+    return """
+        { fields { key: 'text' value { string_value: 'Tide %1$d in the harbour 潮汐' } }
+          fields { key: 'n' value { int64_value: %1$d } }
+          fields { key: 'tags' value { string_list_value { values: 'all' values: 'tag-%1$d' } } }
+          fields { key: 'share' value { double_value: %1$d.5 } }
+          fields { key: 'seen' value { bool_value: %2$b } }
+          fields { key: 'raw' value { bytes_value: '\\000\\001' } }
+          fields { key: 'place' value { geo_point_value { latitude: %1$d longitude: 10 } } } }
+        """
+        .formatted(n, n == 6)
+        .replace('\n', ' ');
+  }
+}

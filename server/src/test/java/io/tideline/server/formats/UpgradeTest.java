@@ -1,0 +1,120 @@
+package io.tideline.server.formats;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.base.Splitter;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import com.google.protobuf.TextFormat;
+import io.tideline.proto.v1.AppendResponse;
+import io.tideline.proto.v1.ScanResponse;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * This version goes on where each released one was killed, and answers as that one did.
+ *
+ * <p>An archive has the data directory of a node, and the calls that the node answered after the
+ * copy was taken: reads, old tokens, repeated and new writes. So it needs no code of its own. A
+ * line of that dialogue is caller, method, request and reply, with tabs between them.
+ *
+ * <p>{@code -Dtideline.archive=VERSION} first makes that archive, by {@link ArchiveMaker}.
+ */
+final class UpgradeTest {
+
+  static final String DATA = "data";
+  static final String DIALOGUE = "dialogue.tsv";
+
+  /** The clock of every dialogue stands at this time, so nothing in an archive expires. */
+  static final Instant NOW = Instant.parse("2025-01-01T12:00:00Z");
+
+  private static final Path ARCHIVES = Path.of("src/test/resources/upgrade");
+
+  /** Every clone has all archives for ever. */
+  private static final long ARCHIVE_BYTES_MAX = 300 << 10;
+
+  /**
+   * Fields of replies that may differ: positions in the log, which a start moves, and scores, which
+   * change when an index is built again. A field that older versions did not send belongs here too.
+   */
+  private static final Set<String> NOT_COMPARED = Set.of("session_token", "position", "score");
+
+  @BeforeAll
+  static void makeArchiveIfAsked(@TempDir Path scratch) throws Exception {
+    String version = System.getProperty("tideline.archive");
+    if (version != null) {
+      ArchiveMaker.make(ARCHIVES.resolve(version + ".zip"), scratch);
+    }
+  }
+
+  static List<Path> archives() throws IOException {
+    try (Stream<Path> files = Files.list(ARCHIVES)) {
+      return files.filter(file -> file.toString().endsWith(".zip")).sorted().toList();
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("archives")
+  void dataOfAReleaseGivesTheAnswersOfThatRelease(Path archive, @TempDir Path directory)
+      throws Exception {
+    assertThat(Files.size(archive)).isLessThan(ARCHIVE_BYTES_MAX);
+    Archive.unpack(archive, directory);
+    List<String> dialogue = Files.readAllLines(directory.resolve(DIALOGUE));
+    assertThat(dialogue).isNotEmpty();
+
+    try (SampleNode node =
+        new SampleNode(
+            directory.resolve(DATA), directory.resolve("certs"), InstantSource.fixed(NOW))) {
+      for (String line : dialogue) {
+        List<String> parts = Splitter.on('\t').splitToList(line);
+        String method = parts.get(1);
+        Message reply = node.call(parts.get(0), method, parts.get(2));
+        assertThat(text(reply))
+            .as("%s: %s { %s }", archive, method, parts.get(2))
+            .isEqualTo(text(SampleNode.reply(method, parts.get(3))));
+      }
+      assertMonotonicIdsGoOn(node);
+    }
+  }
+
+  /** No dialogue can have this: such ids come from positions in the log. */
+  private static void assertMonotonicIdsGoOn(SampleNode node) throws IOException {
+    String timeline = ArchiveMaker.at("monotonic", "z-log");
+    ScanResponse before = (ScanResponse) node.call(SampleNode.ADMIN, "Scan", timeline);
+    long last = before.getEntriesList().getLast().getSequenceId();
+    String append = timeline + " message { fields { key: 'n' value { int64_value: 1 } } }";
+    AppendResponse next = (AppendResponse) node.call(SampleNode.ADMIN, "Append", append);
+    assertThat(next.getPreviousSequenceId()).isEqualTo(last);
+    assertThat(next.getSequenceId()).isGreaterThan(last);
+  }
+
+  private static String text(Message reply) {
+    return TextFormat.printer().printToString(compared(reply));
+  }
+
+  private static Message compared(Message message) {
+    Message.Builder kept = message.toBuilder();
+    for (FieldDescriptor field : message.getAllFields().keySet()) {
+      Object value = message.getField(field);
+      if (NOT_COMPARED.contains(field.getName())) {
+        kept.clearField(field);
+      } else if (value instanceof Message inner) {
+        kept.setField(field, compared(inner));
+      } else if (value instanceof List<?> list && !field.isMapField()) {
+        kept.setField(
+            field, list.stream().map(one -> one instanceof Message m ? compared(m) : one).toList());
+      }
+    }
+    return kept.build();
+  }
+}

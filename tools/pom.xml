@@ -21,7 +21,6 @@
   </properties>
 
   <dependencies>
-    <!-- First: its classes are too old for the ahead-of-time cache, so each command opens all jars up to this one. -->
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
@@ -264,6 +263,23 @@
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
+          <execution>
+            <id>cacheable-classes</id>
+            <phase>package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <skip>${tideline.dist.keep}</skip>
+              <executable>java</executable>
+              <arguments>
+                <argument>-cp</argument>
+                <argument>${project.build.directory}/dist/lib/${project.build.finalName}.jar</argument>
+                <argument>io.tideline.tools.training.ClassFileUpgrade</argument>
+                <argument>${project.build.directory}/dist/lib</argument>
+              </arguments>
+            </configuration>
+          </execution>
           <execution>
             <id>commands-cache</id>
             <phase>package</phase>

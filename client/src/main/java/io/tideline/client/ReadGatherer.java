@@ -1,6 +1,7 @@
 package io.tideline.client;
 
 import com.google.protobuf.ByteString;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.tideline.proto.v1.BatchReadRequest;
 import io.tideline.proto.v1.Read;
@@ -285,9 +286,15 @@ final class ReadGatherer {
   }
 
   private static boolean isOfAll(Failure failure) {
-    return failure.isRetryable()
+    return (failure.isRetryable() && !isBetterAlone(EntryPages.BATCH_READ, failure))
         || failure.status() == Status.Code.DEADLINE_EXCEEDED
         || failure.code() == ErrorCode.CLIENT_CLOSED;
+  }
+
+  /** Whether a batch is not to be repeated: a full node may still take its reads one by one. */
+  static boolean isBetterAlone(MethodDescriptor<?, ?> method, Failure failure) {
+    return method.equals(EntryPages.BATCH_READ)
+        && failure.status() == Status.Code.RESOURCE_EXHAUSTED;
   }
 
   private synchronized void pause(Lane lane) {

@@ -189,6 +189,7 @@ final class RetryingCall<Q, R> implements UnaryAttempt.Outcome<R>, Caller.Call {
           ended != overtaken
               && !done
               && failure.isRetryable()
+              && !ReadGatherer.isBetterAlone(method, failure)
               && attempts < policy.maxAttempts()
               && delay < remainingNanos()
               && !caller.isClosed();

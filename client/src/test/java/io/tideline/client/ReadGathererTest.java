@@ -23,6 +23,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Reads share calls only while the client is busy, and nobody can tell by their results. */
 @Timeout(60)
@@ -156,9 +158,10 @@ class ReadGathererTest {
     assertThat(batches()).hasSize(2);
   }
 
-  @Test
-  void aNodeThatKnowsNoBatchesIsAskedOneByOne() throws InterruptedException {
-    server.faults().next("BatchRead", Fault.refuse(Status.Code.UNIMPLEMENTED));
+  @ParameterizedTest
+  @EnumSource(names = {"UNIMPLEMENTED", "RESOURCE_EXHAUSTED", "PERMISSION_DENIED", "INTERNAL"})
+  void aNodeThatTakesNoBatchesIsAskedOneByOne(Status.Code refusal) throws InterruptedException {
+    server.faults().always("BatchRead", () -> Fault.refuse(refusal));
     beBusy(READS_MAX);
 
     assertEachHasItsOwn(scans(READS_MAX));

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * costs more than a read from memory, on both sides.
  *
  * <p>It answers what goes well and soon, and hands back all else: a read that fails, is slow or
- * finds no room. Its caller makes that as a call of its own, so errors, retries and deadlines are
- * those of Scan and Sync, and no read waits long for another.
+ * large. Its caller makes that as a call of its own, so errors, retries and deadlines are those of
+ * Scan and Sync, and no read waits long for another.
  *
  * <p>Threading: safe for many threads; blocks the caller's.
  */
@@ -124,7 +124,7 @@ final class BatchReads {
   /** False if it would have to wait. */
   private boolean readAtOnce(Read read, int place, Results results, CallContext context) {
     boolean isDone = true;
-    try (CallContext.Part part = context.part()) {
+    try (CallContext.Part part = context.smallPart()) {
       results.put(place, new MemoryOnly().call(() -> reader.read(read, part.context())));
     } catch (MemoryOnly.Miss wouldWait) {
       isDone = false;
@@ -142,7 +142,7 @@ final class BatchReads {
     CountDownLatch running = new CountDownLatch(places.size());
     for (int place : places) {
       Read read = request.getReads(place);
-      CallContext.Part part = context.part();
+      CallContext.Part part = context.smallPart();
       THREADS
           .newThread(
               () -> {

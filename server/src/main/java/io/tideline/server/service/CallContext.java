@@ -3,6 +3,7 @@ package io.tideline.server.service;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
 
 import io.grpc.Context;
 import io.grpc.Deadline;
@@ -20,6 +21,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
@@ -96,6 +98,9 @@ final class CallContext {
 
   /** What is left of {@link #AT_ONCE_BYTES_MAX}. Confined to the network's thread. */
   private long atOnceBytesLeft = AT_ONCE_BYTES_MAX;
+
+  /** Null unless it is a {@link #smallPart}. Set before another thread knows of it. */
+  private @Nullable AtomicLong smallBytesLeft;
 
   private volatile boolean isHeavy;
   private volatile boolean isLong;
@@ -193,9 +198,14 @@ final class CallContext {
     return partUntil(Deadline.after(Math.min(millisMax, millisLeft()), TimeUnit.MILLISECONDS));
   }
 
-  /** Begins a part that has all of the call's time. In a thread that has the call's context. */
-  Part part() {
-    return partUntil(callerDeadline);
+  /**
+   * Begins a part that has all of the call's time, but is refused as TOO_LARGE once it has taken or
+   * looked at {@link #AT_ONCE_BYTES_MAX}. In a thread that has the call's context.
+   */
+  Part smallPart() {
+    Part part = partUntil(callerDeadline);
+    part.context().smallBytesLeft = new AtomicLong(AT_ONCE_BYTES_MAX);
+    return part;
   }
 
   private Part partUntil(@Nullable Deadline end) {
@@ -268,7 +278,11 @@ final class CallContext {
 
   /** Notes work on so many bytes: much of it is not for the network's thread. */
   void work(long bytes) {
-    if (MemoryOnly.isAttempt()) {
+    if (smallBytesLeft != null) {
+      if (smallBytesLeft.addAndGet(-bytes) < 0) {
+        throw Failure.of(ERROR_REASON_TOO_LARGE, "it is too much work for a part").toException();
+      }
+    } else if (MemoryOnly.isAttempt()) {
       atOnceBytesLeft -= bytes;
       if (atOnceBytesLeft < 0) {
         throw MemoryOnly.giveUp();

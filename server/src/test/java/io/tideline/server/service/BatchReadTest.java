@@ -132,16 +132,15 @@ final class BatchReadTest {
   }
 
   @Test
-  void whatFindsNoRoomIsHandedBack() {
-    node.append(STORE, "large", "x".repeat(900_000));
+  void whatIsLargeIsHandedBack() {
+    node.append(STORE, "large", "x".repeat((int) CallContext.AT_ONCE_BYTES_MAX));
 
     await()
-        .atMost(LONG)
         .untilAsserted(
-            () -> {
-              BatchReadResponse reply = read(node, Collections.nCopies(6, scan("large")));
-              assertThat(reply.getResultsList()).filteredOn(ReadResult::hasScan).hasSize(4);
-            });
+            () ->
+                assertThat(read(node, List.of(scan("large"), scan("a1"))).getResultsList())
+                    .extracting(BatchReadTest::isHandedBack)
+                    .containsExactly(true, false));
   }
 
   @Test

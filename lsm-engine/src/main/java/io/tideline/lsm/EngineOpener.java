@@ -128,11 +128,17 @@ final class EngineOpener {
     Set<Long> live = new HashSet<>();
     state.runs().forEach(run -> run.tables().forEach(table -> live.add(table.fileId())));
     long nextFileId = state.nextFileId();
+    boolean isSynced = false;
     for (String name : fileSystem.list(directory)) {
       OptionalLong id = FileNames.tableId(name);
       boolean leftoverTable = id.isPresent() && !live.contains(id.getAsLong());
       if (leftoverTable) {
         nextFileId = Math.max(nextFileId, id.getAsLong() + 1);
+        if (!isSynced) {
+          // The manifest may only have been renamed: a power cut would bring the old one back.
+          Syncs.directory(fileSystem, directory);
+          isSynced = true;
+        }
       }
       if (leftoverTable || name.equals(FileNames.MANIFEST_TMP)) {
         log.info("{}: deleting {}, left behind by a crash", directory, name);

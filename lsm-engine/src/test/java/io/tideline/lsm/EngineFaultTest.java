@@ -18,6 +18,7 @@ import io.tideline.lsm.testing.Seeds;
 import io.tideline.worlds.World;
 import io.tideline.worlds.World.Size;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -152,6 +153,49 @@ class EngineFaultTest {
         assertThat(engine.stats().runs()).isEqualTo(1);
         disk.syncDirectory(DIRECTORY); // The system may do so at any time.
         FaultBench.assertSurvivesPowerCuts(disk, engine);
+      }
+    }
+  }
+
+  /** The manifest of the snapshot has its seal, but its name is only in the system's cache. */
+  @ParameterizedTest
+  @EnumSource(Order.class)
+  void aSnapshotWhoseManifestWasOnlyRenamedSurvivesARestartAndAPowerCut(Order order)
+      throws Exception {
+    CrashFileSystem disk = new CrashFileSystem(order);
+    FaultFileSystem faulty = new FaultFileSystem(disk, 1);
+    EngineLog log = new EngineLog(1, 20, 100);
+    try (EngineResources resources = EngineResources.create(disk, 8 << 20, 1 << 20, 1)) {
+      EngineSnapshot snapshot;
+      try (Engine engine = Engine.open(DIRECTORY, OPTIONS, resources)) {
+        engine.apply(log.next());
+        engine.flush().get();
+        snapshot = engine.snapshot(Path.of("/data/snapshot"));
+      }
+      try (SnapshotReceiver receiver =
+          SnapshotReceiver.begin(
+              faulty,
+              Path.of("/data/staging"),
+              DIRECTORY,
+              snapshot.files(),
+              Set.of(),
+              () -> false)) {
+        for (EngineSnapshot.FileInfo file : receiver.missing()) {
+          byte[] bytes = disk.contents(snapshot.directory().resolve(file.name()));
+          receiver.write(file.name(), 0, ByteBuffer.wrap(bytes));
+          receiver.finish(file.name());
+        }
+        // The first sync is for the tables.
+        faulty.arm(FaultRule.nth(2, Fault.IO_ERROR, Set.of(FaultRule.Operation.SYNC_DIRECTORY)));
+        assertThatThrownBy(receiver::install).isInstanceOf(IOException.class);
+      }
+      Engine.open(DIRECTORY, OPTIONS, resources).close();
+    }
+    for (int seed = 0; seed < 20; seed++) {
+      CrashFileSystem left = disk.crashClone(seed, 50);
+      try (EngineResources resources = EngineResources.create(left, 8 << 20, 1 << 20, 1);
+          Engine engine = Engine.open(DIRECTORY, OPTIONS, resources)) {
+        assertThat(engine.stats().runs()).isEqualTo(1);
       }
     }
   }

@@ -45,8 +45,11 @@ public final class Manifest implements Closeable {
   private final Path directory;
   private final UUID engineId;
 
-  /** Null until the first edit since the file was read or written anew, which opens it. */
+  /** Null from when the file is written anew until the next edit, which opens it. */
   private @Nullable StorageFile file;
+
+  /** Whether the directory was synced since the file was read or written anew. */
+  private boolean isNameDurable;
 
   private ManifestState state;
   private long end;
@@ -79,7 +82,8 @@ public final class Manifest implements Closeable {
 
   /**
    * Opens the manifest of a directory for appending. Its {@link #state} is durable on return, on a
-   * full disk too; a file that ends with a seal costs no sync.
+   * full disk too; a file that ends with a seal costs no sync. The name of such a file may not be
+   * durable before the first edit: sync the directory before deleting what an older one named.
    */
   public static Manifest open(FileSystem fileSystem, Path directory) throws IOException {
     Path path = directory.resolve(FileNames.MANIFEST);
@@ -93,6 +97,8 @@ public final class Manifest implements Closeable {
             content.edits().size() > 1 ? content.edits().get(1).offset() : content.end(),
             content.end(),
             content.edits().size());
+    // Now, for a start that fails stops one partition, and an edit that fails may stop the node.
+    manifest.file = fileSystem.open(path, FileSystem.Mode.READ_WRITE);
     if (content.torn() || !content.sealed()) {
       try {
         if (!content.sealed()) {
@@ -166,9 +172,12 @@ public final class Manifest implements Closeable {
 
   /** The file, under a name that is durable. */
   private StorageFile openFile() throws IOException {
+    if (!isNameDurable) {
+      Syncs.directory(fileSystem, directory);
+      isNameDurable = true;
+    }
     StorageFile open = file;
     if (open == null) {
-      Syncs.directory(fileSystem, directory);
       open = fileSystem.open(directory.resolve(FileNames.MANIFEST), FileSystem.Mode.READ_WRITE);
       file = open;
     }
@@ -298,6 +307,7 @@ public final class Manifest implements Closeable {
     firstEnd = written;
     end = written;
     editNumber = 1;
+    isNameDurable = false;
     close();
   }
 

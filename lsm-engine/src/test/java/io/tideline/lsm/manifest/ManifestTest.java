@@ -357,6 +357,36 @@ class ManifestTest {
     }
   }
 
+  /** A start that fails costs one partition; an edit that fails, the node. */
+  @Test
+  void aFileThatCannotBeOpenedForWritingFailsTheStartAndNoEdit() throws IOException {
+    writeThreeEdits();
+    FaultFileSystem faulty = new FaultFileSystem(disk, 1);
+    try (Manifest manifest = Manifest.open(faulty, DIRECTORY)) {
+      faulty.arm(FaultRule.always(Fault.IO_ERROR, Set.of(Operation.OPEN), FILE::equals));
+      manifest.append(flush(3));
+    }
+    faulty.disarm();
+    faulty.arm(FaultRule.nth(2, Fault.IO_ERROR, Set.of(Operation.OPEN))); // The first reads.
+    assertThatThrownBy(() -> Manifest.open(faulty, DIRECTORY))
+        .isExactlyInstanceOf(IOException.class);
+    assertThat(disk.openHandles()).isZero();
+  }
+
+  /** Who renamed it into place may have died before the directory was synced. */
+  @Test
+  void theFirstEditAfterAStartMakesTheNameOfTheFileDurable() throws IOException {
+    disk.syncDirectory(Path.of("/"));
+    disk.ignoreSyncs(false, true);
+    writeThreeEdits();
+    disk.ignoreSyncs(false, false);
+    try (Manifest manifest = Manifest.open(disk, DIRECTORY)) {
+      manifest.append(flush(3));
+      assertThat(ManifestReader.read(disk.crashClone(1, 0), FILE).state())
+          .isEqualTo(manifest.state());
+    }
+  }
+
   /** Else the edit of a merge, behind a flush whose fate is unknown, could take the state back. */
   @Test
   void nothingIsWrittenBehindAnEditOfUnknownFate() throws IOException {

@@ -199,9 +199,12 @@ public final class GroupLog implements Closeable {
       }
       file.force();
       if (last.size() > tail.offset()) {
-        // The run before may have ended before the segment's name was durable.
-        FileHandles.syncDirectory(fileSystem, directory);
-        new NewestSegment(last.number(), tail.offset()).write(fileSystem, directory);
+        // A first note may need room, which only the cut makes; it comes with the next segment.
+        if (NewestSegment.read(fileSystem, directory).isPresent()) {
+          // The run before may have ended before the segment's name was durable.
+          FileHandles.syncDirectory(fileSystem, directory);
+          new NewestSegment(last.number(), tail.offset()).write(fileSystem, directory);
+        }
         file.setSize(tail.offset());
         segments.resize(last, tail.offset());
       }

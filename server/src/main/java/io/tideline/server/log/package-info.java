@@ -16,7 +16,7 @@
  *       once it holds its header and checkpoint durably. May be deleted while the node is stopped.
  *   <li>{@code newest-2-67108864}: an empty file whose name has the number of the newest segment
  *       and its least size in bytes, so that a lost end is noticed. A log without it is opened, and
- *       gets it then.
+ *       gets it with its next segment.
  *   <li>{@code LOCK}: held by the process that has the log open.
  * </ul>
  *

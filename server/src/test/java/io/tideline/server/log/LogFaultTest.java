@@ -19,6 +19,7 @@ import io.tideline.lsm.testing.FaultRule.Fault;
 import io.tideline.lsm.testing.FaultRule.Operation;
 import io.tideline.lsm.testing.Seeds;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -273,6 +274,30 @@ class LogFaultTest {
       assertThat(accepts(group, entry)).isTrue();
       assertThat(log.stats().spaceLow()).isFalse();
     }
+  }
+
+  /** As of an older release. Even an empty file may need room, which the cut of the log makes. */
+  @Test
+  void aLogWithoutANoteOfItsNewestSegmentOpensOnAFullDisk() throws IOException {
+    CrashFileSystem disk = LogFixture.newDisk(Order.ORDERED);
+    try (GroupLog log = open(disk)) {
+      await(log.group(1).append(1, entries(1, 1, 2)));
+    }
+    Path directory = LogFixture.DIRECTORY;
+    disk.delete(directory.resolve("newest-1-" + DETERMINISTIC.segmentBytes()));
+    disk.setCapacityBytes(disk.usedBytes());
+    FaultFileSystem faulty = new FaultFileSystem(disk, 1);
+    faulty.arm(
+        FaultRule.always(
+            Fault.NO_SPACE,
+            Set.of(Operation.OPEN),
+            path -> !disk.exists(path) && disk.usableBytes(directory) == 0));
+    try (GroupLog log = open(faulty, DETERMINISTIC)) {
+      assertThat(show(log.group(1))).isEqualTo("1 [1:1, 1:2] 0");
+    }
+    disk.setCapacityBytes(disk.usedBytes() + 2L * DETERMINISTIC.segmentBytes());
+    open(disk).close();
+    assertThat(NewestSegment.read(disk, directory)).isPresent();
   }
 
   private static boolean accepts(LogGroup group, LogEntry entry) throws IOException {

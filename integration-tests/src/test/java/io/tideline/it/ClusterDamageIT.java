@@ -122,8 +122,10 @@ class ClusterDamageIT {
     node.kill9();
     append(20);
     Path segment = newestSegment(node);
+    // As after a power cut, the file keeps its size: one that is shorter counts as damaged.
+    int lostBytes = TEXT_LETTERS / 2;
     try (FileChannel file = FileChannel.open(segment, StandardOpenOption.WRITE)) {
-      file.truncate(usedBytes(segment) - TEXT_LETTERS / 2);
+      file.write(ByteBuffer.allocate(lostBytes), usedBytes(segment) - lostBytes);
     }
     node.restart("--rejoin");
 

@@ -179,6 +179,15 @@ final class SearchTextTest {
                     .isEqualTo(words(one)));
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {0x34f, 0x180b, 0x180c, 0x180d, 0x180e, 0x180f, 0xfe00, 0xe01ef})
+  void aSelectorOrJoinerIsNoPartOfAWord(int unseen) {
+    String name = "unseen" + unseen;
+    store.append(name, "text", "ᠮᠣᠩ" + Character.toString(unseen) + "ᠭᠣᠯ");
+
+    assertThat(store.names(store.request(match("ᠮᠣᠩᠭᠣᠯ")).setScope(in(name)))).hasSize(1);
+  }
+
   /** Sorting them all would take minutes, on the thread that indexes. */
   @Test
   @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)

@@ -22,7 +22,7 @@ record Commit(
     long newestMillis) {
 
   /** Raised with every change of {@link Fields} or of the analyzers: indexes are built again. */
-  private static final String FORMAT = "2";
+  private static final String FORMAT = "3";
 
   static Commit empty(long partitionId, long position, IndexSchema schema) {
     return new Commit(partitionId, position, schema, false, Long.MAX_VALUE, Long.MIN_VALUE);

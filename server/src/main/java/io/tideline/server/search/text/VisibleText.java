@@ -20,6 +20,7 @@ final class VisibleText {
   private static final int CLUSTER_CHARS_MAX = 64;
 
   private static final int SOFT_HYPHEN = 0xad;
+  private static final int COMBINING_GRAPHEME_JOINER = 0x34f;
   private static final int ZERO_WIDTH_SPACE = 0x200b;
   private static final int ZERO_WIDTH_NON_JOINER = 0x200c;
 
@@ -71,9 +72,11 @@ final class VisibleText {
         || (c >= 0xff01 && c <= 0xff5e);
   }
 
-  /** Controls of format, and variation selectors. */
+  /** Controls of format, the joiner that counts as a mark, and variation selectors. */
   private static boolean isInvisible(int c) {
     return Character.getType(c) == Character.FORMAT
+        || c == COMBINING_GRAPHEME_JOINER
+        || (c >= 0x180b && c <= 0x180f) // Mongolian
         || (c >= 0xfe00 && c <= 0xfe0f)
         || (c >= 0xe0100 && c <= 0xe01ef);
   }

@@ -24,6 +24,7 @@ final class FilterEvaluator {
   private FilterEvaluator() {}
 
   static boolean matches(Filter filter, Message fields, Pace pace) throws InterruptedException {
+    pace.work(CONDITION_BYTES);
     return switch (filter.getConditionCase()) {
       case COMPARISON -> matches(filter.getComparison(), fields, pace);
       case AND -> !any(filter.getAnd(), fields, false, pace);
@@ -51,15 +52,14 @@ final class FilterEvaluator {
     Value operand = comparison.getValue();
     Value found = fields.getFieldsMap().get(comparison.getFieldName());
     if (found == null) {
-      pace.work(CONDITION_BYTES);
       return false;
     }
     if (comparison.getOperator() == ComparisonOperator.COMPARISON_OPERATOR_CONTAINS) {
-      pace.work(CONDITION_BYTES + length(found));
+      pace.work(length(found));
       return found.getKindCase() == Value.KindCase.STRING_LIST_VALUE
           && found.getStringListValue().getValuesList().contains(operand.getStringValue());
     }
-    pace.work(CONDITION_BYTES + Math.min(length(found), length(operand)));
+    pace.work(Math.min(length(found), length(operand)));
     if (found.getKindCase() != operand.getKindCase()) {
       return false;
     }

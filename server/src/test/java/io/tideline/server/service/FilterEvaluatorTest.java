@@ -3,7 +3,9 @@ package io.tideline.server.service;
 import static io.tideline.server.service.Samples.number;
 import static io.tideline.server.service.Samples.text;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tideline.lsm.MemoryOnly;
 import io.tideline.proto.v1.Comparison;
 import io.tideline.proto.v1.ComparisonOperator;
 import io.tideline.proto.v1.Filter;
@@ -13,10 +15,12 @@ import io.tideline.proto.v1.StringList;
 import io.tideline.proto.v1.Value;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 final class FilterEvaluatorTest {
 
@@ -32,6 +36,36 @@ final class FilterEvaluatorTest {
                   .setStringListValue(StringList.newBuilder().addValues("red").addValues("blue"))
                   .build())
           .build();
+
+  /** Counted work is what ends an attempt on the network's thread. */
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "CONDITION_NOT_SET")
+  void everyKindOfConditionCountsAsWork(Filter.ConditionCase kind) {
+    Filter present = Filter.newBuilder().setExists("s").build();
+    Filter absent = Filter.newBuilder().setExists("absent").build();
+    Filter unmet =
+        switch (kind) {
+          case COMPARISON ->
+              Filter.newBuilder()
+                  .setComparison(Comparison.newBuilder().setFieldName("absent"))
+                  .build();
+          case AND -> and(absent);
+          case OR -> or(absent);
+          case NOT -> Filter.newBuilder().setNot(present).build();
+          case EXISTS -> absent;
+          case CONDITION_NOT_SET -> throw new AssertionError(kind);
+        };
+    int conditions = unmet.hasComparison() || unmet.hasExists() ? 1 : 2;
+
+    assertThat(attempt(unmet, 3_000 / conditions)).isFalse();
+    assertThatThrownBy(() -> attempt(unmet, 5_000 / conditions))
+        .isInstanceOf(MemoryOnly.Miss.class);
+  }
+
+  private static boolean attempt(Filter filter, int times) {
+    Filter all = or(Collections.nCopies(times, filter).toArray(Filter[]::new));
+    return new MemoryOnly().call(() -> matches(all, FIELDS));
+  }
 
   @ParameterizedTest
   @CsvSource({

@@ -13,6 +13,7 @@ import io.tideline.proto.v1.PolicyRule;
 import io.tideline.proto.v1.UserLimits;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +49,12 @@ public final class UserPermit implements Permit {
   /** So many of them count as one more call, for they take the disk that its line does. */
   private static final int AUDITED_CHARS_PER_CALL = 256;
 
+  /**
+   * So much work counts as one more call: that of the largest reply, some 16 ms. At 20 calls a
+   * second a user then has about a third of a processor.
+   */
+  private static final long WORK_BYTES_PER_CALL = 4 << 20;
+
   /** Smaller replies hold no more than any call does. */
   private static final int SMALL_REPLY_BYTES_MAX = 4 << 10;
 
@@ -57,6 +64,7 @@ public final class UserPermit implements Permit {
   private final String address;
   private final boolean isTail;
   private final UserUsage.Held held;
+  private final AtomicLong workBytes = new AtomicLong();
 
   /** As they were when the token was looked at last. */
   private volatile UserLimits limits = UserLimits.getDefaultInstance();
@@ -156,6 +164,18 @@ public final class UserPermit implements Permit {
   /** The call has caused the work of one more. */
   public void chargeCall() {
     user.usage().chargeCalls(issuer().getLimits(), 1);
+  }
+
+  /**
+   * The call has looked at so many more bytes, or done what takes as long. Never refuses: his next
+   * call waits for longer. Any thread.
+   */
+  public void chargeWork(long bytes) {
+    long all = workBytes.addAndGet(bytes);
+    long calls = all / WORK_BYTES_PER_CALL - (all - bytes) / WORK_BYTES_PER_CALL;
+    if (calls > 0) {
+      user.usage().chargeCalls(limits, Math.toIntExact(calls));
+    }
   }
 
   /** The refusal of the whole method, counted; to be thrown. */

@@ -1,5 +1,7 @@
 package io.tideline.server.service;
 
+import io.tideline.lsm.MemoryOnly;
+import io.tideline.server.access.UserPermit;
 import java.util.concurrent.Semaphore;
 
 /**
@@ -17,6 +19,9 @@ import java.util.concurrent.Semaphore;
  *
  * <p>A slice may read a disk, and that may hang. So nobody waits for his turn for longer than
  * {@link #WAIT_MILLIS_MAX}: then he takes a slice without one.
+ *
+ * <p>An end user is charged for each slice, and for what is left at the end: one call may have many
+ * paces.
  *
  * <p>Threading: confined to one thread, which closes it when the work is done, and waits for no
  * other call meanwhile.
@@ -55,7 +60,6 @@ final class Pace implements AutoCloseable {
     if (slice < SLICE_BYTES) {
       return;
     }
-    slice = 0;
     close();
     context.refuseIfOver();
     // If no other heavy work waits, there may still be light work behind this thread.
@@ -65,6 +69,11 @@ final class Pace implements AutoCloseable {
 
   @Override
   public void close() {
+    // An attempt does little, and may be made again.
+    if (context.permit() instanceof UserPermit user && !MemoryOnly.isAttempt()) {
+      user.chargeWork(slice);
+    }
+    slice = 0;
     if (hasTurn) {
       hasTurn = false;
       TURNS.release();

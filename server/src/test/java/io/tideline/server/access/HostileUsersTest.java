@@ -22,7 +22,10 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.tideline.proto.v1.DropIssuerRequest;
 import io.tideline.proto.v1.ErrorDetail;
+import io.tideline.proto.v1.Filter;
+import io.tideline.proto.v1.FilterList;
 import io.tideline.proto.v1.HeadsRequest;
+import io.tideline.proto.v1.Projection;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.SequenceMode;
@@ -43,6 +46,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Stream;
@@ -84,6 +88,12 @@ final class HostileUsersTest {
     node.append(INBOXES, "c", "hello");
     for (int i = 0; i < 7; i++) {
       node.append(INBOXES, "large", "x".repeat(500_000));
+    }
+    for (int i = 0; i < 140; i++) {
+      node.append(INBOXES, "many", "hello");
+    }
+    for (int i = 0; i < 9; i++) {
+      node.append(INBOXES, "wide", "x".repeat(500_000));
     }
     TestIssuer.createPairs(node, WATCHED, StoreOptions.newBuilder().setAuditAll(true).build());
   }
@@ -148,6 +158,35 @@ final class HostileUsersTest {
     assertThat(audit.length()).isLessThan(64 << 10);
     assertThat(audit).contains("0own-", "more_timelines", "user:app/prying");
     assertThat(audit).doesNotContain("0prying-");
+  }
+
+  /** Their replies are a few bytes, and they are no more than his burst. */
+  @Test
+  void costlyReadsEndInRateLimited() {
+    limit(UserLimits.newBuilder().setCallsPerSecond(1).setBurst(20));
+    FilterList.Builder absent = FilterList.newBuilder();
+    absent.addAllFilters(Collections.nCopies(1_023, Filter.newBuilder().setExists("no").build()));
+    Map<String, ScanRequest> costly =
+        Map.of(
+            "many",
+            scanOf("many").toBuilder().setFilter(Filter.newBuilder().setOr(absent)).build(),
+            "wide",
+            scanOf("wide").toBuilder()
+                .setProjection(Projection.newBuilder().setIdsOnly(true))
+                .build());
+
+    costly.forEach(
+        (user, request) -> {
+          Channel channel = as(user);
+          assertRefused(ERROR_REASON_RATE_LIMITED, () -> scanAWholeBurst(channel, request));
+        });
+    scanAWholeBurst(as("c"), scanOf("c"));
+  }
+
+  private static void scanAWholeBurst(Channel channel, ScanRequest request) {
+    for (int i = 0; i < 20; i++) {
+      var _ = timelines(channel).scan(request);
+    }
   }
 
   private String audit() throws IOException {

@@ -262,12 +262,19 @@ public final class CatalogImage {
     return ids.stream().flatMap(id -> partition(id).stream());
   }
 
+  /** As {@link #apply(CatalogChange, long, long)}, where no clock has gone back. */
+  public CatalogTransition apply(CatalogChange change, long timeMillis) {
+    return apply(change, timeMillis, timeMillis);
+  }
+
   /**
    * What a change does to this image. Follows from the arguments alone.
    *
-   * @param timeMillis time of the change, milliseconds since the epoch
+   * @param timeMillis the catalog's time, which never falls; milliseconds since the epoch
+   * @param entryTimeMillis what the leader's clock said for this change. Tokens are checked against
+   *     clocks, so their ends and revocations go by this
    */
-  public CatalogTransition apply(CatalogChange change, long timeMillis) {
+  public CatalogTransition apply(CatalogChange change, long timeMillis, long entryTimeMillis) {
     CatalogEdit edit = new CatalogEdit(this);
     StoreChanges stores = new StoreChanges(edit);
     SplitChanges splits = new SplitChanges(edit);
@@ -303,7 +310,10 @@ public final class CatalogImage {
           case BALANCE -> members.balance(change.getBalance());
           case PAUSE_BALANCE_MS -> members.pauseBalance(timeMillis + change.getPauseBalanceMs());
           case END_BALANCE_PAUSE -> members.endBalancePause(change.getEndBalancePause());
-          case ACCESS -> new AccessChanges(edit, timeMillis).apply(change.getAccess());
+          case ACCESS ->
+              new AccessChanges(
+                      edit, change.getAccess().getByEntryTime() ? entryTimeMillis : timeMillis)
+                  .apply(change.getAccess());
           case CHANGE_NOT_SET -> throw new IllegalArgumentException("the change is empty");
         };
     return edit.end(outcome);

@@ -120,8 +120,10 @@ final class IssuerChanges {
     String name = image.issuer().getName();
     IssuerRecord.Builder stored = image.stored().toBuilder().setForgottenTimeMs(forgottenMillis);
     stored.getIssuerBuilder().setRevokedUsers(kept);
-    // The issuer's clock may be ahead by so much.
-    long throughMillis = timeMillis + IssuerImage.SKEW_MILLIS;
+    // The issuer's clock may be ahead by so much. Ours may have gone back: what was revoked stays
+    // so.
+    long throughMillis =
+        Math.max(timeMillis + IssuerImage.SKEW_MILLIS, image.revocations().getOrDefault(user, 0L));
     RevocationRecord revoked =
         RevocationRecord.newBuilder()
             .setIssuer(name)

@@ -213,7 +213,9 @@ final class CatalogStateMachine implements StateMachine {
       }
       CatalogTransition transition =
           next.apply(
-              ProtoFormat.parse(CatalogChange.parser(), change.change(), "catalog change"), now);
+              ProtoFormat.parse(CatalogChange.parser(), change.change(), "catalog change"),
+              now,
+              batch.timeMillis());
       if (!transition.delta().isEmpty()) {
         write(transition.delta(), out);
         next = transition.image();

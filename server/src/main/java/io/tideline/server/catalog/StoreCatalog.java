@@ -532,7 +532,8 @@ public final class StoreCatalog implements Catalog, SplitWatch {
 
   @Override
   public CompletableFuture<WriteOutcome<Changed>> changeAccess(AccessChange change) {
-    return submit(work, () -> change(CatalogChange.newBuilder().setAccess(change)));
+    AccessChange timed = change.toBuilder().setByEntryTime(true).build();
+    return submit(work, () -> change(CatalogChange.newBuilder().setAccess(timed)));
   }
 
   private void endBalancePauseIfDue(CatalogImage image) {

@@ -428,7 +428,9 @@ class RealNodeTest {
         CompletableFuture.supplyAsync(
             () -> run(ExitCode.OK, "import", log.toString(), "-o", "json"));
     Path checkpoint = directory.resolve("chat.jsonl.tideline-checkpoint");
-    while (!Files.exists(checkpoint) && !summary.isDone()) {
+    while ((!Files.exists(checkpoint)
+            || Files.readString(checkpoint).contains("\"attempted_through\":0"))
+        && !summary.isDone()) {
       LockSupport.parkNanos(1_000_000);
     }
     server.stop();

@@ -3,10 +3,15 @@ package io.tideline.tools.transfer;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -21,11 +26,26 @@ final class CheckpointFiles {
   private CheckpointFiles() {}
 
   /**
-   * The file with the checkpoint of {@code target}, or a free name for it.
+   * The file with the checkpoint of {@code target}. If it has none, one at the start is made, so
+   * that an import that begins at the same time takes another name.
    *
    * @throws ToolException if it has none, and another import has sent lines to one of its stores
    */
   static Path of(Checkpoint.Target target, Path first) throws IOException {
+    while (true) {
+      // Before the search: if the same target takes this name later, it is found in the next round.
+      Path free = free(first);
+      Optional<Path> own = find(target, first);
+      if (own.isPresent()) {
+        return own.get();
+      }
+      if (claim(free, target)) {
+        return free;
+      }
+    }
+  }
+
+  private static Optional<Path> find(Checkpoint.Target target, Path first) throws IOException {
     Path overlapping = null;
     for (Path file : existing(first)) {
       Optional<Checkpoint> found = Checkpoint.read(file);
@@ -33,7 +53,7 @@ final class CheckpointFiles {
         continue;
       }
       if (found.get().target().equals(target)) {
-        return file;
+        return Optional.of(file);
       }
       if (found.get().attemptedThrough() > 0 && found.get().target().sharesAStoreWith(target)) {
         overlapping = file;
@@ -49,11 +69,41 @@ final class CheckpointFiles {
               + " import began less than the store's dedup window ago (24 h by default), remove the"
               + " checkpoint: existing messages are then recognised.");
     }
+    return Optional.empty();
+  }
+
+  private static Path free(Path first) {
     Path free = first;
-    for (int number = 2; Files.exists(free); number++) {
+    for (int number = 2; Files.exists(free, LinkOption.NOFOLLOW_LINKS); number++) {
       free = first.resolveSibling(first.getFileName() + FURTHER + number);
     }
     return free;
+  }
+
+  /** Returns false if another import was faster. */
+  private static boolean claim(Path free, Checkpoint.Target target) throws IOException {
+    Path draft = free.resolveSibling(free.getFileName() + "." + UUID.randomUUID());
+    try {
+      Checkpoint.start(target).write(draft);
+      createFrom(draft, free);
+      return true;
+    } catch (FileAlreadyExistsException taken) {
+      return false;
+    } finally {
+      Files.deleteIfExists(draft);
+    }
+  }
+
+  /** A rename would replace what is there. A link does not, and is whole from the first moment. */
+  private static void createFrom(Path draft, Path file) throws IOException {
+    try {
+      Files.createLink(file, draft);
+    } catch (FileAlreadyExistsException taken) {
+      throw taken;
+    } catch (FileSystemException | UnsupportedOperationException noLinks) {
+      // As on FAT. Who reads it half written stops, and shares nothing.
+      Files.write(file, Files.readAllBytes(draft), StandardOpenOption.CREATE_NEW);
+    }
   }
 
   /** Any of them may have been removed, so counting up would not find all. */

@@ -234,7 +234,7 @@ public final class ImportCommand implements Callable<Integer> {
       return Checkpoint.start(target);
     }
     Path path = options.checkpoint().get();
-    Optional<Checkpoint> found = Checkpoint.read(path);
+    Optional<Checkpoint> found = begun(path);
     found.ifPresent(
         checkpoint ->
             output.note(
@@ -246,6 +246,11 @@ public final class ImportCommand implements Callable<Integer> {
     return found.orElse(Checkpoint.start(target));
   }
 
+  /** The checkpoint in a file, unless it only holds the name. */
+  private static Optional<Checkpoint> begun(Path file) throws IOException {
+    return Checkpoint.read(file).filter(found -> !found.equals(Checkpoint.start(found.target())));
+  }
+
   private static ImportOptions withCheckpointOf(
       Checkpoint.Target target, ImportOptions options, Output output) throws IOException {
     if (options.checkpoint().isEmpty()) {
@@ -253,7 +258,7 @@ public final class ImportCommand implements Callable<Integer> {
     }
     Path first = options.checkpoint().get();
     Path own = CheckpointFiles.of(target, first);
-    if (!own.equals(first) && !Files.exists(own)) {
+    if (!own.equals(first) && begun(own).isEmpty()) {
       output.note(
           "The checkpoint "
               + first

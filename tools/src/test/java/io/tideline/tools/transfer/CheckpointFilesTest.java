@@ -1,0 +1,45 @@
+package io.tideline.tools.transfer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Imports of one log into several targets. */
+final class CheckpointFilesTest {
+  private static final int IMPORTS = 8;
+
+  @TempDir Path directory;
+
+  @Test
+  void importsThatStartTogetherGetACheckpointEach() throws Exception {
+    Path first = directory.resolve("checkpoint");
+    List<Callable<Path>> imports = new ArrayList<>();
+    for (int i = 0; i < IMPORTS; i++) {
+      Checkpoint.Target target = new Checkpoint.Target("cluster-" + i, 1, 2, 100);
+      imports.add(() -> CheckpointFiles.of(target, first));
+    }
+    List<Path> own = new ArrayList<>();
+    try (ExecutorService threads = Executors.newFixedThreadPool(IMPORTS)) {
+      for (Future<Path> file : threads.invokeAll(imports)) {
+        own.add(file.get());
+      }
+    }
+
+    assertThat(own).doesNotHaveDuplicates();
+    for (int i = 0; i < IMPORTS; i++) {
+      assertThat(imports.get(i).call()).as("of the next run").isEqualTo(own.get(i));
+    }
+    try (var files = Files.list(directory)) {
+      assertThat(files).containsExactlyInAnyOrderElementsOf(own);
+    }
+  }
+}

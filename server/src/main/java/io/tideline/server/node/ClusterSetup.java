@@ -152,21 +152,12 @@ final class ClusterSetup {
    */
   static NodeIdentity begin(NodeConfig config, List<Member> members, PeerTransport transport)
       throws StartException, InterruptedException {
+    requireRightToBegin(config, members, transport.tls().isPresent());
     String nodeId = config.text(ConfigKey.NODE_ID);
     String dataId = DataDirectory.newDataId();
     Optional<String> clusterId =
         transport.tls().map(tls -> tls.identity().clusterId()).or(config::clusterId);
     if (config.joinAddresses().isEmpty()) {
-      if (members.size() == 1 && clusterId.isPresent()) {
-        // Others may have joined it since, and nobody can be asked: see newClusterId.
-        throw new StartException(
-            ("data directory %s is empty, and cluster.members names only this node. It would begin"
-                    + " cluster %s, which its certificate or cluster.id names and which may exist"
-                    + " already. Is a disk not mounted? Mount it. If the disk is lost and other nodes"
-                    + " have joined, set cluster.join to their addresses. If the cluster is new, start"
-                    + " the node once without cluster.members, and then with it")
-                .formatted(config.dataDirectory(), clusterId.get()));
-      }
       return NodeIdentity.first(
           clusterId.orElseGet(() -> newClusterId(members)), nodeId, dataId, members);
     }
@@ -182,6 +173,24 @@ final class ClusterSetup {
                   .toList());
     } catch (IOException e) {
       throw new StartException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  /**
+   * Refuses an empty directory where the node might found its cluster for the second time. Others
+   * may have joined it since, and nobody can be asked: see {@link #newClusterId}.
+   */
+  static void requireRightToBegin(NodeConfig config, List<Member> members, boolean hasCertificate)
+      throws StartException {
+    boolean isIdGiven = hasCertificate || config.clusterId().isPresent();
+    if (isIdGiven && config.joinAddresses().isEmpty() && members.size() == 1) {
+      throw new StartException(
+          ("data directory %s is empty, and cluster.members names only this node. It would begin"
+                  + " the cluster that its certificate or cluster.id names, which may exist"
+                  + " already. Is a disk not mounted? Mount it. If the disk is lost and other nodes"
+                  + " have joined, set cluster.join to their addresses. If the cluster is new, start"
+                  + " the node once without cluster.members, and then with it")
+              .formatted(config.dataDirectory()));
     }
   }
 

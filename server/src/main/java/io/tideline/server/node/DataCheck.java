@@ -5,15 +5,33 @@ import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.server.config.ConfigException;
 import io.tideline.server.config.DataDisk;
 import io.tideline.server.config.NodeConfig;
+import io.tideline.server.config.SecurityMode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** What of its data keeps a node from starting, told without starting it. */
 public final class DataCheck {
 
   private DataCheck() {}
+
+  /**
+   * Why the node must not begin in its empty directory, for people; empty if it may, or has data.
+   */
+  public static Optional<String> problemOfFirstStart(NodeConfig config) {
+    if (IdentityFile.exists(new RealFileSystem(), config.dataDirectory())) {
+      return Optional.empty();
+    }
+    try {
+      ClusterSetup.requireRightToBegin(
+          config, ClusterSetup.members(config), config.securityMode() != SecurityMode.OPEN);
+      return Optional.empty();
+    } catch (StartException | ConfigException e) {
+      return Optional.of(String.valueOf(e.getMessage()));
+    }
+  }
 
   /**
    * Parts that are gone or another's, and members that have changed, for people; empty if there is

@@ -4,6 +4,7 @@ import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.DataCheck;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Whether all of a node's data is there, and of the cluster that the configuration names.
@@ -23,6 +24,14 @@ record DataPartsCheck(NodeConfig config) implements Check {
       if (LockCheck.isLocked(config.dataDirectory())) {
         return List.of(Finding.ok(name(), "a running node has found all of it"));
       }
+      Optional<String> refused = DataCheck.problemOfFirstStart(config);
+      if (refused.isPresent()) {
+        return List.of(
+            Finding.fail(
+                name(),
+                refused.get(),
+                "The node cannot start. See \"Adding a node\" in docs/nodes.md."));
+      }
       List<String> problems = DataCheck.problems(config);
       return problems.isEmpty()
           ? List.of(Finding.ok(name(), "nothing is missing in " + config.dataDirectory()))
@@ -33,9 +42,11 @@ record DataPartsCheck(NodeConfig config) implements Check {
                           name(),
                           problem,
                           "The node cannot start. Mount the disk, and set cluster.members as it"
-                              + " was. If a member's data is lost, 'tideline server --rejoin --data "
+                              + " was. If a member's data is lost, start it as usual, with its"
+                              + " configuration and '--data "
                               + config.dataDirectory().toAbsolutePath()
-                              + "' copies everything from the others; never restore it from an older"
+                              + "', adding --rejoin: it copies everything from the others; never"
+                              + " restore it from an older"
                               + " copy. A node on its own that lost its log continues with"
                               + " --accept-loss."))
               .toList();

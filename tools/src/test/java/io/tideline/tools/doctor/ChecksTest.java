@@ -14,6 +14,7 @@ import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.GetNodeStatusRequest;
 import io.tideline.proto.v1.GetNodeStatusResponse;
 import io.tideline.server.config.ConfigKey;
+import io.tideline.server.config.NodeConfig;
 import io.tideline.tools.cli.TestSurroundings;
 import io.tideline.tools.doctor.Finding.Severity;
 import java.io.Closeable;
@@ -115,6 +116,29 @@ class ChecksTest {
     assertThat(new DirectoryCheck(file, 0).run())
         .singleElement()
         .satisfies(finding -> assertThat(finding.message()).contains("is not a directory"));
+  }
+
+  @Test
+  void aLoneMemberThatMustNotBeginInAnEmptyDirectoryFails() throws Exception {
+    String alone = "cluster.members=node-1=127.0.0.1:7421/7420";
+    for (String named :
+        List.of("cluster.id=00000000-0000-0000-0000-000000000001", "tls.directory=certs")) {
+      assertThat(dataFinding(alone, named).severity()).as(named).isEqualTo(Severity.FAIL);
+      assertThat(dataFinding(alone, named).message()).contains("names only this node");
+      assertThat(dataFinding(alone, named).advice()).doesNotContain("--rejoin");
+      assertThat(dataFinding(named).severity()).isEqualTo(Severity.OK);
+      assertThat(dataFinding(alone, named, "cluster.join=127.0.0.1:7430").severity())
+          .isEqualTo(Severity.OK);
+    }
+    assertThat(dataFinding(alone).severity()).isEqualTo(Severity.OK);
+  }
+
+  private Finding dataFinding(String... settings) throws Exception {
+    NodeConfig config = NodeConfig.defaults().with("node.data_directory=" + directory);
+    for (String setting : settings) {
+      config = config.with(setting);
+    }
+    return new DataPartsCheck(config).run().getFirst();
   }
 
   @Test

@@ -147,11 +147,7 @@ class ClusterDamageIT {
 
     assertThat(node.process().awaitExit(PATIENCE)).as(node.log()).isEqualTo(DAMAGED_LOG_EXIT);
     assertThat(node.log())
-        .contains(
-            "THE LOG IS DAMAGED",
-            segment.toString(),
-            "offset",
-            "`tideline server --rejoin --data ");
+        .contains("THE LOG IS DAMAGED", segment.toString(), "offset", "adding `--rejoin`");
     assertThat(Files.readAllBytes(segment)).as("the damaged segment").isEqualTo(damaged);
     append(20);
 

@@ -555,9 +555,8 @@ public final class ReplicaHost implements AutoCloseable {
           -1,
           "this member's newest data",
           "an old copy; the other members know newer data. Was a disk not mounted for a while?"
-              + " Start this node with `tideline server --rejoin --data "
-              + settings.dataDirectory().toAbsolutePath()
-              + "`");
+              + " Then "
+              + RecoveryAdvice.startWith("--rejoin", settings.dataDirectory()));
     }
   }
 
@@ -575,13 +574,12 @@ public final class ReplicaHost implements AutoCloseable {
           settings.members().isAlone()
               ? "Restore the file from a copy; `tideline inspect --data "
                   + data
-                  + "` shows more. Without a copy, `tideline server --accept-loss --data "
-                  + data.toAbsolutePath()
-                  + "` continues from the last flush"
-              : "The other members have it too: if all of them serve (`tideline cluster health`),"
-                  + " start this node with `tideline server --rejoin --data "
-                  + data.toAbsolutePath()
-                  + "`. It sets its data aside, copies everything from them, and votes when it has caught up");
+                  + "` shows more. Without a copy, "
+                  + RecoveryAdvice.startWith("--accept-loss", data)
+                  + ": it continues from the last flush"
+              : "The other members have it too: if all of them serve (`tideline cluster health`), "
+                  + RecoveryAdvice.startWith("--rejoin", data)
+                  + ". It sets its data aside, copies everything from them, and votes when it has caught up");
       throw e;
     }
   }

@@ -156,6 +156,15 @@ final class DataDirectory implements Closeable {
     disks.requireMounted(identity);
   }
 
+  /**
+   * Refuses to go on without a disk that is there with its partitions, but not configured.
+   *
+   * @throws StartException naming the directory, and what to do
+   */
+  synchronized void requireNoDiskLeftOut() throws IOException, StartException {
+    disks.requireNoneLeftOut(identity);
+  }
+
   /** Marks the parts as its own, after what was missing was made anew. */
   synchronized String complete() throws IOException {
     return begin(identity);
@@ -166,10 +175,11 @@ final class DataDirectory implements Closeable {
    * does not fit the new log, so they must not return.
    */
   synchronized String completeWithoutLog() throws IOException {
+    NodeIdentity now = take(identity); // One that is back by now is not lost.
     return begin(
-        identity.withDisks(
-            identity.disks(),
-            identity.lostDisks().stream()
+        now.withDisks(
+            now.disks(),
+            now.lostDisks().stream()
                 .map(disk -> new NodeDisk(GONE, disk.path(), disk.isMounted()))
                 .toList()));
   }
@@ -180,9 +190,13 @@ final class DataDirectory implements Closeable {
   }
 
   private String begin(NodeIdentity next) throws IOException {
+    identity = begin(files, path, take(next));
+    return identity.dataId();
+  }
+
+  private NodeIdentity take(NodeIdentity next) throws IOException {
     try {
-      identity = begin(files, path, disks.take(next));
-      return identity.dataId();
+      return disks.take(next);
     } catch (StartException e) {
       throw new IOException(e.getMessage(), e);
     }

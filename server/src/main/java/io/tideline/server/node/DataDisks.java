@@ -80,6 +80,26 @@ final class DataDisks implements Closeable {
     }
   }
 
+  /**
+   * Requires that no disk is given up that is only left out of the configuration, as when the node
+   * is started by hand without its file.
+   */
+  void requireNoneLeftOut(NodeIdentity identity) throws IOException, StartException {
+    Set<String> found = requireOwn(identity);
+    for (NodeDisk disk :
+        Stream.concat(identity.disks().stream(), identity.lostDisks().stream()).toList()) {
+      Path path = Path.of(disk.path());
+      if (own(path, identity).filter(there -> !found.contains(there.id())).isPresent()
+          && !isUnused(path)) {
+        throw new StartException(
+            path
+                + " has partitions of this node, but is not in node.disks; nothing was given up."
+                + " Start the node with its usual configuration (--config), or add the disk to"
+                + " node.disks. To go on without it, unmount or rename it first");
+      }
+    }
+  }
+
   private String missing(NodeDisk disk) throws IOException {
     Path path = Path.of(disk.path());
     if (!configured.contains(path)) {

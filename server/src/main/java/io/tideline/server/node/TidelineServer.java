@@ -28,6 +28,7 @@ import io.tideline.server.config.MemoryPlan;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.config.SecurityMode;
 import io.tideline.server.host.HostSettings;
+import io.tideline.server.host.RecoveryAdvice;
 import io.tideline.server.host.ReplicaHost;
 import io.tideline.server.http.HttpPort;
 import io.tideline.server.metrics.NodeMetrics;
@@ -119,6 +120,9 @@ public final class TidelineServer implements AutoCloseable {
   /** Whether the log was opened, and then found not to fit; of the thread that starts the node. */
   private boolean hasUnfitLog;
 
+  /** Whether this start went on without a disk; of the same thread. */
+  private boolean hasGivenUpDisk;
+
   /** Something to close, and what to call it in the log. */
   private record Part(String name, AutoCloseable closeable) {}
 
@@ -192,6 +196,12 @@ public final class TidelineServer implements AutoCloseable {
       return server.started(List.of());
     } catch (CorruptionException e) {
       if (recovery == Recovery.NONE || !server.hasUnfitLog) {
+        throw e;
+      }
+      if (recovery == Recovery.ACCEPT_LOSS && server.hasGivenUpDisk) {
+        log.error(
+            "a disk is missing, and the log does not fit either. Without the log, that disk can"
+                + " NEVER COME BACK. Mount it if you can; then start with --accept-loss once more");
         throw e;
       }
       log.warn("{}: the node starts again, without this log", e.getMessage());
@@ -460,8 +470,11 @@ public final class TidelineServer implements AutoCloseable {
               + " --rejoin instead of --accept-loss");
     }
     ClusterClock stamps = new ClusterClock(clock, monotonicMillis, members::isAlone);
-    if (recovery != Recovery.NONE && !directory.problems().isEmpty()) {
-      directory.requireMounted();
+    if (recovery != Recovery.NONE) {
+      directory.requireNoDiskLeftOut();
+      if (!directory.problems().isEmpty()) {
+        directory.requireMounted();
+      }
     }
     if (recovery != Recovery.NONE && directory.lacksOnlyDisks()) {
       log.warn(
@@ -469,6 +482,7 @@ public final class TidelineServer implements AutoCloseable {
               + " those that no other node has ARE LOST, unless the disk comes back",
           String.join("; ", directory.problems()));
       directory.complete();
+      hasGivenUpDisk = true;
       return opened("replicas", ReplicaHost.open(settings, resources, stamps, this::onFatal));
     }
     if (recovery == Recovery.NONE || (alone && !directory.hasPartitions())) {
@@ -501,24 +515,25 @@ public final class TidelineServer implements AutoCloseable {
   }
 
   private static String incomplete(DataDirectory directory, Members members) {
-    String data = " --data " + directory.path().toAbsolutePath() + "`";
+    String advice =
+        RecoveryAdvice.startWith(
+            members.isAlone() ? "--accept-loss" : "--rejoin", directory.path());
     return "the data of this node is not complete: "
         + String.join("; ", directory.problems())
         + ". Acknowledged entries would be missing. Is a disk not mounted? Mount it, and start"
         + " again. "
         + (members.isAlone()
             ? directory.hasPartitions()
-                ? "There is no other copy. If the data is lost, `tideline server --accept-loss"
-                    + data
-                    + " continues from the last flush; all later writes are lost"
+                ? "There is no other copy. If the data is lost, "
+                    + advice
+                    + ": it continues from the last flush; all later writes are lost"
                 : directory.lacksOnlyDisks()
-                    ? "There is no other copy. If the disk is lost, `tideline server --accept-loss"
-                        + data
-                        + " serves the partitions that are elsewhere"
+                    ? "There is no other copy. If the disk is lost, "
+                        + advice
+                        + ": it serves the partitions that are elsewhere"
                     : "There is no other copy. If the data is lost, start in an empty directory"
-            : "If the data is lost and all other members serve (`tideline cluster health`), start"
-                + " this node with `tideline server --rejoin"
-                + data
+            : "If the data is lost and all other members serve (`tideline cluster health`), "
+                + advice
                 + ": it copies everything from them."
                 + " Never restore a member from an older copy: it would lack acknowledged"
                 + " writes");

@@ -222,7 +222,7 @@ final class MissingPartsTest {
     }
     delete(data.resolve("log"));
     assertThatThrownBy(() -> TestNode.start(data).close())
-        .hasMessageContaining("--accept-loss --data " + data);
+        .hasMessageContainingAll("its configuration", "--data " + data, "--accept-loss");
     TidelineServer.start(TestNode.config(data), Recovery.ACCEPT_LOSS).close();
     readAndGoOn(data);
   }
@@ -352,7 +352,7 @@ final class MissingPartsTest {
     }
   }
 
-  private static void copy(Path from, Path to) throws IOException {
+  static void copy(Path from, Path to) throws IOException {
     try (Stream<Path> files = Files.walk(from)) {
       for (Path file : files.toList()) {
         Files.copy(file, to.resolve(from.relativize(file)));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.StatusRuntimeException;
+import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.lsm.testing.DelegatingFileSystem;
@@ -339,6 +340,57 @@ final class NodeDisksTest {
     try (TestNode node = start("hdd=" + hdd)) {
       assertThat(node.append("library", "a", "three")).isEqualTo(3);
     }
+  }
+
+  /** As when the command is typed without the configuration file. */
+  @Test
+  void aDiskThatIsOnlyLeftOutOfTheConfigurationIsNotGivenUp() throws Exception {
+    write();
+    assertIsNotGivenUp();
+    // Nor for good, when it was given up while it was away.
+    Path away = Files.move(hdd, directory.resolve("away"));
+    TidelineServer.start(config(""), Recovery.ACCEPT_LOSS).close();
+    Files.move(away, hdd);
+    Files.move(data.resolve("log"), directory.resolve("log"));
+    assertIsNotGivenUp();
+    assertLibraryIsServedAfterTheLoss();
+  }
+
+  private void assertIsNotGivenUp() {
+    assertThatThrownBy(() -> TidelineServer.start(config(""), Recovery.ACCEPT_LOSS).close())
+        .isInstanceOf(StartException.class)
+        .hasMessageContaining(hdd + " has partitions of this node");
+  }
+
+  private void assertLibraryIsServedAfterTheLoss() throws Exception {
+    try (TestNode node =
+        TestNode.start(
+            config("hdd=" + hdd),
+            new TestCluster.Machine(
+                InstantSource.system(), ClusterClock.MONOTONIC_MILLIS, new RealFileSystem()),
+            Recovery.ACCEPT_LOSS)) {
+      assertThat(node.scanned("library", "a")).isEqualTo(1);
+      assertThat(node.append("library", "a", "two")).isEqualTo(2);
+    }
+  }
+
+  /** Without the log, the disk could not come back. */
+  @Test
+  void oneStartDoesNotGiveUpBothADiskAndTheLog() throws Exception {
+    Path log = data.resolve("log");
+    Path old = directory.resolve("old");
+    try (TestNode node = start("hdd=" + hdd)) {
+      MissingPartsTest.copy(log, old);
+      create(node, "inbox", StorageType.STORAGE_TYPE_SSD);
+      create(node, "library", StorageType.STORAGE_TYPE_HDD);
+    }
+    Files.move(log, directory.resolve("new"));
+    Files.move(old, log);
+    Path away = Files.move(hdd, directory.resolve("away"));
+    assertThatThrownBy(() -> TidelineServer.start(config(""), Recovery.ACCEPT_LOSS).close())
+        .isInstanceOf(CorruptionException.class);
+    Files.move(away, hdd);
+    assertLibraryIsServedAfterTheLoss();
   }
 
   private void assertLibraryIsNotServed(String disks) throws Exception {

@@ -258,8 +258,7 @@ final class LargestRequests {
                                     ScanRequest.newBuilder()
                                         .setStore(DENSE)
                                         .setTimeline(ROWS)
-                                        .setLimit(1_000)
-                                        .setLimitBytes(4 * MEBIBYTE))
+                                        .setLimit(1))
                                 .build()))
                     .build()),
             entry(

@@ -195,13 +195,14 @@ public final class TidelineServer implements AutoCloseable {
     try {
       return server.started(List.of());
     } catch (CorruptionException e) {
-      if (recovery == Recovery.NONE || !server.hasUnfitLog) {
-        throw e;
-      }
       if (recovery == Recovery.ACCEPT_LOSS && server.hasGivenUpDisk) {
         log.error(
-            "a disk is missing, and the log does not fit either. Without the log, that disk can"
-                + " NEVER COME BACK. Mount it if you can; then start with --accept-loss once more");
+            "a disk is missing, and other data is damaged or old. If the log is given up, too, that"
+                + " disk can NEVER COME BACK. Mount it if you can; then start with --accept-loss"
+                + " once more");
+        throw e;
+      }
+      if (recovery == Recovery.NONE || !server.hasUnfitLog) {
         throw e;
       }
       log.warn("{}: the node starts again, without this log", e.getMessage());

@@ -29,6 +29,10 @@ final class ClassFileUpgrade {
               (builder, element) ->
                   builder.with(element instanceof ClassFileVersion ? VERSION : element));
 
+  /** As the Apache License asks of who passes on changed files. */
+  private static final String NOTICE =
+      "Changed by Tideline's build: the class files have the version of Java 7, and stack maps.\n";
+
   private ClassFileUpgrade() {}
 
   /**
@@ -46,11 +50,16 @@ final class ClassFileUpgrade {
   static void upgrade(Path jar) throws IOException {
     try (FileSystem zip = FileSystems.newFileSystem(jar);
         Stream<Path> entries = Files.walk(zip.getPath("/"))) {
+      boolean isChanged = false;
       for (Path entry : entries.filter(path -> path.toString().endsWith(".class")).toList()) {
         ClassModel old = ClassFile.of().parse(Files.readAllBytes(entry));
         if (old.majorVersion() < VERSION.majorVersion()) {
           Files.write(entry, ClassFile.of().transformClass(old, UPGRADE));
+          isChanged = true;
         }
+      }
+      if (isChanged) {
+        Files.writeString(zip.getPath("META-INF", "NOTICE.tideline"), NOTICE);
       }
     }
   }

@@ -29,7 +29,8 @@ final class CheckpointFiles {
    * The file with the checkpoint of {@code target}. If it has none, one at the start is made, so
    * that an import that begins at the same time takes another name.
    *
-   * @throws ToolException if it has none, and another import has sent lines to one of its stores
+   * @throws ToolException if it has sent nothing, and another import has sent lines to one of its
+   *     stores
    */
   static Path of(Checkpoint.Target target, Path first) throws IOException {
     while (true) {
@@ -46,6 +47,7 @@ final class CheckpointFiles {
   }
 
   private static Optional<Path> find(Checkpoint.Target target, Path first) throws IOException {
+    Path unused = null;
     Path overlapping = null;
     for (Path file : existing(first)) {
       Optional<Checkpoint> found = Checkpoint.read(file);
@@ -53,9 +55,12 @@ final class CheckpointFiles {
         continue;
       }
       if (found.get().target().equals(target)) {
-        return Optional.of(file);
-      }
-      if (found.get().attemptedThrough() > 0 && found.get().target().sharesAStoreWith(target)) {
+        if (found.get().attemptedThrough() > 0) {
+          return Optional.of(file);
+        }
+        unused = file; // It knows of no line, so it guards against nothing.
+      } else if (found.get().attemptedThrough() > 0
+          && found.get().target().sharesAStoreWith(target)) {
         overlapping = file;
       }
     }
@@ -69,7 +74,7 @@ final class CheckpointFiles {
               + " import began less than the store's dedup window ago (24 h by default), remove the"
               + " checkpoint: existing messages are then recognised.");
     }
-    return Optional.empty();
+    return Optional.ofNullable(unused);
   }
 
   private static Path free(Path first) {

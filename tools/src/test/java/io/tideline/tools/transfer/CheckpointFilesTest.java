@@ -1,6 +1,7 @@
 package io.tideline.tools.transfer;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +19,20 @@ final class CheckpointFilesTest {
   private static final int IMPORTS = 8;
 
   @TempDir Path directory;
+
+  @Test
+  void aCheckpointThatWasNeverUsedDoesNotHideAnotherImportIntoItsStores() throws Exception {
+    Path first = directory.resolve("checkpoint");
+    Checkpoint.Target target = new Checkpoint.Target("cluster", 1, 2, 100);
+    Checkpoint.Target capped = new Checkpoint.Target("cluster", 1, 2, 50);
+    var _ = CheckpointFiles.of(target, first);
+    Path second = CheckpointFiles.of(capped, first);
+    new Checkpoint(capped, 0, 0, "", 10, 1, 100).write(second);
+
+    assertThatThrownBy(() -> CheckpointFiles.of(target, first))
+        .hasMessageContaining("would write every message again");
+    assertThat(CheckpointFiles.of(capped, first)).isEqualTo(second);
+  }
 
   @Test
   void importsThatStartTogetherGetACheckpointEach() throws Exception {

@@ -26,6 +26,11 @@ public record ProcessUse(long cpuNanos, long writtenBytes, long syncs, long logB
   private static final String SYNCS = "tideline_log_syncs_total";
   private static final String LOG_BYTES = "tideline_log_written_bytes_total";
 
+  /** Before measuring: a node's first answer about metrics starts its HTTP server, for seconds. */
+  public static void prepare(LocalCluster cluster) throws IOException, InterruptedException {
+    var _ = of(cluster);
+  }
+
   /** Of another process on this machine, without what only its metrics tell. */
   public static ProcessUse of(long pid) throws IOException {
     long cpu =

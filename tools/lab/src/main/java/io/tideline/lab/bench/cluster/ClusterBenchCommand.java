@@ -274,6 +274,7 @@ public final class ClusterBenchCommand extends LabCommand {
     try (LocalCluster cluster = where.cluster(nodes, settings)) {
       cluster.startAll();
       createStore(cluster.endpoints(), nodes);
+      ProcessUse.prepare(cluster);
       return measure(cluster.endpoints(), warmUpSeconds, () -> ProcessUse.of(cluster));
     }
   }

@@ -147,6 +147,7 @@ public final class FanOutBenchCommand extends LabCommand {
     try (WorkDirectory where = new WorkDirectory(context, directory);
         LocalCluster cluster = where.cluster(nodes, settings)) {
       cluster.startAll();
+      ProcessUse.prepare(cluster);
       var _ = BenchStore.create(cluster.endpoints(), nodes, partitions, users);
       try (TidelineClient client = cluster.connect(DEADLINE)) {
         var _ =

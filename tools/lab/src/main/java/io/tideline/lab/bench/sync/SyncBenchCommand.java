@@ -169,6 +169,7 @@ public final class SyncBenchCommand extends LabCommand {
     try (WorkDirectory where = new WorkDirectory(context, directory);
         LocalCluster cluster = where.cluster(nodes, settings)) {
       cluster.startAll();
+      ProcessUse.prepare(cluster);
       var _ = BenchStore.create(cluster.endpoints(), nodes, partitions, users);
       ObjectNode report =
           Json.object()

@@ -1,6 +1,5 @@
 package io.tideline.tools;
 
-import com.google.common.util.concurrent.Uninterruptibles;
 import io.tideline.client.TidelineClient;
 import java.util.List;
 import java.util.Set;
@@ -53,7 +52,7 @@ final class HeadStart {
   }
 
   /** Before the command runs: who logs while logging is set up is warned of it. */
-  void await() {
-    Uninterruptibles.joinUninterruptibly(thread);
+  void await() throws InterruptedException {
+    thread.join();
   }
 }

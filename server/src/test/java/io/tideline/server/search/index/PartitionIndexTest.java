@@ -623,6 +623,11 @@ final class PartitionIndexTest {
     IndexedEngine partition = partition(1);
     partition.append(1, 500, 1, "a");
     partition.engine.flush().get();
+    // A reader from before the commit would have the segment in memory, and never see its file.
+    partition.close();
+    partition.open();
+    assertThat(partition.verify()).isEqualTo(500);
+    CompletableFuture.runAsync(() -> {}, node.verifier()).get(); // The check at the opening.
     damage(partition, ".cfs");
     now.addAndGet(Duration.ofDays(7).toMillis());
     node.tick();

@@ -68,8 +68,4 @@ final class ChatImport {
     assertThat(exitCode).as("run %d of the importer:\n%s", runs, process.tail(40)).isZero();
     System.out.println(process.tail(12));
   }
-
-  String outputTail() {
-    return process.tail(40);
-  }
 }

@@ -70,8 +70,9 @@ class ChatLogKillIT {
       ChatImport chatImport = new ChatImport(nodes, node, log, INBOX_CAP);
       long start = System.nanoTime();
 
-      new KillingSpree(random, NODE_KILLS).run(node, chatImport, client, model);
+      int kills = new KillingSpree(random, NODE_KILLS).run(node, chatImport, client, model);
       chatImport.finish();
+      assertThat(kills).as("kills during the import").isGreaterThan(FULL ? NODE_KILLS : 0);
       Duration imported = Duration.ofNanos(System.nanoTime() - start);
       // What is read below comes from disk and log, not from the memory of the node that wrote it.
       node.kill9();
@@ -88,7 +89,7 @@ class ChatLogKillIT {
       print("checked in", Duration.ofNanos(System.nanoTime() - checkStart));
       System.out.printf(
           "%,d messages and %,d inbox writes with %d kills in %.1f s%n",
-          log.messages().size(), model.inboxWrites(), NODE_KILLS, imported.toMillis() / 1e3);
+          log.messages().size(), model.inboxWrites(), kills, imported.toMillis() / 1e3);
     }
     node.stop();
     Cli.Result inspected =

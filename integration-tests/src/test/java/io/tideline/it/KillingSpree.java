@@ -1,6 +1,5 @@
 package io.tideline.it;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.HeadResult;
@@ -40,9 +39,12 @@ final class KillingSpree {
   }
 
   /**
-   * Kills the node {@code nodeKills} times and the importer once, all while messages are missing.
+   * Kills the node {@code nodeKills} times and the importer once, while it runs. A short import may
+   * outrun the later kills: it goes on as soon as the node is back, and needs about a second.
+   *
+   * @return how many kills came in time
    */
-  void run(ServerProcess node, ChatImport chatImport, TidelineClient client, ChatModel model) {
+  int run(ServerProcess node, ChatImport chatImport, TidelineClient client, ChatModel model) {
     int kills = nodeKills + 1;
     int importerKill = random.nextInt(kills);
     Progress progress = new Progress(client, model.conversations());
@@ -51,9 +53,9 @@ final class KillingSpree {
       Duration offset = Duration.ofMillis(random.nextInt(OFFSET_MILLIS_MAX));
       awaitShare(progress, share, chatImport);
       pass(offset);
-      assertThat(chatImport.isRunning())
-          .as(() -> "the import ended before kill at " + share + ":\n" + chatImport.outputTail())
-          .isTrue();
+      if (!chatImport.isRunning()) {
+        return i;
+      }
       if (i == importerKill) {
         System.out.printf("kill -9 of the importer at %.3f%n", progress.share());
         chatImport.killAndResume();
@@ -62,6 +64,7 @@ final class KillingSpree {
         chatImport.resumeIfEnded();
       }
     }
+    return kills;
   }
 
   private static void killNode(ServerProcess node, Progress progress) {
@@ -83,8 +86,7 @@ final class KillingSpree {
         .atMost(PROGRESS_TIMEOUT)
         .pollDelay(Duration.ZERO)
         .pollInterval(POLL_INTERVAL)
-        .failFast(() -> assertThat(chatImport.isRunning()).as(chatImport::outputTail).isTrue())
-        .until(() -> progress.share() >= share);
+        .until(() -> !chatImport.isRunning() || progress.share() >= share);
   }
 
   /** Lets a random while pass: the randomness of the kill, not a wait for anything. */

@@ -106,7 +106,8 @@ public final class Admission {
     }
     long usable = usableBytes - DISK_BYTES_PER_BYTE * (bytesSinceSample.get() + bytes);
     if (usable < diskReserveBytes) {
-      return diskFull(usable);
+      // An estimate: what is on its way may be more than there was room for.
+      return diskFull(Math.max(0, usable));
     }
     long used = inFlightBytes.addAndGet(bytes);
     // A write larger than the limit alone still gets in when nothing else is in flight.

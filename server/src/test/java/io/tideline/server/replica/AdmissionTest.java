@@ -47,6 +47,16 @@ final class AdmissionTest {
     assertThat(admission.tryAcquire(1)).isNotNull();
   }
 
+  @Test
+  void whatIsLeftOfADiskIsNeverLessThanNothing() {
+    Admission admission = new Admission(NO_LIMIT, 1_000, NO_LIMIT);
+    admission.sampled(2_000, 0, false);
+    Refusal refusal = admission.tryAcquire(100_000);
+    assertThat(refusal).isNotNull();
+    assertThat(refusal.used()).isZero();
+    assertThat(refusal.detail()).startsWith("the disk has 0 bytes left");
+  }
+
   /** Others may lead then, but not after each burst of writes. */
   @Test
   void aFullDiskLastsAndALongLogDoesSoAfterSomeSeconds() {

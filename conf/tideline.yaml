@@ -197,5 +197,5 @@ partition:
   replace_after_ms: 5m
 
 store:
-  # How long a dropped store keeps its data.
+  # How long a dropped store keeps its data and its name. It cannot be brought back meanwhile.
   drop_grace_ms: 3d

@@ -83,7 +83,7 @@ public final class StoreClient {
     return list(false);
   }
 
-  /** All live stores and those dropped that can still be recovered, by name. */
+  /** All live stores and those dropped whose data is not deleted yet, by name. */
   public List<StoreInfo> listWithDropped() {
     return list(true);
   }
@@ -225,9 +225,10 @@ public final class StoreClient {
   }
 
   /**
-   * Drops a store: no node describes or lists it from then on. Errors: STORE_NOT_FOUND.
+   * Drops a store: no node describes or lists it from then on, and it cannot be brought back.
+   * Errors: STORE_NOT_FOUND.
    *
-   * @return until when it can be recovered; then its data is deleted
+   * @return the time after which its data is deleted; until then its name is not free
    */
   public Instant drop(String store) {
     return Instant.ofEpochMilli(

@@ -261,7 +261,7 @@ final class ReplicaHostTest {
     assertThat(data).isDirectory();
     restart();
     assertThat(node.host.catalog().list(true)).containsExactly(dropped);
-    node.nowMillis.set(node.host.catalog().recoverableUntilMillis(dropped));
+    node.nowMillis.set(node.host.catalog().dataKeptUntilMillis(dropped));
     await()
         .atMost(Duration.ofSeconds(20))
         .until(() -> node.host.catalog().find(store.storeId()).isEmpty());

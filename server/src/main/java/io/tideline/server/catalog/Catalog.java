@@ -45,7 +45,7 @@ public interface Catalog {
   /** A store in any state, by its id. */
   Optional<StoreDescriptor> find(long storeId);
 
-  /** Live stores by name; with {@code includeDropped} also those that can still be recovered. */
+  /** Live stores by name; with {@code includeDropped} also those whose data is still kept. */
   List<StoreDescriptor> list(boolean includeDropped);
 
   /** The store a partition belongs to; empty for partition 0 and unknown ones. */
@@ -104,7 +104,7 @@ public interface Catalog {
 
   /**
    * Drops a store: it is gone from {@link #find} on completion. The outcome carries the dropped
-   * store; its data is deleted after {@link #recoverableUntilMillis}. A request with an id may be
+   * store; its data is deleted after {@link #dataKeptUntilMillis}. A request with an id may be
    * repeated until then.
    */
   CompletableFuture<WriteOutcome<Changed>> dropStore(DropStore request);
@@ -168,5 +168,5 @@ public interface Catalog {
   Plan plan();
 
   /** Until when a dropped store keeps its data, milliseconds since the epoch. */
-  long recoverableUntilMillis(StoreDescriptor dropped);
+  long dataKeptUntilMillis(StoreDescriptor dropped);
 }

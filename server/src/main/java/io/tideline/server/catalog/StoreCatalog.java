@@ -330,8 +330,8 @@ public final class StoreCatalog implements Catalog, SplitWatch {
   }
 
   @Override
-  public long recoverableUntilMillis(StoreDescriptor dropped) {
-    return stores.recoverableUntilMillis(dropped);
+  public long dataKeptUntilMillis(StoreDescriptor dropped) {
+    return stores.dataKeptUntilMillis(dropped);
   }
 
   @Override

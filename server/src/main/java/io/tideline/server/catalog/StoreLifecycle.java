@@ -106,8 +106,8 @@ final class StoreLifecycle {
     return outcome;
   }
 
-  /** As {@link Catalog#recoverableUntilMillis}. */
-  long recoverableUntilMillis(StoreDescriptor dropped) {
+  /** As {@link Catalog#dataKeptUntilMillis}. */
+  long dataKeptUntilMillis(StoreDescriptor dropped) {
     return dropped.dropTimeMillis() + dropGrace.toMillis();
   }
 
@@ -143,7 +143,7 @@ final class StoreLifecycle {
   private boolean isReapable(StoreDescriptor store) {
     return switch (store.state()) {
       case PURGING -> true;
-      case DROPPED -> clock.millis() >= recoverableUntilMillis(store);
+      case DROPPED -> clock.millis() >= dataKeptUntilMillis(store);
       case CREATING, LIVE, UNRECOGNIZED -> false;
     };
   }

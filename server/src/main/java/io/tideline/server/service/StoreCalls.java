@@ -203,7 +203,7 @@ final class StoreCalls {
     StoreDescriptor store = change(catalog.dropStore(drop), context);
     return Reply.of(
         DropStoreResponse.newBuilder()
-            .setRecoverableUntilMs(catalog.recoverableUntilMillis(store))
+            .setRecoverableUntilMs(catalog.dataKeptUntilMillis(store))
             .build());
   }
 

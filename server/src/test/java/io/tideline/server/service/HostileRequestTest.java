@@ -16,6 +16,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.grpc.reflection.v1.ServerReflectionRequest;
 import io.grpc.stub.ClientCalls;
@@ -34,6 +35,7 @@ import io.tideline.proto.v1.ListMetaRequest;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.PutMetaRequest;
 import io.tideline.proto.v1.ScanRequest;
+import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.SyncPosition;
@@ -43,12 +45,15 @@ import io.tideline.proto.v1.TrimRequest;
 import io.tideline.proto.v1.UpdateRequest;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.node.TestNode;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -325,19 +330,22 @@ final class HostileRequestTest {
   }
 
   @Test
-  void everyMethodOfTheContractAnswersAnEmptyRequestInItsWords() {
+  void everyMethodOfTheContractAnswersAnEmptyRequestInItsWords() throws IOException {
     for (ServiceDescriptor service :
         List.of(
             StoreServiceGrpc.getServiceDescriptor(),
             TimelineServiceGrpc.getServiceDescriptor(),
             MetaServiceGrpc.getServiceDescriptor(),
             CursorServiceGrpc.getServiceDescriptor(),
+            SearchServiceGrpc.getServiceDescriptor(),
             AccessServiceGrpc.getServiceDescriptor(),
             AdminServiceGrpc.getServiceDescriptor())) {
       for (MethodDescriptor<?, ?> method : service.getMethods()) {
+        boolean isUnbuilt = false;
         try {
           call(method, new byte[0]);
         } catch (StatusRuntimeException e) {
+          isUnbuilt = e.getStatus().getCode() == Status.Code.UNIMPLEMENTED;
           assertThat(Refusals.detail(e).getReason())
               .as(method.getFullMethodName())
               .isIn(
@@ -350,8 +358,28 @@ final class HostileRequestTest {
                   // A transfer of the catalog's leader, which a node on its own keeps.
                   ErrorReason.ERROR_REASON_OUT_OF_RANGE);
         }
+        assertThat(comment(method).startsWith("// Not implemented"))
+            .as("whether the proto says that %s is not implemented", method.getFullMethodName())
+            .isEqualTo(isUnbuilt);
       }
     }
+  }
+
+  /** The comment above a method in its proto file. */
+  private static String comment(MethodDescriptor<?, ?> method) throws IOException {
+    var schema =
+        (ProtoMethodDescriptorSupplier) Objects.requireNonNull(method.getSchemaDescriptor());
+    String source =
+        Files.readString(Path.of("../proto/src/main/proto", schema.getFileDescriptor().getName()));
+    List<String> above =
+        source
+            .substring(0, source.indexOf("  rpc " + method.getBareMethodName() + "("))
+            .lines()
+            .map(String::strip)
+            .toList();
+    return String.join(
+        "\n",
+        above.reversed().stream().takeWhile(line -> line.startsWith("//")).toList().reversed());
   }
 
   @Test

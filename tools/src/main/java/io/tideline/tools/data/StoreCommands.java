@@ -259,7 +259,7 @@ public final class StoreCommands {
     @Mixin private ConnectionOptions connection;
     @Mixin private OutputOptions outputOptions;
 
-    @Option(names = "--dropped", description = "Also those dropped and still recoverable.")
+    @Option(names = "--dropped", description = "Also those dropped whose data is not deleted yet.")
     private boolean dropped;
 
     public ListStores(ToolContext context) {
@@ -363,7 +363,7 @@ public final class StoreCommands {
   /** Drops a store. */
   @Command(
       name = "drop",
-      description = "Drop a store: it disappears at once, its data after a grace period.",
+      description = "Drop a store for good: it disappears at once, its data after a grace period.",
       footer = {
         "",
         "Examples:",
@@ -398,7 +398,7 @@ public final class StoreCommands {
                     + ".",
                 Json.object()
                     .put("name", target.store())
-                    .put("recoverable_until_ms", until.toEpochMilli()));
+                    .put("data_kept_until_ms", until.toEpochMilli()));
       }
       return ExitCode.OK;
     }

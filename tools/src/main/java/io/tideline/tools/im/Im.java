@@ -90,6 +90,7 @@ public final class Im {
 
   /**
    * A group with this name and these members, if there is none of that name; else nothing is done.
+   * If this fails, repeat it.
    *
    * @return its id
    */
@@ -107,21 +108,28 @@ public final class Im {
 
   /**
    * The meta comes last: if it is there, the members are. Until then whoever wants the conversation
-   * writes the same members again.
+   * writes the same members again. One that has had messages and lacks its meta, as after a
+   * deletion of its timeline, has no founders any more: they join.
    */
   private void create(String conversation, String kind, Collection<String> users) {
     if (exists(conversation)) {
       return;
     }
+    boolean hasBegun = head(conversation).lastSequenceId() > 0;
     for (String user : users) {
-      if (members.member(conversation, user).isEmpty()) {
+      if (hasBegun) {
+        join(conversation, user);
+      } else if (members.member(conversation, user).isEmpty()) {
         members.add(conversation, user, 0, new Members.Member(newKey(), true));
       }
     }
     try {
       client.meta().insert(ImStores.conversation(conversation), Message.of("kind", kind));
     } catch (TidelineException e) {
-      if (e.code() != ErrorCode.META_ALREADY_EXISTS && !e.isOutcomeUnknown()) {
+      boolean isThere =
+          e.code() == ErrorCode.META_ALREADY_EXISTS
+              || (e.isOutcomeUnknown() && exists(conversation));
+      if (!isThere) {
         throw e;
       }
     }

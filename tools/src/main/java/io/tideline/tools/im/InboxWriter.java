@@ -23,23 +23,21 @@ final class InboxWriter {
 
   /** A copy of what the conversation has at this id. */
   void copy(String conversation, long id, Message message, String messageKey) {
-    write(addressed(conversation, id, message.toBuilder()), conversation, messageKey);
+    write(conversation, id, message.toBuilder(), messageKey);
   }
 
   /** Word that the conversation has come to this id. */
   void notice(String conversation, long id) {
-    write(addressed(conversation, id, Message.builder()), conversation, conversation + "#" + id);
+    write(conversation, id, Message.builder(), conversation + "#" + id);
   }
 
-  private static Message addressed(String conversation, long id, Message.Builder message) {
-    return message.put(ImMessage.CONVERSATION, conversation).put(ImMessage.SEQUENCE_ID, id).build();
-  }
-
-  private void write(Message message, String conversation, String messageKey) {
-    List<Identifier> inboxes = members.inboxes(conversation);
+  private void write(String conversation, long id, Message.Builder fields, String messageKey) {
+    List<Identifier> inboxes = members.inboxes(conversation, id);
     if (inboxes.isEmpty()) {
-      return; // The last member has left.
+      return; // All who were members then have left.
     }
+    Message message =
+        fields.put(ImMessage.CONVERSATION, conversation).put(ImMessage.SEQUENCE_ID, id).build();
     FanOutResult unused =
         client
             .fanOut(

@@ -46,14 +46,21 @@ final class Members {
 
   /** Who gets what is sent now. */
   List<Identifier> inboxes(String conversation) {
+    return inboxes(conversation, Long.MAX_VALUE);
+  }
+
+  /** Who gets what the conversation has at this id: the members but those who joined after it. */
+  List<Identifier> inboxes(String conversation, long id) {
     List<Identifier> users = new ArrayList<>();
     MetaListSpec spec =
         MetaListSpec.of(ImStores.MEMBERS)
             .withPrefix(conversation)
             .withPageSize(PAGE_SIZE)
-            .withProjection(Projection.noFields());
+            .withProjection(Projection.of(SINCE));
     for (Meta meta : client.meta().list(spec)) {
-      users.add(Identifier.of(ImStores.text(meta.timeline().identifier(), 1)));
+      if (meta.fields().getLong(SINCE).orElse(0) < id) {
+        users.add(Identifier.of(ImStores.text(meta.timeline().identifier(), 1)));
+      }
     }
     return users;
   }

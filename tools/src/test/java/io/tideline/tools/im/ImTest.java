@@ -7,6 +7,7 @@ import io.tideline.client.AppendItem;
 import io.tideline.client.Identifier;
 import io.tideline.client.InboxState;
 import io.tideline.client.Message;
+import io.tideline.client.RetryPolicy;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.StoreAlteration;
 import io.tideline.client.TidelineClient;
@@ -98,6 +99,74 @@ class ImTest {
 
     assertThat(node.phone("r2").pull().shown(group)).containsExactly("r1: once");
     assertThat(node.client.head(ImStores.inbox("r3")).lastSequenceId()).isEqualTo(1);
+  }
+
+  @Test
+  void aSendThatIsRepeatedDoesNotReachWhoJoinedInBetween() {
+    String group = im.group("late", List.of("j1"));
+    String key = Im.newKey();
+    im.send(group, "j1", "secret", key);
+    im.join(group, "j2");
+    im.send(group, "j1", "secret", key);
+
+    assertThat(node.client.scan(ScanSpec.of(ImStores.inbox("j2"))))
+        .extracting(entry -> entry.message().getString(ImMessage.TEXT).orElseThrow())
+        .containsExactly("j2 joined");
+  }
+
+  @Test
+  void aGroupIsWholeOrItsFounderIsToldWhicheverCallIsCut(@TempDir Path own) throws Exception {
+    try (ImNode open = new ImNode(own, Duration.ofDays(1));
+        Relay relay = new Relay(open.endpoint());
+        TidelineClient client =
+            TidelineClient.builder()
+                .addresses(relay.endpoint())
+                .retryPolicy(RetryPolicy.never())
+                .build()) {
+      Im cut = new Im(client);
+      int round = 0;
+      int failures = 0;
+      do {
+        String name = "cut" + round;
+        List<String> founders = List.of("founder" + round);
+        relay.cut(round / 2, round % 2 == 1);
+        try {
+          cut.group(name, founders);
+        } catch (TidelineException told) {
+          failures++;
+          open.im.group(name, founders);
+        }
+        String group = Im.groupId(name);
+        assertThat(open.client.meta().get(ImStores.conversation(group))).as(name).isPresent();
+        open.im.send(group, founders.getFirst(), "secret", Im.newKey());
+        open.im.enter(name, "guest");
+
+        assertThat(history(open, "guest", group)).containsExactly("guest joined");
+        assertThat(history(open, founders.getFirst(), group))
+            .containsExactly("guest joined", "secret");
+        round++;
+      } while (relay.hasCut());
+      assertThat(failures).isPositive();
+    }
+  }
+
+  @Test
+  void whoEntersAGroupThatHasLostItsMetaDoesNotReadWhatWasBefore() {
+    String group = im.group("dropped", List.of("o1"));
+    im.send(group, "o1", "gone", Im.newKey());
+    node.client.deleteTimeline(ImStores.conversation(group));
+    im.send(group, "o1", "secret", Im.newKey());
+
+    im.enter("dropped", "o2");
+
+    assertThat(history(node, "o2", group)).containsExactly("o2 joined");
+    assertThat(im.members(group)).containsExactly("o1", "o2");
+  }
+
+  private static List<String> history(ImNode of, String user, String conversation) {
+    return of.reader(user).history(conversation, Long.MAX_VALUE, 10).stream()
+        .map(ImMessage::text)
+        .toList();
   }
 
   @Test

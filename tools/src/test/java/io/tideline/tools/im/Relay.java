@@ -19,8 +19,11 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.concurrent.atomic.AtomicInteger;
 
-/** Passes unary calls on to a node; those of one method fail while that is wanted. */
+/**
+ * Passes unary calls on to a node; those of one method, or a single one, fail if that is wanted.
+ */
 final class Relay extends HandlerRegistry implements AutoCloseable {
 
   private static final MethodDescriptor.Marshaller<byte[]> BYTES =
@@ -42,6 +45,8 @@ final class Relay extends HandlerRegistry implements AutoCloseable {
 
   private final ManagedChannel node;
   private final Server server;
+  private final AtomicInteger callsBeforeCut = new AtomicInteger(-1);
+  private volatile boolean cutCallArrives;
   private volatile String failing = "";
 
   Relay(String endpoint) throws IOException {
@@ -62,6 +67,17 @@ final class Relay extends HandlerRegistry implements AutoCloseable {
     failing = method;
   }
 
+  /** One call fails after so many more: it loses its answer if it {@code arrives}, else itself. */
+  void cut(int after, boolean arrives) {
+    cutCallArrives = arrives;
+    callsBeforeCut.set(after);
+  }
+
+  /** Whether the call meant by {@link #cut} has come. */
+  boolean hasCut() {
+    return callsBeforeCut.get() < 0;
+  }
+
   @Override
   public ServerMethodDefinition<?, ?> lookupMethod(String name, String authority) {
     MethodDescriptor<byte[], byte[]> method =
@@ -75,12 +91,17 @@ final class Relay extends HandlerRegistry implements AutoCloseable {
 
   private void pass(
       MethodDescriptor<byte[], byte[]> method, byte[] request, StreamObserver<byte[]> answer) {
-    if (method.getFullMethodName().equals(failing)) {
+    boolean isCut = callsBeforeCut.getAndDecrement() == 0;
+    if (method.getFullMethodName().equals(failing) || (isCut && !cutCallArrives)) {
       answer.onError(Status.UNAVAILABLE.asRuntimeException());
       return;
     }
     try {
-      answer.onNext(ClientCalls.blockingUnaryCall(node, method, CallOptions.DEFAULT, request));
+      byte[] reply = ClientCalls.blockingUnaryCall(node, method, CallOptions.DEFAULT, request);
+      if (isCut) {
+        throw Status.UNAVAILABLE.asRuntimeException();
+      }
+      answer.onNext(reply);
       answer.onCompleted();
     } catch (StatusRuntimeException e) {
       answer.onError(e);

@@ -43,7 +43,7 @@ class RealNodeTest {
   /** Of a cluster that the node is not of. */
   private static final String OTHER_CLUSTER = "00000000-0000-4000-8000-000000000000";
 
-  /** Below what a line of a log may have. */
+  /** Small, so that a message above it is cheap to make. */
   private static final int MESSAGE_BYTES_MAX = 64 << 10;
 
   @TempDir Path directory;
@@ -348,6 +348,61 @@ class RealNodeTest {
                 "-o",
                 "json"))
         .contains("\"messages\":3", "\"deleted_entries\":0");
+  }
+
+  @Test
+  void theLargestMessageWithTheLongestEscapesIsExportedAndImported() throws Exception {
+    // The most that can be configured, or a limit whose line is still longer than a mebibyte.
+    int bytesMax = "full".equals(System.getProperty("tideline.scale")) ? 3 << 20 : 256 << 10;
+    server.stop();
+    startNode(0, "limits.message_bytes_max=" + bytesMax);
+    run(ExitCode.OK, "store", "create", "from", "--id", "name");
+    String text = Character.toString(1).repeat(bytesMax);
+    int excess = chat().put("text", text).build().encodedBytes() - bytesMax;
+    Message largest = chat().put("text", text.substring(excess)).build();
+    assertThat(largest.encodedBytes()).isEqualTo(bytesMax);
+    String file = directory.resolve("out.jsonl").toString();
+    try (TidelineClient client = TidelineClient.connect(endpoint)) {
+      client.append(TimelineKey.of("from", "c"), largest);
+
+      run(ExitCode.OK, "export", file, "--store", "from", "--conversation", "c");
+      run(ExitCode.OK, "import", file, "--no-inbox");
+
+      Message imported =
+          client.get(TimelineKey.of("conversations", "c"), 1).orElseThrow().message();
+      assertThat(imported.equals(largest)).as("equal; too long to show").isTrue();
+    }
+  }
+
+  @Test
+  void exportRefusesWhatImportWouldRefuse() {
+    run(ExitCode.OK, "store", "create", "conversations", "--id", "name");
+    Message.Builder wide = chat();
+    for (int i = 0; i < 1_021; i++) {
+      wide.put("f" + i, i);
+    }
+    record Odd(String conversation, Message.Builder message, String reason) {}
+    Path file = directory.resolve("out.jsonl");
+    try (TidelineClient client = TidelineClient.connect(endpoint)) {
+      for (Odd odd :
+          List.of(
+              new Odd("early", chat().put("ts_ms", Long.MIN_VALUE), "'ts_ms' must be"),
+              new Odd("sender", chat().put("sender", "s".repeat(2_001)), "'sender' has 2001"),
+              new Odd("c".repeat(2_001), chat(), "'conversation' has 2001"),
+              new Odd("wide", wide, "1021 further fields"))) {
+        client.append(TimelineKey.of("conversations", odd.conversation()), odd.message().build());
+
+        Result refused = run("export", file.toString(), "--conversation", odd.conversation());
+
+        assertThat(refused.exitCode()).as(odd.reason()).isEqualTo(ExitCode.DATA);
+        assertThat(refused.err()).contains("entry 1 of", odd.reason());
+        assertThat(file).doesNotExist();
+      }
+    }
+  }
+
+  private static Message.Builder chat() {
+    return Message.builder().put("sender", "ana").put("ts_ms", 1).put("text", "hi");
   }
 
   @Tag("slow")

@@ -16,18 +16,14 @@ import java.util.Map;
  *
  * <p>Everything written later comes from these lines, so reading is strict: what a store would
  * refuse or change on the way (wrong types, bytes that are not UTF-8, half a surrogate pair) is
- * refused here, with a reason.
+ * refused here, with a reason. Only the size is not: its limit is a setting of the node, and is of
+ * the encoded message, not of the line with its escapes.
  */
 public final class ChatFormat {
   public static final String CONVERSATION = "conversation";
   public static final String SENDER = "sender";
   public static final String TIME_MILLIS = "ts_ms";
   public static final String TEXT = "text";
-
-  /**
-   * A node takes messages of 1 MiB unless configured otherwise; some of that is for field headers.
-   */
-  static final int LINE_BYTES_MAX = (1 << 20) - (16 << 10);
 
   /**
    * Names become identifiers of timelines, which may take 4 KiB when encoded; escapes double bytes.
@@ -49,10 +45,6 @@ public final class ChatFormat {
    * @throws MalformedLineException with the reason
    */
   public static ChatMessage parse(byte[] line) throws MalformedLineException {
-    if (line.length > LINE_BYTES_MAX) {
-      throw new MalformedLineException(
-          line.length + " bytes are more than the " + LINE_BYTES_MAX + " a message may have");
-    }
     ObjectNode object = parseObject(line);
     String conversation = name(object, CONVERSATION);
     String sender = name(object, SENDER);

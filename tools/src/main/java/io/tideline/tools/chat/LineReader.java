@@ -20,8 +20,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe, except {@link #sourceBytes}, which any thread may ask for progress.
  */
 public final class LineReader implements Closeable {
-  /** A bound on memory only; what a message may be is for {@link ChatFormat} to say. */
-  public static final int LINE_BYTES_MAX = 8 << 20;
+  /**
+   * A bound on memory only, above the line of any message: a node takes at most 3 MiB, and JSON
+   * writes a byte as at most six.
+   */
+  public static final int LINE_BYTES_MAX = 19 << 20;
 
   private static final int BUFFER_BYTES = 1 << 16;
 

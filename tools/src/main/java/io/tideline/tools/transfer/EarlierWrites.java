@@ -138,8 +138,10 @@ final class EarlierWrites implements AppendSink {
      *
      * @param reader at the beginning of the log
      * @param through the last line that is known to be written
+     * @param messageBytesMax of the node: the earlier run was told to skip larger messages
      */
-    void collectKnown(LineReader reader, long through, ImportOptions options) throws IOException {
+    void collectKnown(LineReader reader, long through, ImportOptions options, int messageBytesMax)
+        throws IOException {
       Participants participants = new Participants(options.inboxCap());
       for (byte[] line = reader.next();
           line != null && reader.lineNumber() <= through;
@@ -149,9 +151,13 @@ final class EarlierWrites implements AppendSink {
           continue;
         }
         ChatMessage chat = parsed.get();
+        List<String> recipients = participants.speak(chat.conversation(), chat.sender());
+        if (!ImportJob.fits(chat, options.target(), messageBytesMax)) {
+          continue;
+        }
         addKnown(
             options.target().conversation(chat.conversation()), chat, ChatMapping::forConversation);
-        for (String recipient : participants.speak(chat.conversation(), chat.sender())) {
+        for (String recipient : recipients) {
           addKnown(options.target().inbox(recipient), chat, ChatMapping::forInbox);
         }
       }

@@ -11,6 +11,8 @@ import io.tideline.client.SequenceMode;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
+import io.tideline.tools.chat.ChatFormat;
+import io.tideline.tools.chat.MalformedLineException;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Json;
@@ -169,17 +171,23 @@ final class ExportJob {
     if (entry.kind() != EntryKind.MESSAGE || entry.recalled()) {
       return;
     }
-    String line;
+    byte[] line;
     try {
-      line = ChatMapping.toChat(conversation, entry.message(), entry.appendTime()).toJson();
-    } catch (IllegalArgumentException notChat) {
+      line =
+          ChatMapping.toChat(conversation, entry.message(), entry.appendTime())
+              .toJson()
+              .getBytes(StandardCharsets.UTF_8);
+      var _ = ChatFormat.parse(line); // A backup that import refuses is none.
+    } catch (IllegalArgumentException | MalformedLineException notChat) {
       throw new ToolException(
           ExitCode.DATA,
           "entry " + entry.sequenceId() + " of '" + conversation + "': " + notChat.getMessage(),
-          "Only chat messages, with the texts sender and text, can be exported; select others with --conversation.",
+          "Only chat messages, with the texts sender and text, that import would take can be exported;"
+              + " change the entry, or select other conversations with --conversation.",
           notChat);
     }
-    out.write((line + "\n").getBytes(StandardCharsets.UTF_8));
+    out.write(line);
+    out.write('\n');
     messages++;
   }
 }

@@ -317,7 +317,7 @@ public final class ImportCommand implements Callable<Integer> {
               context, options.withoutCheckpoint(), messageBytesMax, reader, due, start, progress));
     }
     try (LineReader reader = LineReader.open(file)) {
-      due.collectKnown(reader, start.line(), options);
+      due.collectKnown(reader, start.line(), options, messageBytesMax);
     }
     Instant since = Instant.ofEpochMilli(start.attemptedSinceMillis());
     try (LineReader reader = LineReader.open(file)) {

@@ -183,7 +183,8 @@ final class ImportJob {
       return;
     }
     if (number <= resumed.line()) {
-      if (!described.contains(message.conversation()) && !isTooLarge(bytes(message))) {
+      if (!described.contains(message.conversation())
+          && fits(message, options.target(), messageBytesMax)) {
         described.add(message.conversation());
       }
       return;
@@ -217,28 +218,28 @@ final class ImportJob {
    * all lines from there on have other keys.
    */
   private void checkSize(ChatMessage chat) throws MalformedLineException {
-    int bytes = bytes(chat);
-    if (isTooLarge(bytes)) {
+    if (!fits(chat, options.target(), messageBytesMax)) {
       throw new MalformedLineException(
           "its message takes "
-              + bytes
+              + bytes(chat, options.target())
               + " bytes, more than the "
               + messageBytesMax
               + " of the node's limits.message_bytes_max");
     }
   }
 
+  /** Whether a node with this limit, 0 if it is not known, takes every message made of a line. */
+  static boolean fits(ChatMessage chat, ChatTarget target, int messageBytesMax) {
+    return messageBytesMax == 0 || bytes(chat, target) <= messageBytesMax;
+  }
+
   /** Of the largest message it makes. */
-  private int bytes(ChatMessage chat) {
+  private static int bytes(ChatMessage chat, ChatTarget target) {
     Message largest =
-        options.target().inboxes().isPresent()
+        target.inboxes().isPresent()
             ? ChatMapping.forInbox(chat)
             : ChatMapping.forConversation(chat);
     return largest.encodedBytes();
-  }
-
-  private boolean isTooLarge(int bytes) {
-    return messageBytesMax > 0 && bytes > messageBytesMax;
   }
 
   private void checkSameFile() {

@@ -263,6 +263,22 @@ class ImportJobTest {
   }
 
   @Test
+  void aLineThatWasTooLargeIsNotExpectedInItsTimelineWhenReadingBack() throws Exception {
+    Path log = log(message("c1", "ana", "one"), message("c1", "ana", "x".repeat(500)));
+    TimelineEnd.Lines lines = new TimelineEnd.Lines();
+    EarlierWrites.Due due = new EarlierWrites.Due();
+    due.lines().put(TARGET.conversation("c1"), lines);
+
+    try (LineReader reader = LineReader.open(log)) {
+      due.collectKnown(reader, 2, options(log, checkpoint()), 500);
+    }
+
+    assertThat(lines.known())
+        .extracting(known -> known.getString("text").orElseThrow())
+        .containsExactly("one");
+  }
+
+  @Test
   void equalLinesAreTwoMessages() throws Exception {
     run(log(message("c1", "ana", "again"), message("c1", "ana", "again")));
 
@@ -275,15 +291,7 @@ class ImportJobTest {
 
   private ImportSummary run(Path log, FakeNode node, Path checkpoint)
       throws IOException, InterruptedException {
-    ImportOptions options =
-        new ImportOptions(
-            Optional.of(log),
-            TARGET,
-            20,
-            Optional.empty(),
-            Optional.of(checkpoint),
-            Duration.ofSeconds(1),
-            skipBad);
+    ImportOptions options = options(log, checkpoint);
     Checkpoint start = Checkpoint.read(checkpoint).orElse(Checkpoint.start(STORES));
     try (LineReader reader = LineReader.open(log);
         Progress progress = new Progress(surroundings.context(), "import", "messages")) {
@@ -291,6 +299,17 @@ class ImportJobTest {
               surroundings.context(), options, messageBytesMax, reader, node, start, progress)
           .run();
     }
+  }
+
+  private ImportOptions options(Path log, Path checkpoint) {
+    return new ImportOptions(
+        Optional.of(log),
+        TARGET,
+        20,
+        Optional.empty(),
+        Optional.of(checkpoint),
+        Duration.ofSeconds(1),
+        skipBad);
   }
 
   private Path checkpoint() {

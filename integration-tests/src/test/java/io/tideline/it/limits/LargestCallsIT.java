@@ -29,6 +29,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -101,6 +102,12 @@ class LargestCallsIT {
           Map<String, Integer> outcomes = new TreeMap<>();
           for (Outcome outcome : call(method, request, AT_ONCE)) {
             outcomes.merge(outcome.text(), 1, Integer::sum);
+          }
+          Optional<Message> projected = FULL ? LargestRequests.idsOnly(request) : Optional.empty();
+          if (projected.isPresent()) {
+            for (Outcome outcome : call(method, projected.get(), AT_ONCE)) {
+              outcomes.merge("ids only: " + outcome.text(), 1, Integer::sum);
+            }
           }
           long p99 = others.p99Millis();
           System.out.printf(

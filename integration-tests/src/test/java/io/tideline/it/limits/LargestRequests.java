@@ -1,5 +1,6 @@
 package io.tideline.it.limits;
 
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.tideline.it.harness.Wire;
 import io.tideline.proto.v1.AccountKind;
@@ -42,6 +43,7 @@ import io.tideline.proto.v1.ListMetaRequest;
 import io.tideline.proto.v1.ListPartitionsRequest;
 import io.tideline.proto.v1.ListTimelinesRequest;
 import io.tideline.proto.v1.Policy;
+import io.tideline.proto.v1.Projection;
 import io.tideline.proto.v1.PutMetaRequest;
 import io.tideline.proto.v1.PutRequest;
 import io.tideline.proto.v1.Read;
@@ -67,6 +69,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * For every method a request that is as large as its limits allow, in the shape that costs a node
@@ -109,6 +112,22 @@ final class LargestRequests {
           method + " has no request at its limits: add one to " + LargestRequests.class.getName());
     }
     return request;
+  }
+
+  /** Of a read that has a projection: it parses all that it reads, and answers next to nothing. */
+  static Optional<Message> idsOnly(Message request) {
+    FieldDescriptor projection = request.getDescriptorForType().findFieldByName("projection");
+    if (projection == null) {
+      return Optional.empty();
+    }
+    Message.Builder read = request.toBuilder();
+    if (read instanceof SyncRequest.Builder sync) {
+      for (int i = 0; i < TIMELINES; i++) {
+        sync.getPositionsBuilder(i).setTimeline(largeTimeline(i));
+      }
+    }
+    return Optional.of(
+        read.setField(projection, Projection.newBuilder().setIdsOnly(true).build()).build());
   }
 
   /**

@@ -51,6 +51,13 @@ public final class PeerCalls {
   public static final Metadata.Key<String> ENTRY_BYTES_MAX =
       Metadata.Key.of("tideline-entry-bytes-max", Metadata.ASCII_STRING_MARSHALLER);
 
+  /**
+   * Header of a read of a BatchRead that was passed on: it is refused as TOO_LARGE once it takes
+   * more memory or work than it might have where it came from, which would drop its answer.
+   */
+  public static final Metadata.Key<String> ONLY_IF_SMALL =
+      Metadata.Key.of("tideline-only-if-small", Metadata.ASCII_STRING_MARSHALLER);
+
   /** In place of {@link #ENTRY_BYTES_MAX}: the method's own limits alone. */
   public static final int NO_LIMIT = Integer.MAX_VALUE;
 
@@ -124,10 +131,28 @@ public final class PeerCalls {
       byte[] request,
       long millis,
       int entryBytesMax) {
+    return call(target, method, request, millis, entryBytesMax, false);
+  }
+
+  /**
+   * As above.
+   *
+   * @param onlyIfSmall see {@link #ONLY_IF_SMALL}
+   */
+  public CompletableFuture<byte[]> call(
+      Member target,
+      MethodDescriptor<?, ?> method,
+      byte[] request,
+      long millis,
+      int entryBytesMax,
+      boolean onlyIfSmall) {
     Metadata headers = new Metadata();
     headers.put(FORWARDED_BY, self);
     if (entryBytesMax != NO_LIMIT) {
       headers.put(ENTRY_BYTES_MAX, Integer.toString(entryBytesMax));
+    }
+    if (onlyIfSmall) {
+      headers.put(ONLY_IF_SMALL, "1");
     }
     SentFlag sent = new SentFlag();
     return Answers.of(

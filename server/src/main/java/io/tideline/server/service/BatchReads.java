@@ -2,6 +2,7 @@ package io.tideline.server.service;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MALFORMED_REQUEST;
 
+import io.grpc.Context;
 import io.tideline.lsm.MemoryOnly;
 import io.tideline.proto.v1.BatchReadRequest;
 import io.tideline.proto.v1.BatchReadResponse;
@@ -135,7 +136,10 @@ final class BatchReads {
     return isDone;
   }
 
-  /** Those that are late go on by themselves, so each holds nothing but what is in its part. */
+  /**
+   * Those that are late go on by themselves, so each holds nothing but what is in its part. What
+   * they have asked of other nodes is cancelled when the call ends.
+   */
   private void readInThreads(
       BatchReadRequest request, List<Integer> places, Results results, CallContext context)
       throws InterruptedException {
@@ -143,21 +147,19 @@ final class BatchReads {
     for (int place : places) {
       Read read = request.getReads(place);
       CallContext.Part part = context.smallPart();
-      THREADS
-          .newThread(
-              () -> {
-                try (part) {
-                  part.context()
-                      .reserve(
-                          CallMemory.CALL_BYTES_MIN + HEAP_PER_BYTE * read.getSerializedSize());
-                  results.put(place, reader.read(read, part.context()));
-                } catch (Exception e) {
-                  handBack(e);
-                } finally {
-                  running.countDown();
-                }
-              })
-          .start();
+      Runnable task =
+          () -> {
+            try (part) {
+              part.context()
+                  .reserve(CallMemory.CALL_BYTES_MIN + HEAP_PER_BYTE * read.getSerializedSize());
+              results.put(place, reader.read(read, part.context()));
+            } catch (Exception e) {
+              handBack(e);
+            } finally {
+              running.countDown();
+            }
+          };
+      THREADS.newThread(Context.current().wrap(task)).start();
     }
     long millis = Math.min(WAIT_MILLIS_MAX, context.millisLeft() / WAIT_SHARE);
     var _ = running.await(millis, TimeUnit.MILLISECONDS);

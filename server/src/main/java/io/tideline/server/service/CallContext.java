@@ -99,7 +99,7 @@ final class CallContext {
   /** What is left of {@link #AT_ONCE_BYTES_MAX}. Confined to the network's thread. */
   private long atOnceBytesLeft = AT_ONCE_BYTES_MAX;
 
-  /** Null unless it is a {@link #smallPart}. Set before another thread knows of it. */
+  /** Null unless it is to {@link #staySmall}. Set before another thread knows of it. */
   private @Nullable AtomicLong smallBytesLeft;
 
   private volatile boolean isHeavy;
@@ -204,8 +204,18 @@ final class CallContext {
    */
   Part smallPart() {
     Part part = partUntil(callerDeadline);
-    part.context().smallBytesLeft = new AtomicLong(AT_ONCE_BYTES_MAX);
+    part.context().staySmall();
     return part;
+  }
+
+  /** Limits it as a {@link #smallPart}. Before another thread knows of it. */
+  void staySmall() {
+    smallBytesLeft = new AtomicLong(AT_ONCE_BYTES_MAX);
+  }
+
+  /** Whether it is limited as a {@link #smallPart}; so is what it passes on to other nodes. */
+  boolean isSmall() {
+    return smallBytesLeft != null;
   }
 
   private Part partUntil(@Nullable Deadline end) {
@@ -388,6 +398,9 @@ final class CallContext {
       memory.release(smallBytes - small, largeBytes - large, account);
       smallBytes = small;
       largeBytes = large;
+    }
+    if (smallBytesLeft != null) {
+      smallBytesLeft.set(AT_ONCE_BYTES_MAX);
     }
     passedOn.clear();
     waitsEnd = null;

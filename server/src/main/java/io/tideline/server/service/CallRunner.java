@@ -248,6 +248,9 @@ public final class CallRunner {
       UnaryListener<Q> listener =
           new UnaryListener<>(
               served, call, permit, isForwarded(headers, permit), entryBytesMax(headers, permit));
+      if (listener.context.isForwarded() && headers.containsKey(PeerCalls.ONLY_IF_SMALL)) {
+        listener.context.staySmall();
+      }
       InboundBudget.Arriving arriving = listener.arriving;
       if (arriving != null) {
         arriving.onRefused(() -> listener.fail(arriving.failure(), 0));

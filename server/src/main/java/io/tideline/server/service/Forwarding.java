@@ -8,6 +8,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.tideline.lsm.MemoryOnly;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.proto.v1.ErrorReason;
@@ -47,7 +48,8 @@ final class Forwarding {
         MethodDescriptor<?, ?> method,
         byte[] request,
         long millis,
-        int entryBytesMax);
+        int entryBytesMax,
+        boolean onlyIfSmall);
   }
 
   /**
@@ -209,13 +211,18 @@ final class Forwarding {
       long millis = last ? context.millisLeft() : Math.min(context.millisLeft(), ATTEMPT_MILLIS);
       try {
         CompletableFuture<byte[]> call =
-            peers.call(holder, method, bytes, Math.max(1, millis), entryBytesMax);
+            peers.call(
+                holder, method, bytes, Math.max(1, millis), entryBytesMax, context.isSmall());
         byte[] reply = repeatable ? context.awaitRead(call) : context.awaitWrite(call);
         prefer.accept(holder);
         return reply;
       } catch (ExecutionException e) {
         if (!(e.getCause() instanceof PeerCallException failed)) {
           throw e;
+        }
+        if (repeatable && failed.status().getStatus().getCode() == Status.Code.CANCELLED) {
+          // With its own call: that says nothing of the holder, and no other is to be asked.
+          context.refuseIfOver();
         }
         Optional<Failure> told = ErrorMapper.fromStatus(failed.status());
         if (told.isPresent() && !mayGoOn(told.get().reason(), repeatable)) {
@@ -268,7 +275,8 @@ final class Forwarding {
                             TimelineServiceGrpc.getHeadsMethod(),
                             request,
                             ATTEMPT_MILLIS,
-                            PeerCalls.NO_LIMIT)
+                            PeerCalls.NO_LIMIT,
+                            false)
                         .thenAccept(
                             reply -> {
                               if (hasHead(reply)) {

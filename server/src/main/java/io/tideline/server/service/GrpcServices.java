@@ -104,8 +104,8 @@ public final class GrpcServices {
       Supplier<List<String>> warnings) {
     StoreProtos protos = new StoreProtos(catalog, node);
     Stores stores = new Stores(catalog, protos);
-    Forwarding forwarding =
-        new Forwarding(catalog.members(), calls::call, ClusterClock.MONOTONIC_MILLIS);
+    Forwarding.Peer peer = calls::call;
+    Forwarding forwarding = new Forwarding(catalog.members(), peer, ClusterClock.MONOTONIC_MILLIS);
     MessageValidator messages = new MessageValidator(messageBytesMax);
     TimelineValidator validator = new TimelineValidator(messages);
     SyncReads sync = new SyncReads(stores, forwarding, validator);
@@ -166,8 +166,7 @@ public final class GrpcServices {
             searches.bind(runner),
             new SearchCalls(
                     stores,
-                    new ScatterSearch.Ways(
-                        searches, new ReplicaSearches(catalog.members(), calls::call)),
+                    new ScatterSearch.Ways(searches, new ReplicaSearches(catalog.members(), peer)),
                     new IndexDescriptions(catalog.members(), stores, searches, calls))
                 .bind(runner),
             new AdminCalls(

@@ -193,11 +193,12 @@ final class ManyTimelineReads {
       return reply.toReply();
     }
 
-    private void read(ReadView view, int place) throws IOException {
+    private void read(ReadView view, int place, Pace pace)
+        throws IOException, InterruptedException {
       TimelineFacts facts = TimelineFacts.read(view, many.key(place), many.store());
       ReplyBuffer result = new ReplyBuffer(context);
       RowDecoder decoder = decoders.computeIfAbsent(view, opened -> new RowDecoder(context));
-      latest(view, many.key(place), facts, request.getProjection(), decoder, room, result);
+      latest(view, many.key(place), facts, request.getProjection(), decoder, pace, room, result);
       results[place] = result;
     }
 
@@ -274,9 +275,10 @@ final class ManyTimelineReads {
       TimelineFacts facts,
       Projection projection,
       RowDecoder decoder,
+      Pace pace,
       Room room,
       ReplyBuffer result)
-      throws IOException {
+      throws IOException, InterruptedException {
     boolean found = false;
     boolean fits = true;
     if (!facts.isEmpty()) {
@@ -284,7 +286,7 @@ final class ManyTimelineReads {
       if (fits) {
         try (RowCursor rows = view.scan(key, Long.MIN_VALUE, Long.MAX_VALUE, Direction.BACKWARD)) {
           found = rows.next();
-          fits = !found || take(rows, projection, decoder, room, result);
+          fits = !found || take(rows, projection, decoder, pace, room, result);
         }
       }
     }
@@ -299,8 +301,13 @@ final class ManyTimelineReads {
 
   /** Adds the entry if there is room for it. */
   private static boolean take(
-      RowCursor rows, Projection projection, RowDecoder decoder, Room room, ReplyBuffer result)
-      throws IOException {
+      RowCursor rows,
+      Projection projection,
+      RowDecoder decoder,
+      Pace pace,
+      Room room,
+      ReplyBuffer result)
+      throws IOException, InterruptedException {
     if (Projector.isAll(projection)) {
       boolean fits = room.take(ReplyBuffer.entrySize(rows));
       if (fits) {
@@ -308,7 +315,7 @@ final class ManyTimelineReads {
       }
       return fits;
     }
-    Entry entry = Projector.apply(projection, decoder.decode(rows));
+    Entry entry = Projector.apply(projection, decoder.decode(rows, pace));
     boolean fits = room.take(entry.getSerializedSize());
     if (fits) {
       result.message(LatestResult.ENTRY_FIELD_NUMBER, entry);

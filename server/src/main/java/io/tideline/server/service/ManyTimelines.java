@@ -33,9 +33,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ManyTimelines implements AutoCloseable {
 
-  /** Reads a timeline, by its place in the request. */
+  /** Reads a timeline, by its place in the request, at the pace of its partition's thread. */
   interface TimelineReader {
-    void read(ReadView view, int place) throws Exception;
+    void read(ReadView view, int place, Pace pace) throws Exception;
   }
 
   /** Reads the timelines of one partition by a call to another node. */
@@ -148,7 +148,7 @@ final class ManyTimelines implements AutoCloseable {
             answers.put(places.get(i), there.get(i));
           }
         });
-    forEachTimeline((view, place) -> answers.put(place, here.of(view, place)));
+    forEachTimeline((view, place, _) -> answers.put(place, here.of(view, place)));
     requireAnyRead();
     List<T> all = new ArrayList<>(keys.size());
     for (int place = 0; place < keys.size(); place++) {
@@ -308,7 +308,7 @@ final class ManyTimelines implements AutoCloseable {
       for (int place : places) {
         pace.work(Pace.TIMELINE_BYTES);
         try {
-          reader.read(view, place);
+          reader.read(view, place, pace);
         } catch (IOException damaged) {
           fail(List.of(place), damaged);
         }

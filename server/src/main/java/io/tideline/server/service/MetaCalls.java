@@ -234,8 +234,12 @@ final class MetaCalls {
 
   /** What a record takes with the fields that are read from it. */
   static long heapBytes(MetaRecord record) {
-    byte[] value = record.value();
-    return META_BYTES + value.length + FIELDS.measure(value, value.length);
+    return heapBytes(record.value());
+  }
+
+  /** What a meta with these encoded fields takes. */
+  static long heapBytes(byte[] fields) {
+    return META_BYTES + fields.length + FIELDS.measure(fields, fields.length);
   }
 
   private static boolean meets(Filter condition, MetaRecord present, CallContext context)

@@ -12,6 +12,7 @@ import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.command.MetaRecord;
 import io.tideline.server.command.RecordTables;
+import io.tideline.server.projection.Projector;
 import io.tideline.server.service.Marshallers.Reply;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -54,11 +55,19 @@ final class MetaListing {
             request.hasLimit() ? request.getLimit() : Limits.PAGE_ENTRIES_DEFAULT,
             request.getPageToken(),
             request.getRead());
-    return new Listing<>(store, asked, new Metas(request, forwarding, context), context)
+    return new Listing<>(
+            store,
+            asked,
+            new Metas(request, forwarding, new ReusedMemory(context), context),
+            context)
         .fill(stores, forwarding);
   }
 
-  private record Metas(ListMetaRequest request, Forwarding forwarding, CallContext context)
+  /**
+   * @param parsed for the whole record of which a projection keeps a part
+   */
+  private record Metas(
+      ListMetaRequest request, Forwarding forwarding, ReusedMemory parsed, CallContext context)
       implements Listing.Source<Meta> {
 
     @Override
@@ -72,9 +81,17 @@ final class MetaListing {
           MetaRecord record = MetaRecord.decode(records.value());
           long heapBytes = key.length + MetaCalls.heapBytes(record);
           pace.work(heapBytes);
-          context.reserve(heapBytes);
-          listing.add(
-              key, MetaCalls.toProto(Identifiers.decode(key), record, request.getProjection()));
+          boolean isWhole = Projector.isAll(request.getProjection());
+          if (isWhole) {
+            context.reserve(heapBytes);
+          } else {
+            parsed.fit(heapBytes);
+          }
+          Meta meta = MetaCalls.toProto(Identifiers.decode(key), record, request.getProjection());
+          if (!isWhole) {
+            context.reserve(key.length + MetaCalls.heapBytes(meta.getFields().toByteArray()));
+          }
+          listing.add(key, meta);
         }
       }
     }

@@ -24,7 +24,7 @@ import java.util.concurrent.Semaphore;
  * paces.
  *
  * <p>Threading: confined to one thread, which closes it when the work is done, and waits for no
- * other call meanwhile.
+ * other call meanwhile. It may go on with it after closing it.
  */
 final class Pace implements AutoCloseable {
 

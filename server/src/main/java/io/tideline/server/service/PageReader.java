@@ -6,6 +6,7 @@ import io.tideline.lsm.RowCursor;
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.Filter;
 import io.tideline.server.projection.Projector;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * 10 it holds 51 to 60 and says MORE, next 61. Asked from 91 it is empty and says COMPLETE, next
  * 91.
  *
- * <p>Threading: confined to one thread; the view stays the caller's.
+ * <p>Threading: confined to one thread; the view and the pace stay the caller's.
  */
 final class PageReader {
 
@@ -37,8 +38,8 @@ final class PageReader {
   private final int entryField;
   private final CallContext context;
 
-  /** Null if all rows are answered as they are stored. */
-  private final @Nullable RowSelection selection;
+  /** Whether all rows are answered as they are stored. */
+  private final boolean isVerbatim;
 
   private int entries;
   private long entryBytes;
@@ -57,10 +58,7 @@ final class PageReader {
       int entryField,
       CallContext context) {
     this.context = context;
-    this.selection =
-        page.filter() == null && Projector.isAll(page.projection())
-            ? null
-            : new RowSelection(page.filter(), page.projection(), context);
+    this.isVerbatim = page.filter() == null && Projector.isAll(page.projection());
     this.page = page;
     this.lastLookedAt = page.direction() == Direction.FORWARD ? page.low() - 1 : page.high();
     this.facts = facts;
@@ -68,13 +66,17 @@ final class PageReader {
     this.entryField = entryField;
   }
 
-  /** Reads the page; its entries are in the reply afterwards. */
-  Coverage read(ReadView view, byte[] timeline) throws IOException, InterruptedException {
+  /**
+   * Reads the page; its entries are in the reply afterwards.
+   *
+   * @param decoder for rows that are filtered or projected, as is the pace
+   */
+  Coverage read(ReadView view, byte[] timeline, RowDecoder decoder, Pace pace)
+      throws IOException, InterruptedException {
     boolean ended = true;
     if (page.low() < page.high() && facts.exists() && page.low() <= facts.lastSequenceId()) {
-      try (selection;
-          RowCursor rows = view.scan(timeline, page.low(), page.high(), page.direction())) {
-        ended = readRows(rows);
+      try (RowCursor rows = view.scan(timeline, page.low(), page.high(), page.direction())) {
+        ended = readRows(rows, decoder, pace);
       }
     }
     return coverage(!ended);
@@ -89,7 +91,8 @@ final class PageReader {
   }
 
   /** Whether the rows ended; false if a limit came first. */
-  private boolean readRows(RowCursor rows) throws IOException, InterruptedException {
+  private boolean readRows(RowCursor rows, RowDecoder decoder, Pace pace)
+      throws IOException, InterruptedException {
     while (rows.next()) {
       if (!hasRoomFor(rows)) {
         return false;
@@ -97,7 +100,11 @@ final class PageReader {
       lookedAtRows++;
       lookedAtBytes += rows.valueSize();
       lastLookedAt = rows.sequenceId();
-      take(rows);
+      if (isVerbatim) {
+        copy(rows);
+      } else {
+        select(decoder.decode(rows, pace), pace);
+      }
     }
     return true;
   }
@@ -118,21 +125,23 @@ final class PageReader {
         || entryBytes + ReplyBuffer.entrySize(rows) <= page.bytesMax();
   }
 
-  private void take(RowCursor rows) throws IOException, InterruptedException {
-    if (selection == null) {
-      if (entries % ENTRIES_BETWEEN_LOOKS == 0) {
-        context.refuseIfOver();
-      }
-      if (entries == 0) {
-        expectMoreLike(rows);
-      }
-      entryBytes += ReplyBuffer.entrySize(rows);
-      reply.entry(entryField, rows);
-      entries++;
-      return;
+  private void copy(RowCursor rows) {
+    if (entries % ENTRIES_BETWEEN_LOOKS == 0) {
+      context.refuseIfOver();
     }
-    Entry entry = selection.select(rows);
-    if (entry != null) {
+    if (entries == 0) {
+      expectMoreLike(rows);
+    }
+    entryBytes += ReplyBuffer.entrySize(rows);
+    reply.entry(entryField, rows);
+    entries++;
+  }
+
+  /** Takes the fields that were asked for, if the filter matches. */
+  private void select(Entry whole, Pace pace) throws InterruptedException {
+    Filter filter = page.filter();
+    if (filter == null || FilterEvaluator.matches(filter, whole.getMessage(), pace)) {
+      Entry entry = Projector.apply(page.projection(), whole);
       entryBytes += entry.getSerializedSize();
       reply.message(entryField, entry);
       entries++;

@@ -191,7 +191,8 @@ final class ReplicaSearches {
               PartitionSearchServiceGrpc.getSearchPartitionMethod(),
               request.toByteArray(),
               Math.max(1, context.millisLeft()),
-              PeerCalls.NO_LIMIT)
+              PeerCalls.NO_LIMIT,
+              false)
           .get();
     } catch (ExecutionException e) {
       if (!(e.getCause() instanceof PeerCalls.PeerCallException failed)) {

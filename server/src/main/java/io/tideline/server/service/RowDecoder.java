@@ -6,7 +6,7 @@ import java.io.IOException;
 
 /**
  * Parses rows for one thread of a call, one at a time, in memory of the call that suffices for the
- * largest of them.
+ * largest of them. That is kept until the call ends: who reads many pages uses one for all.
  *
  * <p>Threading: confined to one thread.
  */
@@ -20,21 +20,23 @@ final class RowDecoder {
   /** So much is taken at once, so that small rows need not be measured. */
   private static final long ROOM_BYTES_MIN = 16 << 10;
 
-  private final CallContext context;
-  private long room;
+  /** A row takes as long as so many of its bytes. */
+  private static final int ROW_BYTES = 128;
+
+  private final ReusedMemory room;
 
   RowDecoder(CallContext context) {
-    this.context = context;
+    this.room = new ReusedMemory(context);
   }
 
-  Entry decode(RowCursor rows) throws IOException {
+  /**
+   * @param pace of this thread, which is told of the work
+   */
+  Entry decode(RowCursor rows, Pace pace) throws IOException, InterruptedException {
+    pace.work(ROW_BYTES + rows.valueSize());
     byte[] value = rows.value();
-    if ((long) value.length * GROWTH_MAX > room) {
-      long needed = Math.max(ROOM_BYTES_MIN, value.length + ENTRY.measure(value, value.length));
-      if (needed > room) {
-        context.reserve(needed - room);
-        room = needed;
-      }
+    if ((long) value.length * GROWTH_MAX > room.bytes()) {
+      room.fit(Math.max(ROOM_BYTES_MIN, value.length + ENTRY.measure(value, value.length)));
     }
     return StoredEntry.decode(value, rows.sequenceId()).toBuilder()
         .setSequenceId(rows.sequenceId())

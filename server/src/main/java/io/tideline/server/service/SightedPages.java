@@ -36,6 +36,7 @@ final class SightedPages {
   private final StoreDescriptor store;
   private final long firstId;
   private final CallContext context;
+  private final RowDecoder decoder;
   private ReadOptions options;
   private int readCount;
 
@@ -46,6 +47,7 @@ final class SightedPages {
     this.firstId = TimelineReads.firstIdOf(store.options().getSequenceMode());
     this.options = options;
     this.context = context;
+    this.decoder = new RowDecoder(context);
   }
 
   /** For a call that has had its first answer, with this session token. */
@@ -177,7 +179,7 @@ final class SightedPages {
   private ScanResponse read(ScanRequest.Builder ask) throws Exception {
     context.refuseIfOver();
     UserGate.chargeRead(++readCount, context);
-    Reply reply = reads.scan(ask.setStore(store.name()).setRead(options).build(), context);
+    Reply reply = reads.scan(ask.setStore(store.name()).setRead(options).build(), decoder, context);
     ScanResponse page = UserReplies.parse(reply, ScanResponse.getDefaultInstance(), context);
     options = following(page.getSessionToken());
     return page;

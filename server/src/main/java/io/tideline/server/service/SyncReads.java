@@ -157,6 +157,9 @@ final class SyncReads {
     /** Of the results that were read here: they have only their entries so far. */
     private final @Nullable Coverage[] coverages;
 
+    /** For all timelines: their rows are parsed one after the other. */
+    private final RowDecoder decoder;
+
     private final int perTimeline;
     private int entriesLeft;
     private long bytesLeft;
@@ -172,6 +175,7 @@ final class SyncReads {
       this.views = new ReadView[count];
       this.results = new ReplyBuffer[count];
       this.coverages = new Coverage[count];
+      this.decoder = new RowDecoder(context);
       this.perTimeline = entriesPerTimeline(request);
       this.entriesLeft = entriesMax(request);
       this.bytesLeft = Math.min(context.entryBytesMax(), bytesMax(request));
@@ -183,25 +187,31 @@ final class SyncReads {
       // First, while no view is open: another node may take long to answer.
       elsewhere.ask(many, (int) bytesLeft);
       many.forEachTimeline(
-          (view, place) -> {
+          (view, place, _) -> {
             facts[place] = TimelineFacts.read(view, many.key(place), many.store());
             views[place] = view;
           });
+      try (Pace pace = new Pace(context)) {
+        takeFreshestFirst(pace);
+      }
+      boolean isCut = cutCoverages(cut);
+      return new Answer(compose(), isCut);
+    }
+
+    private void takeFreshestFirst(Pace pace) throws InterruptedException {
       for (int place : freshestFirst()) {
         SyncElsewhere.Answer answer = elsewhere.answer(place);
         if (answer != null) {
-          takeElsewhere(place, answer);
+          takeElsewhere(place, answer, pace);
           continue;
         }
         try {
-          read(place);
+          read(place, pace);
         } catch (IOException damaged) {
           // Of one timeline: the device gets the others.
           many.fail(place, CallErrors.toFailure(damaged).withStore(many.store().name()));
         }
       }
-      boolean isCut = cutCoverages(cut);
-      return new Answer(compose(), isCut);
     }
 
     /** All or none. */
@@ -244,7 +254,7 @@ final class SyncReads {
       return head == null ? 0 : head.lastAppendMillis();
     }
 
-    private void read(int place) throws IOException, InterruptedException {
+    private void read(int place, Pace pace) throws IOException, InterruptedException {
       TimelineFacts known = facts[place];
       ReadView view = views[place];
       if (known == null || view == null) {
@@ -258,17 +268,19 @@ final class SyncReads {
       if (hasNews && any && (entriesLeft <= 0 || bytesLeft <= 0)) {
         coverage = leftOut(known, from);
       } else {
-        coverage = readPage(view, place, known, from, result);
+        coverage = readPage(view, place, known, from, result, pace);
       }
       coverages[place] = coverage;
       results[place] = result;
     }
 
-    private void takeElsewhere(int place, SyncElsewhere.Answer answer) {
+    private void takeElsewhere(int place, SyncElsewhere.Answer answer, Pace pace) {
       SyncElsewhere.Answer known = answer;
       boolean isLeftOut =
           answer.result().getEntriesCount() == 0 && answer.result().getCoverage().getHasMore();
       if (isLeftOut && (!any || (entriesLeft > 0 && bytesLeft > 0))) {
+        // No turn is kept while another node is waited for.
+        pace.close();
         known =
             elsewhere.askAgain(
                 many,
@@ -302,7 +314,7 @@ final class SyncReads {
     }
 
     private Coverage readPage(
-        ReadView view, int place, TimelineFacts known, long from, ReplyBuffer result)
+        ReadView view, int place, TimelineFacts known, long from, ReplyBuffer result, Pace pace)
         throws IOException, InterruptedException {
       PageRequest page =
           new PageRequest(
@@ -317,7 +329,7 @@ final class SyncReads {
               request.getProjection());
       PageReader reader =
           new PageReader(page, known, result, SyncResult.ENTRIES_FIELD_NUMBER, context);
-      Coverage coverage = reader.read(view, many.key(place));
+      Coverage coverage = reader.read(view, many.key(place), decoder, pace);
       entriesLeft -= reader.entries();
       bytesLeft -= reader.entryBytes();
       any |= reader.entries() > 0;

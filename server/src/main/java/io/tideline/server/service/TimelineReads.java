@@ -58,12 +58,13 @@ final class TimelineReads {
     Reads reads = new Reads(request.getRead(), context);
     try (ReadView view = reads.view(partition)) {
       TimelineFacts facts = TimelineFacts.read(view, key, store);
-      try (RowCursor rows = view.scan(key, id, id + 1, Direction.FORWARD)) {
+      try (Pace pace = new Pace(context);
+          RowCursor rows = view.scan(key, id, id + 1, Direction.FORWARD)) {
         if (!rows.next()) {
           throw missing(store.name(), request.getTimeline(), id, facts).toException();
         }
         Entry entry =
-            Projector.apply(request.getProjection(), new RowDecoder(context).decode(rows));
+            Projector.apply(request.getProjection(), new RowDecoder(context).decode(rows, pace));
         return Reply.of(
             GetResponse.newBuilder()
                 .setEntry(entry)
@@ -101,6 +102,11 @@ final class TimelineReads {
   }
 
   Reply scan(ScanRequest request, CallContext context) throws Exception {
+    return scan(request, new RowDecoder(context), context);
+  }
+
+  /** One of several scans of a call, which share the decoder. */
+  Reply scan(ScanRequest request, RowDecoder decoder, CallContext context) throws Exception {
     validator.validate(request);
     StoreDescriptor store = stores.require(request.getStore(), context);
     SequenceMode mode = store.options().getSequenceMode();
@@ -117,12 +123,13 @@ final class TimelineReads {
     }
     ReplyBuffer reply = new ReplyBuffer(context);
     Reads reads = new Reads(request.getRead(), context);
-    try (ReadView view = reads.view(partition)) {
+    try (ReadView view = reads.view(partition);
+        Pace pace = new Pace(context)) {
       TimelineFacts facts = TimelineFacts.read(view, key, store);
       PageRequest page = page(request, view, key, facts, bytesMax);
       Coverage coverage =
           new PageReader(page, facts, reply, ScanResponse.ENTRIES_FIELD_NUMBER, context)
-              .read(view, key);
+              .read(view, key, decoder, pace);
       reply.append(
           ScanResponse.newBuilder().setCoverage(coverage).setSessionToken(reads.token()).build());
       return reply.toReply();

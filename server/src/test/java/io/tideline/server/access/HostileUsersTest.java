@@ -25,12 +25,14 @@ import io.tideline.proto.v1.ErrorDetail;
 import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.FilterList;
 import io.tideline.proto.v1.HeadsRequest;
+import io.tideline.proto.v1.LatestRequest;
 import io.tideline.proto.v1.Projection;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.SyncPosition;
+import io.tideline.proto.v1.SyncRequest;
 import io.tideline.proto.v1.TailRequest;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.UserLimits;
@@ -49,6 +51,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterAll;
@@ -166,26 +169,36 @@ final class HostileUsersTest {
     limit(UserLimits.newBuilder().setCallsPerSecond(1).setBurst(20));
     FilterList.Builder absent = FilterList.newBuilder();
     absent.addAllFilters(Collections.nCopies(1_023, Filter.newBuilder().setExists("no").build()));
-    Map<String, ScanRequest> costly =
+    Projection ids = Projection.newBuilder().setIdsOnly(true).build();
+    ScanRequest filtered =
+        scanOf("many").toBuilder().setFilter(Filter.newBuilder().setOr(absent)).build();
+    ScanRequest projected = scanOf("wide").toBuilder().setProjection(ids).build();
+    LatestRequest.Builder latest = LatestRequest.newBuilder().setStore(INBOXES).setProjection(ids);
+    SyncRequest.Builder sync = SyncRequest.newBuilder().setStore(INBOXES).setProjection(ids);
+    for (int i = 0; i < 9; i++) {
+      latest.addTimelines(TestNode.timeline("latest"));
+      sync.addPositionsBuilder().setTimeline(TestNode.timeline("sync"));
+    }
+    node.append(INBOXES, "latest", "x".repeat(500_000));
+    node.append(INBOXES, "sync", "x".repeat(500_000));
+    Map<String, Function<Channel, Object>> costly =
         Map.of(
-            "many",
-            scanOf("many").toBuilder().setFilter(Filter.newBuilder().setOr(absent)).build(),
-            "wide",
-            scanOf("wide").toBuilder()
-                .setProjection(Projection.newBuilder().setIdsOnly(true))
-                .build());
+            "many", user -> timelines(user).scan(filtered),
+            "wide", user -> timelines(user).scan(projected),
+            "latest", user -> timelines(user).latest(latest.build()),
+            "sync", user -> timelines(user).sync(sync.build()));
 
     costly.forEach(
-        (user, request) -> {
+        (user, read) -> {
           Channel channel = as(user);
-          assertRefused(ERROR_REASON_RATE_LIMITED, () -> scanAWholeBurst(channel, request));
+          assertRefused(ERROR_REASON_RATE_LIMITED, () -> readAWholeBurst(channel, read));
         });
-    scanAWholeBurst(as("c"), scanOf("c"));
+    readAWholeBurst(as("c"), user -> timelines(user).scan(scanOf("c")));
   }
 
-  private static void scanAWholeBurst(Channel channel, ScanRequest request) {
+  private static void readAWholeBurst(Channel channel, Function<Channel, Object> read) {
     for (int i = 0; i < 20; i++) {
-      var _ = timelines(channel).scan(request);
+      var _ = read.apply(channel);
     }
   }
 

@@ -242,9 +242,11 @@ final class CoverageTest {
             true,
             null,
             Projection.getDefaultInstance());
-    return new PageReader(request, facts, new ReplyBuffer(call()), 1, call())
-        .read(view, KEY)
-        .getStatus();
+    try (Pace pace = new Pace(call())) {
+      return new PageReader(request, facts, new ReplyBuffer(call()), 1, call())
+          .read(view, KEY, new RowDecoder(call()), pace)
+          .getStatus();
+    }
   }
 
   /**
@@ -272,13 +274,13 @@ final class CoverageTest {
             true,
             filter,
             Projection.getDefaultInstance());
-    try {
+    try (Pace pace = new Pace(call())) {
       TimelineFacts facts =
           TimelineFacts.read(view, KEY, Samples.store(SequenceMode.SEQUENCE_MODE_DENSE));
       ReplyBuffer reply = new ReplyBuffer(call());
       PageReader reader =
           new PageReader(request, facts, reply, ScanResponse.ENTRIES_FIELD_NUMBER, call());
-      Coverage coverage = reader.read(view, KEY);
+      Coverage coverage = reader.read(view, KEY, new RowDecoder(call()), pace);
       Marshallers.Reply bytes = reply.toReply();
       List<Entry> entries =
           ScanResponse.parser().parseFrom(bytes.bytes(), 0, bytes.size()).getEntriesList();

@@ -40,7 +40,7 @@ class ForwardingTest {
   private final Forwarding forwarding =
       new Forwarding(
           new Members("cluster", NODES.getFirst(), NODES),
-          (target, method, request, millis, entryBytesMax) -> {
+          (target, method, request, millis, entryBytesMax, onlyIfSmall) -> {
             asked.add(target.nodeId());
             answering.run();
             PeerCallException failure = failing.get(target.nodeId());

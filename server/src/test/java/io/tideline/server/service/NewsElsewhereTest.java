@@ -67,7 +67,7 @@ final class NewsElsewhereTest {
   private final Forwarding forwarding =
       new Forwarding(
           new Members("cluster", nodes.getFirst(), nodes),
-          (target, method, request, millis, entryBytesMax) -> {
+          (target, method, request, millis, entryBytesMax, onlyIfSmall) -> {
             throw new AssertionError("nothing is read");
           },
           () -> 0);

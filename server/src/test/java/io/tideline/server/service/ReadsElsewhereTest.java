@@ -13,6 +13,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
+import io.tideline.proto.v1.BatchReadRequest;
 import io.tideline.proto.v1.CommitCursorsRequest;
 import io.tideline.proto.v1.CountUnreadRequest;
 import io.tideline.proto.v1.Coverage;
@@ -40,6 +41,7 @@ import io.tideline.proto.v1.ListTimelinesRequest;
 import io.tideline.proto.v1.PutMetaRequest;
 import io.tideline.proto.v1.ReadConsistency;
 import io.tideline.proto.v1.ReadOptions;
+import io.tideline.proto.v1.ReadResult;
 import io.tideline.proto.v1.RecallRequest;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.ScanResponse;
@@ -135,6 +137,23 @@ class ReadsElsewhereTest {
   void everyNodeAnswersBatchesOfReads() {
     Random random = new Random(1);
     cluster.nodes().forEach(node -> BatchReadTest.assertAnsweredAsAlone(node, random));
+  }
+
+  @Test
+  void whatABatchHandsBackAsTooLargeIsNotSentBetweenNodes() throws Exception {
+    assertThat(cluster.node(0).append("spread", "a-page", "x".repeat(LARGE_CHARS))).isEqualTo(1);
+    BatchReadRequest.Builder batch = BatchReadRequest.newBuilder().setStore("spread");
+    batch.addReadsBuilder().getScanBuilder().setStore("spread").setTimeline(timeline("a-page"));
+    SyncRequest.Builder sync = batch.addReadsBuilder().getSyncBuilder().setStore("spread");
+    sync.addPositionsBuilder().setTimeline(timeline("a-page"));
+
+    double before = replyBytes();
+    for (TestNode node : cluster.nodes()) {
+      assertThat(node.timelines().batchRead(batch.build()).getResultsList())
+          .containsExactly(ReadResult.getDefaultInstance(), ReadResult.getDefaultInstance());
+    }
+
+    assertThat(replyBytes() - before).isLessThan(CallContext.AT_ONCE_BYTES_MAX);
   }
 
   @Test

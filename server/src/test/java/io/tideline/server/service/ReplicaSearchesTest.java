@@ -48,7 +48,7 @@ final class ReplicaSearchesTest {
               "cluster",
               member("self"),
               List.of(member("leader"), member("follower"), member("self"))),
-          (target, method, request, millis, entryBytesMax) -> ask(target.nodeId()));
+          (target, method, request, millis, entryBytesMax, onlyIfSmall) -> ask(target.nodeId()));
 
   private static Member member(String id) {
     return new Member(id, id + ":1", id + ":2");

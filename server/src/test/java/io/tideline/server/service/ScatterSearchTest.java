@@ -34,7 +34,8 @@ final class ScatterSearchTest {
             "cluster", member("self"), List.of(member("self"), member("hangs"), member("well")));
     ReplicaSearches replicas =
         new ReplicaSearches(
-            members, (target, method, request, millis, entryBytesMax) -> ask(target.nodeId()));
+            members,
+            (target, method, request, millis, entryBytesMax, onlyIfSmall) -> ask(target.nodeId()));
     ScatterSearch scatter =
         new ScatterSearch(
             new ScatterSearch.Ways(null, replicas),

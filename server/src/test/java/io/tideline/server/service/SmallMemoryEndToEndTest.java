@@ -3,6 +3,7 @@ package io.tideline.server.service;
 import static io.tideline.server.node.TestNode.message;
 import static io.tideline.server.node.TestNode.timeline;
 import static io.tideline.server.service.Refusals.assertRefused;
+import static java.util.Collections.nCopies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.ListenableFuture;
@@ -11,14 +12,23 @@ import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.LatestRequest;
 import io.tideline.proto.v1.LatestResponse;
+import io.tideline.proto.v1.ListMetaRequest;
+import io.tideline.proto.v1.Message;
+import io.tideline.proto.v1.MetaServiceGrpc;
+import io.tideline.proto.v1.Projection;
+import io.tideline.proto.v1.PutMetaRequest;
+import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.StringList;
 import io.tideline.proto.v1.SyncPosition;
 import io.tideline.proto.v1.SyncRequest;
 import io.tideline.proto.v1.SyncResponse;
 import io.tideline.proto.v1.TailRequest;
 import io.tideline.proto.v1.TailResponse;
+import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.TrimRequest;
+import io.tideline.proto.v1.Value;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -29,11 +39,16 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What calls take of a node's memory, on one that has little. */
 final class SmallMemoryEndToEndTest {
 
   private static final int CALL_BYTES = 8 << 20;
+
+  /** Entries of one timeline, and metas, in the store "lists": each has 50,000 empty texts. */
+  private static final int LISTS = 60;
 
   @TempDir private static Path directory;
 
@@ -46,6 +61,28 @@ final class SmallMemoryEndToEndTest {
             TestNode.config(directory.resolve("data")).with("memory.call_bytes=" + CALL_BYTES),
             InstantSource.system());
     node.createStore("dense", SequenceMode.SEQUENCE_MODE_DENSE, "m");
+    node.createStore("lists", SequenceMode.SEQUENCE_MODE_DENSE);
+    StringList texts = StringList.newBuilder().addAllValues(nCopies(50_000, "")).build();
+    Message list =
+        message("a name").toBuilder()
+            .putFields("list", Value.newBuilder().setStringListValue(texts).build())
+            .build();
+    for (int i = 0; i < LISTS; i++) {
+      var _ =
+          node.timelines()
+              .append(
+                  TestNode.appending("lists", "parsed", "").toBuilder().setMessage(list).build());
+      var _ =
+          node.metas()
+              .putMeta(
+                  PutMetaRequest.newBuilder()
+                      .setStore("lists")
+                      .setTimeline(timeline("group" + i))
+                      .setFields(list)
+                      .build());
+    }
+    // Its first answer takes longer than a read.
+    var _ = bytesInFlight();
   }
 
   @AfterAll
@@ -106,6 +143,64 @@ final class SmallMemoryEndToEndTest {
       request = rest;
     }
     assertThat(seen).hasSize(20).doesNotHaveDuplicates();
+  }
+
+  /** Each row takes a third of the memory once it is parsed, and little of it is answered. */
+  @ParameterizedTest
+  @ValueSource(strings = {"Scan", "Sync", "Latest", "ListMeta"})
+  void aProjectedReadHoldsOneParsedRowAtATime(String method) throws Exception {
+    Projection ids = Projection.newBuilder().setIdsOnly(true).build();
+    TimelineId rows = timeline("parsed");
+    var timelines = TimelineServiceGrpc.newFutureStub(node.channel());
+    ListenableFuture<?> call =
+        switch (method) {
+          case "Scan" ->
+              timelines.scan(
+                  ScanRequest.newBuilder()
+                      .setStore("lists")
+                      .setTimeline(rows)
+                      .setProjection(ids)
+                      .build());
+          case "Sync" ->
+              timelines.sync(
+                  SyncRequest.newBuilder()
+                      .setStore("lists")
+                      .addAllPositions(
+                          nCopies(LISTS, SyncPosition.newBuilder().setTimeline(rows).build()))
+                      .setLimitPerTimeline(1)
+                      .setProjection(ids)
+                      .build());
+          case "Latest" ->
+              timelines.latest(
+                  LatestRequest.newBuilder()
+                      .setStore("lists")
+                      .addAllTimelines(nCopies(LISTS, rows))
+                      .setProjection(ids)
+                      .build());
+          default ->
+              MetaServiceGrpc.newFutureStub(node.channel())
+                  .listMeta(
+                      ListMetaRequest.newBuilder()
+                          .setStore("lists")
+                          .setProjection(Projection.newBuilder().addFieldNames("text"))
+                          .build());
+        };
+
+    double peak = 0;
+    do {
+      peak = Math.max(peak, bytesInFlight());
+    } while (!call.isDone());
+    assertThat(call.get()).isNotNull();
+    assertThat(peak).isLessThan(CALL_BYTES);
+  }
+
+  private static double bytesInFlight() throws Exception {
+    return node.metrics()
+        .lines()
+        .filter(line -> line.startsWith("tideline_calls_in_flight_bytes "))
+        .mapToDouble(line -> Double.parseDouble(line.substring(line.indexOf(' '))))
+        .max()
+        .orElseThrow();
   }
 
   /** Four fit; a fifth would make a reply that gRPC's clients refuse unless they are told more. */

@@ -44,8 +44,8 @@ final class BearerToken {
   /** So often a tail tries another token. A signer has a new one each time, if its key is wrong. */
   private static final int REPLACEMENTS_MAX = 3;
 
-  /** A token and its header, which is made once. */
-  private record Known(String token, String header) {}
+  /** A token and its header, which is made once; gRPC only reads {@code headers}. */
+  private record Known(String token, String header, Metadata headers) {}
 
   private final Supplier<String> tokens;
   private volatile @Nullable Known last;
@@ -75,7 +75,8 @@ final class BearerToken {
     String token = tokens.get();
     Known known = last;
     if (known == null || !known.token().equals(token)) {
-      known = new Known(token, headerOf(token));
+      known = new Known(token, headerOf(token), new Metadata());
+      known.headers().put(AUTHORIZATION, known.header());
       last = known;
     }
     return known;
@@ -147,9 +148,7 @@ final class BearerToken {
         return;
       }
       value = present;
-      Metadata headers = new Metadata();
-      headers.put(AUTHORIZATION, present.header());
-      applier.apply(headers);
+      applier.apply(present.headers());
     }
 
     void tellRefused() {

@@ -51,7 +51,7 @@ final class Credentials {
     String authorization = headers.get(AUTHORIZATION);
     if (authorization != null) {
       return authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())
-          ? bearer(authorization.substring(BEARER.length()), accounts)
+          ? bearer(tokenOf(authorization), accounts)
           : DAMAGED;
     }
     if (session.getValue(KEPT) instanceof Caller kept) {
@@ -63,15 +63,21 @@ final class Credentials {
   }
 
   /**
-   * Null unless the call has what is meant to be the token of an end user: only those have dots.
+   * The header authorization. Null unless it has what is meant to be the token of an end user: only
+   * those have dots.
    */
-  static @Nullable String userToken(Metadata headers) {
+  static @Nullable String userHeader(Metadata headers) {
     String authorization = headers.get(AUTHORIZATION);
     return authorization != null
             && authorization.indexOf('.') >= 0
             && authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())
-        ? authorization.substring(BEARER.length())
+        ? authorization
         : null;
+  }
+
+  /** What follows the scheme in such a header. */
+  static String tokenOf(String header) {
+    return header.substring(BEARER.length());
   }
 
   private static Caller bearer(String token, AccessImage accounts) {

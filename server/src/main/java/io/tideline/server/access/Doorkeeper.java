@@ -118,11 +118,11 @@ public final class Doorkeeper {
       return Permit.OPEN;
     }
     SSLSession session = connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
-    String userToken = Credentials.userToken(headers);
-    if (session != null && userToken != null) {
+    String userHeader = Credentials.userHeader(headers);
+    if (session != null && userHeader != null) {
       return admitUser(
           rule,
-          userToken,
+          userHeader,
           session,
           CheckedPermit.address(connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)));
     }
@@ -136,10 +136,10 @@ public final class Doorkeeper {
     return permit;
   }
 
-  private Permit admitUser(MethodRule rule, String token, SSLSession session, String address) {
+  private Permit admitUser(MethodRule rule, String header, SSLSession session, String address) {
     EndUser user;
     try {
-      user = users.identify(token, session, address, accounts());
+      user = users.identify(header, session, address, accounts());
     } catch (AccessRefusal refusal) {
       refused(
           new Offences.Kind(Caller.ANONYMOUS, address, Caller.Stranger.CREDENTIALS, ""),

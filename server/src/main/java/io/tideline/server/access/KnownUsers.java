@@ -89,21 +89,23 @@ final class KnownUsers {
   /**
    * The user for whom an issuer has signed a token for this cluster.
    *
+   * @param header that carries the token
    * @throws AccessRefusal if none has
    */
-  EndUser identify(String text, SSLSession session, String address, AccessImage accounts) {
+  EndUser identify(String header, SSLSession session, String address, AccessImage accounts) {
     UserConnection connection = UserConnection.of(session);
-    EndUser kept = connection.userOf(text);
+    EndUser kept = connection.userOf(header);
     if (kept != null) {
       return kept;
     }
+    String text = Credentials.tokenOf(header);
     HashCode hash = HashCode.fromBytes(Tokens.hash(text));
     EndUser user = tokens.getIfPresent(hash);
     if (user == null) {
       user = check(read(text), connection, address, accounts);
       tokens.put(hash, user);
     }
-    connection.keep(text, user);
+    connection.keep(header, user);
     return user;
   }
 

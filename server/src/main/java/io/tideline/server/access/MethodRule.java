@@ -9,6 +9,7 @@ import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.NeedsOption;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,10 +30,31 @@ public final class MethodRule {
   /** Where requests name their store; the first that a request has counts. */
   private static final List<String> STORE_FIELDS = List.of("store", "inbox_store", "name");
 
+  /** Whatever else there is, or will be, is refused to end users before its request is read. */
+  private static final Set<String> FOR_USERS =
+      Set.of(
+          "AccessService/DescribeCaller",
+          "StoreService/DescribeStore",
+          "TimelineService/Get",
+          "TimelineService/Scan",
+          "TimelineService/Latest",
+          "TimelineService/Heads",
+          "TimelineService/ListTimelines",
+          "TimelineService/Sync",
+          "TimelineService/Tail",
+          "MetaService/GetMeta",
+          "MetaService/ListMeta",
+          "CursorService/CommitCursors",
+          "CursorService/GetCursors",
+          "CursorService/ListCursors",
+          "CursorService/CountUnread");
+
   private final String name;
   private final Audience audience;
   private final Need need;
   private final @Nullable FieldDescriptor storeField;
+  private final boolean isForUsers;
+  private final boolean isTail;
 
   private MethodRule(
       String name, Audience audience, Need need, @Nullable FieldDescriptor storeField) {
@@ -40,6 +62,8 @@ public final class MethodRule {
     this.audience = audience;
     this.need = need;
     this.storeField = storeField;
+    this.isForUsers = FOR_USERS.contains(name);
+    this.isTail = name.equals("TimelineService/Tail");
   }
 
   /**
@@ -107,7 +131,15 @@ public final class MethodRule {
     return need;
   }
 
-  /** Whether that depends on the store. */
+  boolean isForUsers() {
+    return isForUsers;
+  }
+
+  boolean isTail() {
+    return isTail;
+  }
+
+  /** Whether what an account must have depends on the store. */
   public boolean isAboutAStore() {
     return storeField != null;
   }

@@ -1,5 +1,8 @@
 package io.tideline.server.access;
 
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class UserConnection {
   private static final String KEY = UserConnection.class.getName();
+
+  private static final VarHandle WORDS =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.nativeOrder());
 
   private record Kept(byte[] text, EndUser user) {}
 
@@ -33,21 +39,25 @@ final class UserConnection {
     return connection;
   }
 
-  /** Null unless the token is the one that was kept last. */
+  /** Null unless the header is the one that was kept last. */
   @Nullable EndUser userOf(String text) {
     Kept kept = last;
     return kept != null && isEqual(text, kept.text()) ? kept.user() : null;
   }
 
   /** In a time that does not tell where they differ: through a proxy, users share connections. */
-  private static boolean isEqual(String given, byte[] kept) {
+  static boolean isEqual(String given, byte[] kept) {
     byte[] bytes = given.getBytes(StandardCharsets.ISO_8859_1);
     if (bytes.length != kept.length) {
       return false;
     }
-    // As MessageDigest.isEqual, in a form that the compiler makes vector instructions of.
-    int differences = 0;
-    for (int i = 0; i < bytes.length; i++) {
+    // As MessageDigest.isEqual, eight bytes at a time.
+    long differences = 0;
+    int i = 0;
+    for (; i + Long.BYTES <= bytes.length; i += Long.BYTES) {
+      differences |= (long) WORDS.get(bytes, i) ^ (long) WORDS.get(kept, i);
+    }
+    for (; i < bytes.length; i++) {
       differences |= bytes[i] ^ kept[i];
     }
     return differences == 0;

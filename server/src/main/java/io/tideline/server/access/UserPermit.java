@@ -12,7 +12,6 @@ import io.tideline.proto.v1.Policy;
 import io.tideline.proto.v1.PolicyRule;
 import io.tideline.proto.v1.UserLimits;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -24,25 +23,6 @@ import org.jspecify.annotations.Nullable;
  * token, and a device must never be shown more than is its user's.
  */
 public final class UserPermit implements Permit {
-  /** Whatever else there is, or will be, is refused before its request is read. */
-  private static final Set<String> METHODS =
-      Set.of(
-          "AccessService/DescribeCaller",
-          "StoreService/DescribeStore",
-          "TimelineService/Get",
-          "TimelineService/Scan",
-          "TimelineService/Latest",
-          "TimelineService/Heads",
-          "TimelineService/ListTimelines",
-          "TimelineService/Sync",
-          "TimelineService/Tail",
-          "MetaService/GetMeta",
-          "MetaService/ListMeta",
-          "CursorService/CommitCursors",
-          "CursorService/GetCursors",
-          "CursorService/ListCursors",
-          "CursorService/CountUnread");
-
   /** Of the timelines in a line of the audit log: a thousand short names. */
   private static final int AUDITED_CHARS_MAX = 16 << 10;
 
@@ -58,21 +38,23 @@ public final class UserPermit implements Permit {
   /** Smaller replies hold no more than any call does. */
   private static final int SMALL_REPLY_BYTES_MAX = 4 << 10;
 
+  /** No request takes longer to arrive, by gRPC or by HTTP. */
+  private static final long ARRIVAL_MILLIS_MAX = 60_000;
+
   private final Doorkeeper door;
   private final MethodRule method;
   private final EndUser user;
   private final String address;
-  private final boolean isTail;
   private final UserUsage.Held held;
   private final AtomicLong workBytes = new AtomicLong();
 
   /** As they were when the token was looked at last. */
   private volatile UserLimits limits = UserLimits.getDefaultInstance();
 
-  /** The accounts by which the token counted when the request had arrived, and its issuer then. */
+  /** The accounts by which the token counts when the request has arrived, and its issuer then. */
   private record Accepted(AccessImage accounts, Issuer issuer) {}
 
-  /** Null before that, and for a tail, which outlasts tokens. */
+  /** Null while that is not known, and for a tail, which outlasts tokens. */
   private volatile @Nullable Accepted accepted;
 
   /** Whether the audit log has counted a refusal of the call. */
@@ -89,14 +71,19 @@ public final class UserPermit implements Permit {
     this.method = method;
     this.user = user;
     this.address = address;
-    this.isTail = method.name().equals("TimelineService/Tail");
     this.held = user.usage().new Held();
   }
 
   /** Requires all that can be known before the request has arrived. */
   void admit() {
-    user.usage().takeCall(issuer().getLimits());
-    if (!METHODS.contains(method.name())) {
+    AccessImage accounts = door.accounts();
+    long now = door.nowMillis();
+    Issuer issuer = issuerBy(accounts, now);
+    if (!method.isTail() && now + ARRIVAL_MILLIS_MAX < user.token().endMillis()) {
+      accepted = new Accepted(accounts, issuer);
+    }
+    user.usage().takeCall(limits);
+    if (!method.isForUsers()) {
       throw notForUsers();
     }
     held.begin(limits);
@@ -148,12 +135,14 @@ public final class UserPermit implements Permit {
   private Issuer issuer() {
     AccessImage accounts = door.accounts();
     Accepted known = accepted;
-    return known != null && known.accounts() == accounts ? known.issuer() : issuerBy(accounts);
+    return known != null && known.accounts() == accounts
+        ? known.issuer()
+        : issuerBy(accounts, door.nowMillis());
   }
 
-  private Issuer issuerBy(AccessImage accounts) {
+  private Issuer issuerBy(AccessImage accounts, long nowMillis) {
     try {
-      Issuer issuer = user.requireValid(accounts, door.nowMillis(), isTail);
+      Issuer issuer = user.requireValid(accounts, nowMillis, method.isTail());
       limits = issuer.getLimits();
       return issuer;
     } catch (AccessRefusal refusal) {
@@ -239,11 +228,13 @@ public final class UserPermit implements Permit {
     user.usage().takeBytes(limits, requestBytes);
     // Again: a caller may begin a call, and send its request after he was revoked.
     AccessImage accounts = door.accounts();
-    Issuer issuer = issuerBy(accounts);
-    accepted = isTail ? null : new Accepted(accounts, issuer);
+    Issuer issuer = issuer();
+    if (accepted == null && !method.isTail()) {
+      accepted = new Accepted(accounts, issuer);
+    }
     if (method.isAboutAStore()) {
       unaudited = method.need() == Need.NEED_ANY_RIGHT ? null : request;
-      requireStore(method.storeOf(request));
+      var _ = ruleOn(method.storeOf(request));
     }
   }
 

@@ -2,6 +2,7 @@ package io.tideline.server.service;
 
 import com.google.protobuf.Any;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
@@ -16,6 +17,10 @@ import java.util.Optional;
  * The one place where failures take gRPC's form: a status code by reason, and one detail message.
  */
 public final class ErrorMapper {
+
+  /** Where gRPC's richer error model has its message, as {@link StatusProto} reads it. */
+  private static final Metadata.Key<byte[]> DETAILS =
+      Metadata.Key.of("grpc-status-details-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
   private ErrorMapper() {}
 
@@ -95,12 +100,32 @@ public final class ErrorMapper {
 
   /** The failure of a whole call. */
   public static StatusRuntimeException toStatus(Failure failure) {
-    return StatusProto.toStatusRuntimeException(
+    Status.Code code = code(failure.reason());
+    String message = Texts.shorten(failure.message(), Limits.ERROR_MESSAGE_CHARS_MAX);
+    Metadata trailers = new Metadata();
+    trailers.put(
+        DETAILS,
         com.google.rpc.Status.newBuilder()
-            .setCode(code(failure.reason()).value())
-            .setMessage(Texts.shorten(failure.message(), Limits.ERROR_MESSAGE_CHARS_MAX))
+            .setCode(code.value())
+            .setMessage(message)
             .addDetails(Any.pack(detail(failure)))
-            .build());
+            .build()
+            .toByteArray());
+    return new Told(code.toStatus().withDescription(message), trailers);
+  }
+
+  /** Callers can cause them at will, so they are cheap: no stack trace. */
+  private static final class Told extends StatusRuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    Told(Status status, Metadata trailers) {
+      super(status, trailers);
+    }
+
+    @Override
+    public synchronized Throwable fillInStackTrace() {
+      return this;
+    }
   }
 
   /** What a node has told by {@link #toStatus}; empty if no node has spoken. */

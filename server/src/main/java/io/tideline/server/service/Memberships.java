@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads membership records, and remembers for some seconds those of present members. All others are
@@ -84,12 +85,13 @@ final class Memberships {
   }
 
   /**
-   * Those of some records that are there and can be read, by their encoded identifiers.
+   * Some records by their encoded identifiers, in that order; null for one that is not there or
+   * cannot be read.
    *
    * @param user the first field of all of them
    * @param mode of the store that they are about
    */
-  Map<ByteString, Known> find(
+  @Nullable Known[] find(
       StoreDescriptor store,
       IdentifierValue user,
       List<ByteString> timelines,
@@ -97,28 +99,38 @@ final class Memberships {
       CallContext context)
       throws Exception {
     long now = clock.millis();
-    Map<ByteString, Known> found = new HashMap<>();
-    TreeSet<ByteString> wanted = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
-    for (ByteString timeline : timelines) {
+    @Nullable Known[] found = new Known[timelines.size()];
+    TreeSet<ByteString> wanted = null;
+    for (int place = 0; place < found.length; place++) {
+      ByteString timeline = timelines.get(place);
       Known known = members.getIfPresent(new Key(store.storeId(), timeline, mode));
       if (known != null && known.timeMillis() <= now && now - known.timeMillis() < KEPT_MILLIS) {
-        found.put(timeline, known);
+        found[place] = known;
       } else {
+        if (wanted == null) {
+          wanted = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
+        }
         wanted.add(timeline);
       }
     }
+    if (wanted == null) {
+      return found;
+    }
+    Map<ByteString, Known> fresh = new HashMap<>();
     while (!wanted.isEmpty()) {
       read(store, user, wanted, context)
           .forEach(
               (timeline, fields) ->
                   Sight.of(fields, mode)
-                      .ifPresent(
+                      .map(
                           sight ->
-                              found.put(
-                                  timeline,
-                                  keep(
-                                      new Key(store.storeId(), timeline, mode),
-                                      new Known(sight, now)))));
+                              keep(new Key(store.storeId(), timeline, mode), new Known(sight, now)))
+                      .ifPresent(known -> fresh.put(timeline, known)));
+    }
+    for (int place = 0; place < found.length; place++) {
+      if (found[place] == null) {
+        found[place] = fresh.get(timelines.get(place));
+      }
     }
     return found;
   }

@@ -23,7 +23,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -101,8 +100,9 @@ final class UserGate {
     StoreDescriptor described = store(store, context);
     List<List<IdentifierValue>> fields = new ArrayList<>(timelines.size());
     for (int place = 0; place < timelines.size(); place++) {
-      var _ = Identifiers.encode(where.of(place), true, timelines.get(place), described.schema());
-      fields.add(timelines.get(place).getFieldsList());
+      TimelineId timeline = timelines.get(place);
+      Identifiers.validate(where.of(place), true, timeline, described.schema());
+      fields.add(timeline.getFieldsList());
     }
     return asMember(rule, described, fields, where, context, read);
   }
@@ -164,16 +164,19 @@ final class UserGate {
     }
     List<ByteString> keys = new ArrayList<>(timelines.size());
     for (List<IdentifierValue> fields : timelines) {
-      keys.add(
-          keyOf(user, fields, records)
-              .orElseThrow(() -> notHis(permit, store.name(), where.of(keys.size()))));
+      ByteString key = keyOf(user, fields, records);
+      if (key == null) {
+        FieldPath path = where.of(keys.size());
+        var _ = Identifiers.encodePrefix(path, fields, store.schema()); // It may be too large.
+        throw notHis(permit, store.name(), path);
+      }
+      keys.add(key);
     }
-    Map<ByteString, Memberships.Known> found =
+    Memberships.@Nullable Known[] found =
         memberships.find(records, user, keys, store.options().getSequenceMode(), context);
-    List<Sight> sights = new ArrayList<>(keys.size());
+    List<Sight> sights = new ArrayList<>(found.length);
     long oldestMillis = Long.MAX_VALUE;
-    for (ByteString key : keys) {
-      Memberships.Known known = found.get(key);
+    for (Memberships.Known known : found) {
       if (known == null) {
         throw notHis(permit, store.name(), where.of(sights.size()));
       }
@@ -221,19 +224,22 @@ final class UserGate {
     return fits;
   }
 
-  /** Of the record for a timeline, or a prefix; empty if there can be none. */
-  private static Optional<ByteString> keyOf(
+  /** Of the record for a timeline, or a prefix; null if there can be none. */
+  private static @Nullable ByteString keyOf(
       IdentifierValue user, List<IdentifierValue> fields, StoreDescriptor records) {
     int count = records.schema().size() - 1;
     if (fields.size() < count) {
-      return Optional.empty();
+      return null;
     }
-    List<IdentifierValue> key = new ArrayList<>(List.of(user));
-    key.addAll(fields.subList(0, count));
+    List<IdentifierValue> key = new ArrayList<>(1 + count);
+    key.add(user);
+    for (int i = 0; i < count; i++) {
+      key.add(fields.get(i));
+    }
     try {
-      return Optional.of(UnsafeByteOperations.unsafeWrap(IdentifierCodec.encode(key)));
+      return UnsafeByteOperations.unsafeWrap(IdentifierCodec.encode(key));
     } catch (IdentifierTooLargeException nobodyCouldWriteIt) {
-      return Optional.empty();
+      return null;
     }
   }
 

@@ -22,10 +22,13 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.hash.Hashing;
+import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
 import io.tideline.proto.v1.AlterIssuerRequest;
 import io.tideline.proto.v1.CreateIssuerRequest;
 import io.tideline.proto.v1.DropIssuerRequest;
@@ -36,8 +39,10 @@ import io.tideline.proto.v1.IssuerKey;
 import io.tideline.proto.v1.ListIssuersRequest;
 import io.tideline.proto.v1.ListIssuersResponse;
 import io.tideline.proto.v1.Policy;
+import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TailResponse;
+import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.UserLimits;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
@@ -211,6 +216,40 @@ final class UserTokensTest {
     AHEAD_MILLIS.addAndGet(32_000);
     assertInvalid(ahead, "revoked");
     assertThat(read(app.token("c"))).isOne();
+  }
+
+  @Test
+  void callIsRefusedIfItsTokenHasEndedOrWasRevokedWhenItsRequestComes() throws Exception {
+    assertLateRequestFails(
+        app.sign(app.header(), app.claims("c", 0, 20, "")),
+        () -> AHEAD_MILLIS.addAndGet(55_000),
+        "ended at");
+    assertLateRequestFails(
+        app.sign(app.header(), app.claims("c", 0, 120, "")),
+        () -> {
+          var _ = access(node.channel()).revokeUser(app.revoking("c"));
+        },
+        "was revoked");
+  }
+
+  private static void assertLateRequestFails(String token, Runnable meanwhile, String message)
+      throws Exception {
+    Channel user = callers.bearer(node, token);
+    assertThat(scan(user, INBOXES)).isOne();
+    var call =
+        ClientCalls.blockingBidiStreamingCall(
+            user,
+            TimelineServiceGrpc.getScanMethod().toBuilder()
+                .setType(MethodType.BIDI_STREAMING)
+                .build(),
+            CallOptions.DEFAULT);
+    assertThat(scan(user, INBOXES)).as("on the same connection, so the call has begun").isOne();
+    meanwhile.run();
+
+    call.write(ScanRequest.newBuilder().setStore(INBOXES).build());
+    call.halfClose();
+
+    assertThatThrownBy(call::read).hasMessageContaining(message);
   }
 
   @Test

@@ -1,13 +1,12 @@
 package io.tideline.lab.bench.security;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tideline.client.ErrorCode;
 import io.tideline.client.RetryPolicy;
 import io.tideline.client.SyncSpec;
 import io.tideline.client.TidelineClient;
-import io.tideline.client.TidelineException;
 import io.tideline.lab.LabCommand;
 import io.tideline.tools.cli.Json;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -17,22 +16,20 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Users who poll at half their limit, in turns with and without one who calls {@link #FACTOR} times
- * as often as he may and heeds no hint.
+ * as often as he may and heeds no hint: the {@link WildUser}.
  *
- * <p>Threading: confined; answers are counted on the clients' threads.
+ * <p>Threading: confined; answers are counted on the clients' threads. Lifetime: until {@link
+ * #close}.
  */
-final class Flood {
+final class Flood implements AutoCloseable {
 
   /** What a new issuer allows each of its users. */
   static final int LIMIT_PER_SECOND = 20;
@@ -43,7 +40,6 @@ final class Flood {
   private static final int CALM_USERS = 50;
 
   private static final int CALM_PER_SECOND = CALM_USERS * LIMIT_PER_SECOND / 2;
-  private static final int WILD_PER_SECOND = FACTOR * LIMIT_PER_SECOND;
 
   private enum Turn {
     CALM,
@@ -56,20 +52,20 @@ final class Flood {
   private final Duration turnLength;
   private final Random random = new Random(1);
 
-  /** By number; the last is the wild one. */
+  private final WildUser wild;
+
+  /** By number. */
   private final List<TidelineClient> users = new ArrayList<>();
 
   /** Of the calm users' calls, for each round. */
   private final Map<Turn, List<Double>> p99Millis = new EnumMap<>(Turn.class);
 
-  private final LongAdder served = new LongAdder();
-  private final LongAdder refused = new LongAdder();
-  private final LongAdder hinted = new LongAdder();
+  private WildUser.Answers answers = WildUser.Answers.NONE;
 
-  Flood(Subjects subjects, Duration turnLength, LongSupplier nanoClock) {
+  Flood(Subjects subjects, Duration turnLength, LongSupplier nanoClock) throws IOException {
     this.nanoClock = nanoClock;
     this.turnLength = turnLength;
-    for (int user = 0; user <= CALM_USERS; user++) {
+    for (int user = 0; user < CALM_USERS; user++) {
       TidelineClient client = subjects.connectLimited(user);
       var _ = client.sync(poll(user)); // Connecting is not measured.
       users.add(client.withRetryPolicy(RetryPolicy.never()));
@@ -77,68 +73,61 @@ final class Flood {
     for (Turn turn : Turn.values()) {
       p99Millis.put(turn, new ArrayList<>());
     }
+    wild = WildUser.start(subjects.limited(CALM_USERS));
   }
 
   /** Has the way of a refusal compiled; nothing of it counts. */
-  void warmUp() {
+  void warmUp() throws IOException {
     var _ = turn(Turn.FLOODED);
-    List.of(served, refused, hinted).forEach(LongAdder::reset);
+    answers = WildUser.Answers.NONE;
   }
 
-  void round() {
+  void round() throws IOException {
     List<Turn> turns = new ArrayList<>(List.of(Turn.values()));
     Collections.shuffle(turns, random);
-    turns.forEach(turn -> p99Millis(turn).add(turn(turn)));
+    for (Turn turn : turns) {
+      p99Millis(turn).add(turn(turn));
+    }
+  }
+
+  private double turn(Turn turn) throws IOException {
+    if (turn != Turn.FLOODED) {
+      return callCalmly();
+    }
+    wild.begin(turnLength);
+    double p99 = callCalmly();
+    answers = answers.plus(wild.await());
+    return p99;
   }
 
   /** Latency counts from when a call was due. A calm user who is refused ends the run. */
-  private double turn(Turn turn) {
+  private double callCalmly() {
     Histogram micros = new ConcurrentHistogram(3);
-    List<CompletableFuture<?>> answers = new ArrayList<>();
-    long calmDue = nanoClock.getAsLong();
-    long end = calmDue + turnLength.toNanos();
-    long wildDue = turn == Turn.FLOODED ? calmDue : end;
-    for (int calm = 0; calmDue < end; ) {
-      long due = Math.min(calmDue, wildDue);
-      while (nanoClock.getAsLong() < due) {
-        LockSupport.parkNanos(due - nanoClock.getAsLong());
-      }
-      if (due == calmDue) {
-        answers.add(
-            call(calm++ % CALM_USERS)
-                .thenRun(() -> micros.recordValue((nanoClock.getAsLong() - due) / 1_000)));
-        calmDue += TimeUnit.SECONDS.toNanos(1) / CALM_PER_SECOND;
-      } else {
-        answers.add(call(CALM_USERS).handle((_, failure) -> count(failure)));
-        // By chance, or his calls would always meet the others' at the same point.
-        wildDue += random.nextLong(2 * TimeUnit.SECONDS.toNanos(1) / WILD_PER_SECOND);
-      }
+    List<CompletableFuture<?>> calls = new ArrayList<>();
+    long start = nanoClock.getAsLong();
+    long step = TimeUnit.SECONDS.toNanos(1) / CALM_PER_SECOND;
+    for (int call = 0; call < turnLength.toNanos() / step; call++) {
+      long due = start + call * step;
+      parkUntil(due, nanoClock);
+      int user = call % CALM_USERS;
+      calls.add(
+          users
+              .get(user)
+              .syncAsync(poll(user))
+              .thenRun(() -> micros.recordValue((nanoClock.getAsLong() - due) / 1_000)));
     }
-    answers.forEach(CompletableFuture::join);
+    calls.forEach(CompletableFuture::join);
     return micros.getValueAtPercentile(99) / 1e3;
   }
 
-  private CompletableFuture<?> call(int user) {
-    return users.get(user).syncAsync(poll(user));
+  static void parkUntil(long dueNanos, LongSupplier nanoClock) {
+    while (nanoClock.getAsLong() < dueNanos) {
+      LockSupport.parkNanos(dueNanos - nanoClock.getAsLong());
+    }
   }
 
-  private static SyncSpec poll(int user) {
+  static SyncSpec poll(int user) {
     return CostRounds.poll(Subjects.INBOXES, user);
-  }
-
-  /** Counts an answer to the wild user; whether he was served. */
-  private boolean count(@Nullable Throwable failure) {
-    if (failure == null) {
-      served.increment();
-      return true;
-    }
-    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-    if (!(cause instanceof TidelineException refusal) || refusal.code() != ErrorCode.RATE_LIMITED) {
-      throw new CompletionException(cause);
-    }
-    refused.increment();
-    hinted.add(refusal.retryAfter().isPresent() ? 1 : 0);
-    return false;
   }
 
   private List<Double> p99Millis(Turn turn) {
@@ -152,13 +141,18 @@ final class Flood {
     ObjectNode json =
         Json.object()
             .put("rounds", calm.size())
-            .put("served", served.sum())
-            .put("rate_limited", refused.sum())
-            .put("with_hint", hinted.sum())
+            .put("served", answers.served())
+            .put("rate_limited", answers.refused())
+            .put("with_hint", answers.hinted())
             .put("calm_p99_ms", LabCommand.rounded(Median.of(calm).value()))
             .put("flooded_p99_ms", LabCommand.rounded(Median.of(flooded).value()));
     Median.ofRatios(flooded, calm).putInto(json, "flooded_to_calm");
     Median.ofRatios(p99Millis(Turn.CONTROL), calm).putInto(json, "control_to_calm");
     return json;
+  }
+
+  @Override
+  public void close() {
+    wild.close();
   }
 }

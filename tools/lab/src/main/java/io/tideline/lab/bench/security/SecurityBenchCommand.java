@@ -172,10 +172,12 @@ public final class SecurityBenchCommand extends LabCommand {
   }
 
   private ObjectNode flood(Subjects subjects) throws IOException, InterruptedException {
-    Flood flood = new Flood(subjects, FLOOD_TURN, context.nanoClock());
-    var _ = repeat("warming up refusals", Math.min(warmUpSeconds, floodSeconds / 5), flood::warmUp);
-    var _ = repeat("flooding", floodSeconds, flood::round);
-    return flood.report();
+    try (Flood flood = new Flood(subjects, FLOOD_TURN, context.nanoClock())) {
+      var _ =
+          repeat("warming up refusals", Math.min(warmUpSeconds, floodSeconds / 5), flood::warmUp);
+      var _ = repeat("flooding", floodSeconds, flood::round);
+      return flood.report();
+    }
   }
 
   /** Begins rounds until the time is over; how many. */

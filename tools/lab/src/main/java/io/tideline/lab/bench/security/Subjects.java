@@ -201,7 +201,16 @@ final class Subjects implements AutoCloseable {
 
   /** A user of {@link #LIMITED}, with a connection of his own. */
   TidelineClient connectLimited(int user) {
-    return connectWith(signer(LIMITED).sign(user(user), TOKEN_TTL));
+    return connectWith(limited(user).token());
+  }
+
+  /** What another process needs to call as a user of {@link #LIMITED}. */
+  WildUser.Login limited(int user) {
+    return new WildUser.Login(
+        node(Variant.USER_TOKEN).endpoint(0),
+        certificates.resolve(CertifiedKey.CA_FILE),
+        user,
+        signer(LIMITED).sign(user(user), TOKEN_TTL));
   }
 
   private TidelineClient connectWith(String token) {

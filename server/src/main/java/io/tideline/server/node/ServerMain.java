@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -77,6 +78,11 @@ public final class ServerMain {
   /** As above, of a node that may have lost a part of its data. */
   public static int run(NodeConfig config, Recovery recovery) {
     return run(config, (Start) it -> TidelineServer.start(it, recovery));
+  }
+
+  /** As {@link #run(NodeConfig)}, with another time of day than the machine's. */
+  public static int run(NodeConfig config, InstantSource clock) {
+    return run(config, (Start) it -> TidelineServer.start(it, clock));
   }
 
   /** How a node is started; tests start one on a disk that fails. */

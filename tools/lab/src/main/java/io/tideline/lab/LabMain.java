@@ -20,6 +20,7 @@ import io.tideline.lab.bench.security.SecurityBenchCommand;
 import io.tideline.lab.bench.sync.SyncBenchCommand;
 import io.tideline.lab.simulate.HotRangeSimulateCommand;
 import io.tideline.lab.simulate.SimulateCommand;
+import io.tideline.lab.torture.EnduranceCommand;
 import io.tideline.lab.torture.TortureCommand;
 import io.tideline.tools.Main;
 import io.tideline.tools.cli.ToolContext;
@@ -38,7 +39,7 @@ public final class LabMain {
   public static List<CommandLine> commands(ToolContext context) {
     return List.of(
         benchCommands(context),
-        new CommandLine(new TortureCommand(context)),
+        new CommandLine(new TortureCommand(context)).addSubcommand(new EnduranceCommand(context)),
         new CommandLine(new SimulateCommand(context))
             .addSubcommand(new HotRangeSimulateCommand(context)));
   }

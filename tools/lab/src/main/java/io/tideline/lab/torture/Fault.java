@@ -30,7 +30,9 @@ enum Fault {
   /** As {@link #LEAVE}, but the empty node is killed while it joins. */
   JOIN(false),
   /** No byte is left on the node's disk for some seconds. Needs a disk of its own. */
-  FULL_DISK(true);
+  FULL_DISK(true),
+  /** The node's time of day steps forwards or back, and is set right some seconds later. */
+  CLOCK(false);
 
   private final boolean root;
 
@@ -46,6 +48,11 @@ enum Fault {
   /** Whether there must be nodes without a copy of a partition. */
   boolean needsSpareNodes() {
     return this == MOVE || this == LEAVE || this == JOIN;
+  }
+
+  /** Whether the node's process ends, or may. */
+  boolean endsProcess() {
+    return this != PAUSE && this != CUT && this != SLOW && this != CLOCK;
   }
 
   /** As on the command line. */

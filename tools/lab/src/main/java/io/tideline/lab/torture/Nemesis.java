@@ -2,6 +2,7 @@ package io.tideline.lab.torture;
 
 import io.tideline.client.Identifier;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -41,7 +42,17 @@ final class Nemesis {
   private static final long SLOW_STOPPED_MILLIS = 80;
   private static final long SLOW_RUNNING_MILLIS = 20;
 
+  /**
+   * Just beyond what nodes put up with, beyond the TTLs of a run, beyond the longest dedup window.
+   */
+  private static final List<Duration> CLOCK_STEPS =
+      List.of(Duration.ofSeconds(10), Duration.ofHours(1), Duration.ofDays(30));
+
+  /** So often nodes compare their clocks. */
+  private static final long CLOCKS_COMPARED_MILLIS = 10_000;
+
   private final TortureCluster cluster;
+  private final boolean sparesFirst;
   private final PartitionChanges changes;
   private final List<Fault> faults;
   private final Random random;
@@ -56,6 +67,7 @@ final class Nemesis {
 
   /**
    * @param faults what this machine and the command line allow, not empty
+   * @param sparesFirst whether the process of the first node is never ended
    * @param changes has partitions split, merged and moved
    * @param anyTimeline draws a timeline at which a partition is split
    * @param diary told what is done, for people
@@ -64,11 +76,13 @@ final class Nemesis {
       TortureCluster cluster,
       List<Fault> faults,
       long seed,
+      boolean sparesFirst,
       PartitionChanges changes,
       Function<Random, Identifier> anyTimeline,
       Consumer<String> diary) {
     this.anyTimeline = anyTimeline;
     this.cluster = cluster;
+    this.sparesFirst = sparesFirst;
     this.changes = changes;
     this.faults = List.copyOf(faults);
     this.random = new Random(seed);
@@ -82,8 +96,10 @@ final class Nemesis {
       Collections.shuffle(due, random);
     }
     Fault fault = due.removeLast();
-    int node = random.nextInt(cluster.size());
-    int other = (node + 1 + random.nextInt(cluster.size() - 1)) % cluster.size();
+    int spared = sparesFirst && fault.endsProcess() ? 1 : 0;
+    int others = cluster.size() - spared;
+    int node = spared + random.nextInt(others);
+    int other = spared + (node - spared + 1 + random.nextInt(others - 1)) % others;
     long millis = between(TROUBLE_MILLIS_MIN, TROUBLE_MILLIS_MAX);
     diary.accept(fault.word() + " node-" + (node + 1) + " for " + millis + " ms");
     counts.merge(fault, 1, Integer::sum);
@@ -157,8 +173,16 @@ final class Nemesis {
         pass(millis);
         cluster.unfill(node);
       }
+      case CLOCK -> {
+        Duration step = CLOCK_STEPS.get(random.nextInt(CLOCK_STEPS.size()));
+        step = random.nextBoolean() ? step : step.negated();
+        diary.accept("its clock steps by " + step.toSeconds() + " s");
+        cluster.clocks().setError(node, step);
+        pass(CLOCKS_COMPARED_MILLIS + millis);
+        cluster.clocks().setError(node, Duration.ZERO);
+      }
     }
-    restartDead(fault);
+    restartDead(fault, node);
     cluster.awaitServing(node);
     if (fault == Fault.WIPE || fault == Fault.LEAVE || fault == Fault.JOIN) {
       cluster.awaitCaughtUp(node);
@@ -200,9 +224,9 @@ final class Nemesis {
    * A node that stopped itself is started by its operator. It may do so only while its disk is
    * full: no other fault here is a reason to end.
    */
-  private void restartDead(Fault fault) throws IOException {
+  private void restartDead(Fault fault, int troubled) throws IOException {
     for (int node : cluster.dead()) {
-      if (fault != Fault.FULL_DISK) {
+      if (fault != Fault.FULL_DISK || node != troubled) {
         unexpectedExits++;
       }
       diary.accept("node-" + (node + 1) + " had ended by itself: is started again");
@@ -212,7 +236,7 @@ final class Nemesis {
   }
 
   /** "kill 3, pause 2", for people. */
-  String summary() {
+  static String summary(Map<Fault, Integer> counts) {
     return counts.entrySet().stream()
         .map(entry -> entry.getKey().word() + " " + entry.getValue())
         .collect(Collectors.joining(", "))
@@ -224,8 +248,8 @@ final class Nemesis {
     return unexpectedExits;
   }
 
-  int injected() {
-    return counts.values().stream().mapToInt(Integer::intValue).sum();
+  Map<Fault, Integer> injected() {
+    return new EnumMap<>(counts);
   }
 
   private long between(long min, long max) {

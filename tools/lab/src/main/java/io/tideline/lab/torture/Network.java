@@ -5,6 +5,7 @@ import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -20,7 +21,7 @@ final class Network implements AutoCloseable {
 
   private static final String LOOPBACK = "127.0.0.1";
 
-  /** A private range that few use: a run takes a 24-bit part of it, from the first one on. */
+  /** A private range that few use: a run takes a 24-bit part of it. */
   private static final String RANGE = "10.77.";
 
   private static final int SUBNET_FIRST = 77;
@@ -53,7 +54,24 @@ final class Network implements AutoCloseable {
     return digits.substring(Math.max(0, digits.length() - NAME_CHARS_OF_PID));
   }
 
-  static Network loopback(int nodes) {
+  /**
+   * Of namespaces if lines are to be cut and this machine lets us, else loopback.
+   *
+   * @param note told if it does not
+   */
+  static Network readyFor(List<Fault> faults, int nodes, Consumer<String> note)
+      throws InterruptedException {
+    if (faults.contains(Fault.CUT)) {
+      try {
+        return ofNamespaces(nodes);
+      } catch (IOException e) {
+        note.accept("fault cut is left out: no network namespaces here (" + e.getMessage() + ")");
+      }
+    }
+    return loopback(nodes);
+  }
+
+  private static Network loopback(int nodes) {
     return new Network(nodes, false, "");
   }
 
@@ -62,7 +80,7 @@ final class Network implements AutoCloseable {
    *
    * @throws IOException if this machine does not let us
    */
-  static Network ofNamespaces(int nodes) throws IOException, InterruptedException {
+  private static Network ofNamespaces(int nodes) throws IOException, InterruptedException {
     removeAbandoned(nodes);
     Network network = new Network(nodes, true, unusedPrefix());
     try {
@@ -99,8 +117,10 @@ final class Network implements AutoCloseable {
             .flatMap(NetworkInterface::inetAddresses)
             .map(InetAddress::getHostAddress)
             .collect(Collectors.toSet());
-    for (int subnet = SUBNET_FIRST; subnet <= SUBNET_LAST; subnet++) {
-      String prefix = RANGE + subnet + ".";
+    // Runs that begin at the same moment see the same ones free: each begins to look elsewhere.
+    int subnets = SUBNET_LAST - SUBNET_FIRST + 1;
+    for (int i = 0; i < subnets; i++) {
+      String prefix = RANGE + (SUBNET_FIRST + (ProcessHandle.current().pid() + i) % subnets) + ".";
       if (used.stream().noneMatch(address -> address.startsWith(prefix))) {
         return prefix;
       }

@@ -16,7 +16,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 
 /**
- * Splits, merges and moves of the store's partitions, asked of whoever answers. What is planned is
+ * Splits, merges and moves of a store's partitions, asked of whoever answers. What is planned is
  * carried out or given up, whatever happens to the nodes meanwhile.
  *
  * <p>Threading: safe for many threads, which it blocks.
@@ -27,6 +27,7 @@ final class PartitionChanges {
   private static final long LOOK_MILLIS = 100;
 
   private final LocalCluster processes;
+  private final String store;
   private final LongSupplier nanoClock;
   private final Consumer<String> diary;
   private final List<String> findings = new CopyOnWriteArrayList<>();
@@ -34,7 +35,9 @@ final class PartitionChanges {
   /**
    * @param diary told how each change ended, for people
    */
-  PartitionChanges(LocalCluster processes, LongSupplier nanoClock, Consumer<String> diary) {
+  PartitionChanges(
+      LocalCluster processes, String store, LongSupplier nanoClock, Consumer<String> diary) {
+    this.store = store;
     this.processes = processes;
     this.nanoClock = nanoClock;
     this.diary = diary;
@@ -62,8 +65,8 @@ final class PartitionChanges {
     }
   }
 
-  private static List<PartitionInfo> partitions(TidelineClient client) {
-    return client.stores().describe(TortureWorld.STORE).partitions().stream()
+  private List<PartitionInfo> partitions(TidelineClient client) {
+    return client.stores().describe(store).partitions().stream()
         .sorted(Comparator.comparing(PartitionInfo::startKey))
         .toList();
   }

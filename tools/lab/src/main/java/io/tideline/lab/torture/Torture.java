@@ -16,14 +16,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
-/** One run: cluster, workload, faults, verdict. */
+/** One run on a cluster that serves: a new store, workload, faults, verdict. */
 final class Torture {
 
-  private static final Workload.Crowd CROWD = new Workload.Crowd(8, 3, 2, 3, 2, 1);
   private static final Duration FINAL_DEADLINE = Duration.ofSeconds(120);
 
   /**
@@ -33,7 +34,7 @@ final class Torture {
    * @param reads entries that readers were given
    * @param sessionReads reads that sessions made
    * @param indexRebuilds indexes of replicas that were built from their rows
-   * @param faults how many were injected
+   * @param injected how many faults of each kind
    * @param changes how many splits, merges and moves were done beside them
    * @param replicaMismatches partitions whose replicas differ in the end
    * @param wrongAnswers splits, merges and moves that ended as no trouble of nodes explains
@@ -51,8 +52,7 @@ final class Torture {
       int replicaMismatches,
       int wrongAnswers,
       int unexpectedExits,
-      int faults,
-      String faultSummary,
+      Map<Fault, Integer> injected,
       Map<Reshaping.Change, Integer> changes,
       long worstGapMillis,
       List<String> findings) {
@@ -83,6 +83,7 @@ final class Torture {
   private final TortureWorld world;
   private final boolean leaseReads;
   private final int changes;
+  private final Pace pace;
   private final LongSupplier nanoClock;
 
   /**
@@ -95,7 +96,9 @@ final class Torture {
       long seed,
       boolean leaseReads,
       int changes,
+      Pace pace,
       LongSupplier nanoClock) {
+    this.pace = pace;
     this.changes = changes;
     this.cluster = cluster;
     this.length = length;
@@ -108,10 +111,11 @@ final class Torture {
   /**
    * @param faults what may be injected; empty for none
    * @param diary told what happens, for people
+   * @param endEarly once it is open no further fault begins
    */
-  Result run(List<Fault> faults, Consumer<String> diary, OnProgress progress)
+  Result run(
+      List<Fault> faults, Consumer<String> diary, OnProgress progress, CountDownLatch endEarly)
       throws IOException, InterruptedException {
-    cluster.startAll();
     boolean canMove =
         cluster.size() > COPIES
             && (changes > 0 || faults.stream().anyMatch(Fault::needsSpareNodes));
@@ -124,20 +128,23 @@ final class Torture {
     ChatCalls calls = new ChatCalls(world, history, nanoClock);
     Function<Random, Identifier> anyTimeline =
         random -> world.timeline(random.nextInt(world.timelines())).identifier();
-    PartitionChanges partitionChanges = cluster.changes(diary);
-    Nemesis nemesis = new Nemesis(cluster, faults, seed, partitionChanges, anyTimeline, diary);
+    PartitionChanges partitionChanges = cluster.changes(TortureWorld.STORE, diary);
+    Nemesis nemesis =
+        new Nemesis(cluster, faults, seed, pace.isForHours(), partitionChanges, anyTimeline, diary);
     Map<Reshaping.Change, Integer> done;
     long begun = nanoClock.getAsLong();
-    try (Workload workload = new Workload(calls, cluster.endpoints(), leaseReads);
+    try (Workload workload =
+            new Workload(calls, cluster.endpoints(), leaseReads, pace.restMillis());
         Reshaping reshaping =
             new Reshaping(partitionChanges, anyTimeline, changes, canMove, seed, nanoClock)) {
-      workload.start(CROWD, seed);
+      workload.start(pace.crowd(), seed);
       long passed = 0;
-      while (passed < length.toNanos() || reshaping.goesOn()) {
+      while ((passed < length.toNanos() || reshaping.goesOn()) && endEarly.getCount() > 0) {
         if (faults.isEmpty()) {
           Thread.sleep(Math.clamp((length.toNanos() - passed) / 1_000_000, 1, 1_000));
         } else {
           nemesis.step();
+          var _ = endEarly.await(pace.calmMillis(), TimeUnit.MILLISECONDS);
         }
         passed = nanoClock.getAsLong() - begun;
         progress.at(history.acknowledged(), Math.min(1, (double) passed / length.toNanos()));
@@ -232,7 +239,6 @@ final class Torture {
         wrongAnswers.size(),
         nemesis.unexpectedExits(),
         nemesis.injected(),
-        nemesis.summary(),
         done,
         history.worstGapNanos() / 1_000_000,
         findings);

@@ -27,8 +27,8 @@ import java.util.stream.Stream;
 /**
  * A cluster of server processes and what can be done to them.
  *
- * <p>Threading: confined, but for {@link #endpoints}. Lifetime: {@link #close} kills what runs and
- * removes disks and networks.
+ * <p>Threading: confined, but for {@link #endpoints} and {@link #changes}. Lifetime: {@link #close}
+ * kills what runs and removes disks and networks.
  */
 final class TortureCluster implements AutoCloseable {
 
@@ -37,8 +37,6 @@ final class TortureCluster implements AutoCloseable {
   /** Small, so that flushes, merges and log deletion happen within seconds. */
   private static final List<String> SETTINGS =
       List.of(
-          // A second, so that a run sees many elections.
-          "raft.election_timeout_ms=1s",
           "memory.off_heap_bytes=256MiB",
           "engine.memtable_bytes=1MiB",
           "log.segment_bytes=4MiB",
@@ -62,37 +60,61 @@ final class TortureCluster implements AutoCloseable {
   private final LongSupplier nanoClock;
   private final Network network;
   private final boolean ownDisks;
+  private final Clocks clocks;
 
   /**
-   * @param ownDisks whether each node gets a small disk of its own, which only root can make
-   * @param leaseReads whether the nodes answer by leases
+   * @param faults what the nodes must be ready for: a small disk of its own for each, which only
+   *     root can make, or a clock that can be set
+   * @param further settings of the nodes, each "key=value"
+   * @param pace whether the nodes are to save processor time
    */
   TortureCluster(
       Path directory,
       int nodes,
       Network network,
-      boolean ownDisks,
-      boolean leaseReads,
+      List<Fault> faults,
+      List<String> further,
+      Pace pace,
       LongSupplier nanoClock)
       throws IOException, InterruptedException {
     this.nanoClock = nanoClock;
     this.network = network;
-    this.ownDisks = ownDisks;
+    this.ownDisks = faults.contains(Fault.FULL_DISK);
     List<String> settings = new ArrayList<>(SETTINGS);
-    settings.add("raft.lease_reads=" + leaseReads);
+    settings.addAll(further);
+    Class<?> main = faults.contains(Fault.CLOCK) ? SteeredNode.class : LabMain.class;
+    JavaLaunch launch = JavaLaunch.likeThisProcess(main.getName(), HEAP);
     this.processes =
         new LocalCluster(
-            JavaLaunch.likeThisProcess(LabMain.class.getName(), HEAP),
+            pace.isForHours() ? launch.withQuickCompiler() : launch,
             directory,
             new LocalCluster.Hosts(
                 IntStream.range(0, nodes).mapToObj(network::address).toList(),
-                IntStream.range(0, nodes).mapToObj(network::prefix).toList()),
+                IntStream.range(0, nodes).mapToObj(node -> prefix(network, node, pace)).toList()),
             NodePorts.free(nodes),
             settings,
             nanoClock);
+    this.clocks = new Clocks(IntStream.range(0, nodes).mapToObj(processes::data).toList());
     for (int i = 0; i < nodes && ownDisks; i++) {
       Shell.run("mount", "-t", "tmpfs", "-o", "size=" + DISK_SIZE, "tmpfs", disk(i).toString());
     }
+  }
+
+  /** In a session of its own a node gets no Ctrl-C, after which a long run is still judged. */
+  private static List<String> prefix(Network network, int node, Pace pace) {
+    return pace.isForHours()
+        ? Stream.concat(Stream.of("setsid"), network.prefix(node).stream()).toList()
+        : network.prefix(node);
+  }
+
+  /** They matter only to nodes that are ready for {@link Fault#CLOCK}. */
+  Clocks clocks() {
+    return clocks;
+  }
+
+  /** To look at. */
+  LocalCluster processes() {
+    return processes;
   }
 
   int size() {
@@ -152,12 +174,12 @@ final class TortureCluster implements AutoCloseable {
   }
 
   /**
-   * What can be done to the store's partitions.
+   * What can be done to a store's partitions.
    *
    * @param diary told how each change ended, for people
    */
-  PartitionChanges changes(Consumer<String> diary) {
-    return new PartitionChanges(processes, nanoClock, diary);
+  PartitionChanges changes(String store, Consumer<String> diary) {
+    return new PartitionChanges(processes, store, nanoClock, diary);
   }
 
   /**

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -96,7 +97,7 @@ public final class TortureCommand extends LabCommand {
       paramLabel = "FAULT",
       defaultValue = "kill,pause,cut,slow,wipe,split,merge,full-disk",
       description =
-          "What may happen, with commas (default: ${DEFAULT-VALUE}); 'move', 'leave' and 'join' too with 5 nodes;"
+          "What may happen, with commas (default: ${DEFAULT-VALUE}); also 'clock'; 'move', 'leave' and 'join' too with 5 nodes;"
               + " 'none' for nothing.")
   private List<String> faultWords;
 
@@ -187,12 +188,20 @@ public final class TortureCommand extends LabCommand {
   private Torture.Result run(TortureCluster cluster, List<Fault> faults)
       throws IOException, InterruptedException {
     try (Progress progress = new Progress(context, "torture", "appends")) {
+      cluster.startAll();
       return new Torture(
-              cluster, Duration.ofSeconds(seconds), seed, leaseReads, changes, context.nanoClock())
+              cluster,
+              Duration.ofSeconds(seconds),
+              seed,
+              leaseReads,
+              changes,
+              Pace.FULL,
+              context.nanoClock())
           .run(
               faults,
               line -> progress.interject(() -> context.err().println(line)),
-              progress::update);
+              progress::update,
+              new CountDownLatch(1));
     }
   }
 
@@ -210,7 +219,7 @@ public final class TortureCommand extends LabCommand {
                           "--faults: \""
                               + word
                               + "\" is none of kill, pause, cut, slow, wipe, split, merge, move, leave, join, full-disk,"
-                              + " none"));
+                              + " clock, none"));
       if (fault.needsRoot() && !Shell.isRoot()) {
         output.note("fault " + word + " is left out: it needs root");
       } else {
@@ -229,21 +238,12 @@ public final class TortureCommand extends LabCommand {
     return new TortureCluster(
         where,
         nodes,
-        network(faults, output),
-        faults.contains(Fault.FULL_DISK),
-        leaseReads,
+        Network.readyFor(faults, nodes, output::note),
+        faults,
+        // A second, so that a run sees many elections.
+        List.of("raft.election_timeout_ms=1s", "raft.lease_reads=" + leaseReads),
+        Pace.FULL,
         context.nanoClock());
-  }
-
-  private Network network(List<Fault> faults, Output output) throws InterruptedException {
-    if (faults.contains(Fault.CUT)) {
-      try {
-        return Network.ofNamespaces(nodes);
-      } catch (IOException e) {
-        output.note("fault cut is left out: no network namespaces here (" + e.getMessage() + ")");
-      }
-    }
-    return Network.loopback(nodes);
   }
 
   private void report(Output output, Torture.Result result, Path where) throws IOException {
@@ -269,9 +269,9 @@ public final class TortureCommand extends LabCommand {
     json.put("index_rebuilds", result.indexRebuilds());
     json.put("wrong_answers", result.wrongAnswers());
     json.put("unexpected_exits", result.unexpectedExits());
-    json.put("faults", result.faults());
+    json.put("faults", result.injected().values().stream().mapToInt(Integer::intValue).sum());
     json.put("worst_write_gap_ms", result.worstGapMillis());
-    json.put("injected", result.faultSummary());
+    json.put("injected", Nemesis.summary(result.injected()));
     json.put("splits", result.changes().getOrDefault(Reshaping.Change.SPLIT, 0));
     json.put("merges", result.changes().getOrDefault(Reshaping.Change.MERGE, 0));
     json.put("moves", result.changes().getOrDefault(Reshaping.Change.MOVE, 0));

@@ -62,6 +62,7 @@ final class Workload implements AutoCloseable {
   private final ChatCalls calls;
   private final List<String> endpoints;
   private final boolean leaseReads;
+  private final long restMillis;
   private final List<Thread> writers = new ArrayList<>();
   private final List<Thread> others = new ArrayList<>();
   private final AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
@@ -70,8 +71,10 @@ final class Workload implements AutoCloseable {
 
   /**
    * @param leaseReads whether each second read that must be linearizable asks for a lease
+   * @param restMillis added to each pause of each client
    */
-  Workload(ChatCalls calls, List<String> endpoints, boolean leaseReads) {
+  Workload(ChatCalls calls, List<String> endpoints, boolean leaseReads, long restMillis) {
+    this.restMillis = restMillis;
     this.history = calls.history();
     this.calls = calls;
     this.endpoints = List.copyOf(endpoints);
@@ -224,9 +227,9 @@ final class Workload implements AutoCloseable {
     }
   }
 
-  private static void pause(long millis) {
+  private void pause(long millis) {
     try {
-      TimeUnit.MILLISECONDS.sleep(millis);
+      TimeUnit.MILLISECONDS.sleep(millis + restMillis);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

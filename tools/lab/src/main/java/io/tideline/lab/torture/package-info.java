@@ -9,6 +9,10 @@
  * and {@link io.tideline.lab.torture.SearchChecker} the verdict. The checks follow Jepsen's
  * analysis of logs (jepsen.tests.kafka): a timeline is its key, a sequence id its offset, values
  * are unique.
+ *
+ * <p>{@link io.tideline.lab.torture.Endurance} repeats such runs for hours on one cluster, beside a
+ * {@link io.tideline.lab.torture.SteadyChat}, and has {@link io.tideline.lab.torture.Trend} judge
+ * whether the nodes grow.
  */
 @NullMarked
 package io.tideline.lab.torture;

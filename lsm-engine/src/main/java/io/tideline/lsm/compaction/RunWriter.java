@@ -1,6 +1,7 @@
 package io.tideline.lsm.compaction;
 
 import io.tideline.lsm.TimelineHead;
+import io.tideline.lsm.WriteBatch;
 import io.tideline.lsm.file.FileNames;
 import io.tideline.lsm.file.Syncs;
 import io.tideline.lsm.fs.FileSystem;
@@ -26,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * Writes groups as one run of tables, leaving out what {@link Retention} says. A table is closed
  * after the timeline with which it comes to {@link #TABLE_BYTES_MAX}; between two rows only if that
  * timeline alone is larger. So tables share no key unless they must, and each can be merged without
- * its neighbours.
+ * its neighbours. The same holds for {@link #INDEX_BYTES_MAX} and {@link #KEYS_MAX}, which bound
+ * the heap that writing a table takes.
  *
  * <p>Threading: confined. Lifetime: ends with {@link #finish}, or with {@link #abandon}, which
  * deletes what was written.
@@ -35,6 +37,18 @@ public final class RunWriter {
 
   /** Keeps one file's index and filter small and a copy of it resumable. */
   public static final long TABLE_BYTES_MAX = 64L << 20;
+
+  /**
+   * Rows that compress well under a long key make an index many times as large as their blocks, and
+   * it is built on the heap. That of an ordinary table has less than a megabyte.
+   */
+  static final int INDEX_BYTES_MAX = 4 << 20;
+
+  /** Millions of heads fit into a table, and building a filter takes 46 bytes of heap for each. */
+  static final int KEYS_MAX = 1 << 20;
+
+  /** The last few entries of an index come after its limit was looked at. */
+  private static final int INDEX_SLACK_BYTES = 8 * WriteBatch.KEY_BYTES_MAX;
 
   /** A few blocks: often enough to yield within a millisecond or two. */
   private static final long PACE_BYTES = 64 << 10;
@@ -133,7 +147,9 @@ public final class RunWriter {
     }
     RowSource rows = source.rows();
     TableWriter writer = null;
-    long before = table == null || isFull(table) ? 0 : table.size();
+    TableWriter shared = table == null || isFull(table) ? null : table;
+    long before = shared == null ? 0 : shared.size();
+    long indexBefore = shared == null ? 0 : shared.indexBytes();
     if (!Heads.isNone(head) && !SeededBug.HEADS_DROPPED_WITH_ROWS.isPlanted()) {
       writer = begin(source, head, false, false);
     }
@@ -159,10 +175,12 @@ public final class RunWriter {
       if (writer == null) {
         writer = begin(source, head, false, false);
       }
-      if (writer.size() - before >= target.tableBytesMax && writer.hasOpenRows()) {
+      if (fillsTable(writer.size() - before, writer.indexBytes() - indexBefore)
+          && writer.hasOpenRows()) {
         writer.endGroup(false);
         finishTable();
         before = 0;
+        indexBefore = 0;
         writer = begin(source, head, false, true);
       }
       write(writer, rows, verdict, false);
@@ -216,7 +234,16 @@ public final class RunWriter {
   }
 
   private boolean isFull(TableWriter writer) {
-    return writer.size() >= target.tableBytesMax;
+    return fillsTable(writer.size(), writer.indexBytes()) || writer.keyCount() >= KEYS_MAX;
+  }
+
+  private boolean fillsTable(long blockBytes, long indexBytes) {
+    return blockBytes >= target.tableBytesMax || indexBytes >= indexBytesMax();
+  }
+
+  /** Where tables are to be small, their indexes are, too. */
+  private long indexBytesMax() {
+    return Math.min(INDEX_BYTES_MAX, target.tableBytesMax);
   }
 
   private TableWriter open() throws IOException {
@@ -237,6 +264,9 @@ public final class RunWriter {
       return;
     }
     TableMeta meta = writer.finish(target.minLogIndex, target.maxLogIndex);
+    // Once for what came before its last timeline, once for that.
+    assert writer.indexBytes() <= 2 * indexBytesMax() + INDEX_SLACK_BYTES
+        : "an index of " + writer.indexBytes() + " bytes";
     finished.add(meta);
     pace.written(Math.max(0, meta.size() - paced));
     paced = 0;

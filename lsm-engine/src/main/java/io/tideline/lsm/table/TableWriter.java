@@ -259,6 +259,16 @@ public final class TableWriter implements RowSink {
     return written + output.size();
   }
 
+  /** Bytes of index entries so far: they wait on the heap, and {@link #size} lacks them. */
+  public int indexBytes() {
+    return index.size();
+  }
+
+  /** Keys so far: their hashes wait on the heap for the filter. */
+  public int keyCount() {
+    return hashCount;
+  }
+
   /** Whether the open fragment has a row: only then may its group go on in another table. */
   public boolean hasOpenRows() {
     return block.openRows() > 0;

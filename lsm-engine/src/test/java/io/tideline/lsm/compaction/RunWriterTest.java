@@ -29,7 +29,9 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ObjIntConsumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -142,6 +144,62 @@ class RunWriterTest {
       memtable.release();
     }
     assertThat(disk.list(DIRECTORY)).isEmpty();
+  }
+
+  /** Each row has a block of a hundred bytes, and the whole key in the index. */
+  @ParameterizedTest
+  @CsvSource({"1, 3000", "3000, 1", "6, 500"})
+  void rowsThatCompressWellUnderLongKeysMakeNoLargeIndex(int timelines, int rows) throws Exception {
+    byte[] value = new byte[9_000];
+    List<TableMeta> tables =
+        writeAsByDefault(
+            timelines * rows,
+            (batch, i) -> batch.append(Arrays.copyOf(key(i / rows), 4_000), 1 + i, 1, 0, value));
+    assertThat(tables).hasSizeBetween(2, 4);
+    assertThat(tables.stream().mapToLong(TableMeta::liveRows).sum()).isEqualTo(timelines * rows);
+    assertThat(tables).allMatch(table -> table.size() < 2 * RunWriter.INDEX_BYTES_MAX);
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void tinyTimelinesMakeNoLargeFilter() throws Exception {
+    List<TableMeta> tables =
+        writeAsByDefault(
+            RunWriter.KEYS_MAX + 10, (batch, i) -> batch.append(key(i), 1, 1, 0, new byte[0]));
+    assertThat(tables).map(TableMeta::liveRows).containsExactly((long) RunWriter.KEYS_MAX, 10L);
+  }
+
+  private static List<TableMeta> writeAsByDefault(int rows, ObjIntConsumer<WriteBatch> row)
+      throws Exception {
+    CrashFileSystem disk = new CrashFileSystem(Order.ORDERED);
+    disk.createDirectories(DIRECTORY);
+    try (MemoryPool pool = new MemoryPool(512 << 20)) {
+      Memtable memtable = new Memtable(pool, 1, ENGINE.getLeastSignificantBits());
+      WriteBatch batch = new WriteBatch();
+      for (int i = 0; i < rows; i++) {
+        row.accept(batch.clear(new LogPosition(1 + i, 1)), i);
+        assertThat(memtable.reserve(batch)).isTrue();
+        memtable.apply(batch, change -> Heads.NONE);
+      }
+      RunWriter writer =
+          new RunWriter(
+              new RunWriter.Target(
+                  disk,
+                  DIRECTORY,
+                  ENGINE,
+                  new AtomicLong()::incrementAndGet,
+                  TableStyle.hot(EngineOptions.DEFAULTS),
+                  RunWriter.TABLE_BYTES_MAX,
+                  0,
+                  rows),
+              new Retention(0, 0, false),
+              bytes -> {});
+      try (GroupSource groups = memtable.groups(-1)) {
+        writer.addAll(groups);
+      }
+      memtable.release();
+      return writer.finish();
+    }
   }
 
   private static void check(TableRun run) throws Exception {

@@ -6,6 +6,7 @@ import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.worlds.Visitor;
 import io.tideline.worlds.World;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
@@ -135,16 +136,16 @@ public final class Workload {
       long id = nextId(head.map(TimelineHead::lastSequenceId));
       long time = index == aheadIndex ? millis + AHEAD_MILLIS : millis;
       if (world.ids() == World.Ids.MANUAL) {
-        batch.put(timeline, id, time, random.nextInt(32), world.value(random));
+        batch.put(timeline, id, time, random.nextInt(32), value());
       } else {
-        batch.append(timeline, id, time, random.nextInt(32), world.value(random));
+        batch.append(timeline, id, time, random.nextInt(32), value());
       }
     }
   }
 
   private void edit(WriteBatch batch, int choice, byte[] timeline, long last) {
     if (choice < 72) {
-      batch.put(timeline, idNear(last), millis - random.nextInt(2_000), 1, world.value(random));
+      batch.put(timeline, idNear(last), millis - random.nextInt(2_000), 1, value());
     } else if (choice < 78) {
       batch.delete(timeline, idNear(last));
     } else if (choice < 80) {
@@ -157,10 +158,20 @@ public final class Workload {
   private void changeRecord(WriteBatch batch, int choice) {
     if (choice < 94) {
       long expires = random.nextInt(3) == 0 ? WriteBatch.NEVER : millis + random.nextInt(4_000);
-      batch.putRecord(random.nextInt(3), recordKey(), world.value(random), expires);
+      batch.putRecord(random.nextInt(3), recordKey(), value(), expires);
     } else {
       batch.deleteRecord(random.nextInt(3), recordKey());
     }
+  }
+
+  /** In every other world large values are mostly padding, which compresses to next to nothing. */
+  private byte[] value() {
+    byte[] value = world.value(random);
+    if (world.values() == World.Values.LARGE && world.seed() % 2 != 0) {
+      int enoughToTellApart = Math.min(value.length, 16);
+      Arrays.fill(value, enoughToTellApart, value.length, (byte) 'x');
+    }
+    return value;
   }
 
   /** The id of the next append, above that of the last. */

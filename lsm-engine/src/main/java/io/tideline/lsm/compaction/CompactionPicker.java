@@ -149,10 +149,29 @@ public final class CompactionPicker {
         // Two are no backlog: partitions that were merged had one each.
         waiting += Math.max(0, small(inside.subList(unfinished.from(), unfinished.to())) - 2);
       } else {
-        waiting += small(inside);
+        waiting += toGather(inside, window.from() == 0);
       }
     }
     return waiting;
+  }
+
+  /**
+   * Small runs of an open window, without those that are too few to be merged and that no flush
+   * joins any more: behind a larger run they stay, though compaction has nothing to do.
+   *
+   * @param isNewest whether flushes come beside the first run
+   */
+  private int toGather(List<Candidate> window, boolean isNewest) {
+    int count = 0;
+    int from = 0;
+    for (int to = 0; to <= window.size(); to++) {
+      if (to == window.size() || tiers.tier(window.get(to).bytes()) > 0) {
+        boolean grows = isNewest && from == 0;
+        count += grows || tiers.areTooMany(to - from) ? small(window.subList(from, to)) : 0;
+        from = to + 1;
+      }
+    }
+    return count;
   }
 
   /** Runs with rows that are no larger than a flush. */

@@ -67,14 +67,19 @@ final class Tiers {
       if (end - from >= runsPerTier) {
         List<Long> small = bytes.subList(from, end);
         Stretch alike = mostEqual(small, runsPerTier);
-        boolean enough = end - from >= SMALL_RUNS_MAX;
-        if (enough || growth(small.subList(alike.from, alike.to)) >= (1 + runsPerTier) / 2.0) {
+        if (areTooMany(end - from)
+            || growth(small.subList(alike.from, alike.to)) >= (1 + runsPerTier) / 2.0) {
           return new Stretch(from + alike.from, from + alike.to);
         }
       }
       end = Math.min(from, end - 1);
     }
     return Stretch.NONE;
+  }
+
+  /** Whether some of so many neighbours of tier 0 are due, whatever their sizes. */
+  boolean areTooMany(int neighbours) {
+    return neighbours >= Math.max(runsPerTier, SMALL_RUNS_MAX);
   }
 
   /** How many times as large as the largest all are together. */

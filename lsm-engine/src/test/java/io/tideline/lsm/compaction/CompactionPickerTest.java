@@ -100,6 +100,9 @@ class CompactionPickerTest {
     "1@25 1@15 1@14 9@5, 25, 1",
     "1@25 1@15 1@14 1@13 9@5, 25, 2",
     "9@15 9@5, 15, 0",
+    // A few behind a larger run stay until their window closes; many are merged.
+    "1@25 4@24 1@23 1@23 4@22 1@21, 25, 1",
+    "1@25 4@24 1@23 1@23 1@23 1@23 1@23 1@23 1@23 1@23, 25, 9",
   })
   void whatStaysDoesNotCountAsWaiting(String runs, long now, int expected) {
     CompactionPicker picker = new CompactionPicker(CompactionScheme.shortTtl(10), 4, UNIT_BYTES);

@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.lsm.CompactionScheme;
 import io.tideline.lsm.compaction.CompactionPicker;
+import io.tideline.lsm.compaction.CompactionPicker.Candidate;
 import io.tideline.lsm.compaction.CompactionPicker.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -17,6 +20,9 @@ class CompactionModelTest {
 
   /** So many runs that wait to be merged, and writers are refused. */
   private static final int RUNS_REFUSE = 40;
+
+  /** So many, and they are slowed down. */
+  private static final int RUNS_DELAY = 16;
 
   /** A partition that grows to a number of flushes of 64 MiB, and all sizes on the way there. */
   @ParameterizedTest
@@ -63,6 +69,43 @@ class CompactionModelTest {
           .as("%d flushes a window: %s", perWindow, result)
           .isLessThanOrEqualTo(3.0);
       assertThat(result.runsMax()).as("%d flushes a window", perWindow).isLessThanOrEqualTo(96);
+    }
+  }
+
+  /** Merges lag behind flushes of uneven size, which leaves small runs between larger ones. */
+  @ParameterizedTest
+  @ValueSource(longs = {0, 86_400_000})
+  void writersAreNotSlowedDownWhileNothingIsToBeMerged(long ttlMillis) {
+    long unitBytes = 64 << 20;
+    CompactionPicker picker =
+        new CompactionPicker(CompactionScheme.forTtl(ttlMillis), 8, unitBytes);
+    for (int seed = 0; seed < 50; seed++) {
+      SplittableRandom random = new SplittableRandom(seed);
+      List<Candidate> runs = new ArrayList<>();
+      long now = 0;
+      for (int backlog = 0; backlog < 30; backlog++) {
+        for (int flushes = 1 + random.nextInt(20); flushes > 0; flushes--) {
+          now += 20_000;
+          long bytes = random.nextLong(unitBytes / 4, unitBytes);
+          runs.addFirst(new Candidate(bytes, now, false, false));
+        }
+        Clock clock = new Clock(now, 0);
+        mergeAllThatIsDue(picker, runs, clock);
+        assertThat(picker.waitingRuns(runs, clock))
+            .as("seed %d, backlog %d", seed, backlog)
+            .isLessThan(RUNS_DELAY);
+      }
+    }
+  }
+
+  private static void mergeAllThatIsDue(
+      CompactionPicker picker, List<Candidate> runs, Clock clock) {
+    for (var due = picker.pick(runs, clock); due.isPresent(); due = picker.pick(runs, clock)) {
+      List<Candidate> inputs = runs.subList(due.get().from(), due.get().to());
+      long bytes = inputs.stream().mapToLong(Candidate::bytes).sum();
+      Candidate merged = new Candidate(bytes, inputs.getFirst().newestMillis(), false, false);
+      inputs.clear();
+      inputs.add(merged);
     }
   }
 

@@ -14,6 +14,7 @@ import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.RealFileSystem;
+import io.tideline.lsm.table.ZstdLibrary;
 import io.tideline.manager.NodePlace;
 import io.tideline.proto.v1.AccessMode;
 import io.tideline.server.access.Doorkeeper;
@@ -232,6 +233,7 @@ public final class TidelineServer implements AutoCloseable {
     requireDataToRecover();
     MemoryPlan memory = MemoryPlan.of(config, Machine.heapLimitBytes(), Machine.memoryBytes());
     config.requireRoomInLog();
+    requireCodecs();
     Machine.limitNetworkMemory(memory.networkBytes());
     Machine.stopLeakDetection();
     log.info(
@@ -329,6 +331,19 @@ public final class TidelineServer implements AutoCloseable {
           "{} partitions COULD NOT BE OPENED and are not served: {}",
           failures.size(),
           failures.stream().map(f -> f.partitionId() + " (" + f.place() + ")").toList());
+    }
+  }
+
+  private void requireCodecs() throws StartException {
+    try {
+      ZstdLibrary.loadIfWritten(config.engineOptions());
+    } catch (IOException e) {
+      throw new StartException(
+          "engine.compression or engine.cold_after_ms asks for zstd, but "
+              + e.getMessage()
+              + ". Name a directory that can be written, has room and is not mounted noexec:"
+              + " TIDELINE_JAVA_OPTS=-Djava.io.tmpdir=DIRECTORY",
+          e);
     }
   }
 

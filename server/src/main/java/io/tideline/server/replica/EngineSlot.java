@@ -60,6 +60,18 @@ final class EngineSlot {
     return engine;
   }
 
+  /** What has stopped the engine; empty while it works, or is being replaced. */
+  Optional<Throwable> failure() {
+    if (!lock.readLock().tryLock()) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.ofNullable(engine.failure());
+    } finally {
+      lock.readLock().unlock();
+    }
+  }
+
   /**
    * A view of the present state; empty while the engine is being replaced.
    *

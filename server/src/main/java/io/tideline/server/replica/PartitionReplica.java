@@ -700,9 +700,12 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   /**
    * Looks whether memory is full, and tells the engine how much of the node's log cannot be deleted
    * because of what is not flushed. Called now and then, so that a quiet replica hears what the
-   * others write.
+   * others write, and fails if background work has stopped its engine.
    */
   public void sample() {
+    if (isServing()) {
+      engine.failure().ifPresent(this::fail);
+    }
     Pressure pressure = engine.get().pressure();
     boolean isMemoryFull =
         pressure.level() == Pressure.Level.REFUSE

@@ -16,10 +16,13 @@ import io.tideline.lsm.testing.FaultRule.Fault;
 import io.tideline.lsm.testing.FaultRule.Operation;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.CreateStoreRequest;
+import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.IdentifierType;
+import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.server.cluster.ClusterClock;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Set;
@@ -81,6 +84,34 @@ final class FatalDiskTest {
     }
     try (TestNode node = TestNode.start(data)) {
       assertThat(node.timelines().append(request()).getSequenceId()).isBetween(2L, 3L);
+    }
+  }
+
+  /** No write comes that would find the engine stopped. */
+  @Test
+  void failedSyncOfAMergeEndsAQuietNode() throws Exception {
+    FaultFileSystem disk = new FaultFileSystem(new RealFileSystem(), 1);
+    var machine =
+        new TestCluster.Machine(InstantSource.system(), ClusterClock.MONOTONIC_MILLIS, disk);
+    var config = TestNode.config(directory).with("engine.runs_per_tier=2");
+    try (TestNode node = TestNode.start(config, machine, Recovery.NONE)) {
+      node.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE);
+      long id = node.partitions("im").getFirst().getPartition().getPartitionId();
+      disk.arm(
+          FaultRule.always(
+              Fault.IO_ERROR,
+              Set.of(Operation.FORCE),
+              path ->
+                  path.startsWith(directory.resolve("partitions/" + id))
+                      && Thread.currentThread().getName().startsWith("tideline-compaction-")));
+      for (int run = 0; run < 2; run++) {
+        node.append("im", "a", "m");
+        var _ =
+            node.admin()
+                .flushPartitions(FlushPartitionsRequest.newBuilder().setPartitionId(id).build());
+      }
+      assertThat(node.server().whenFatal().get(15, TimeUnit.SECONDS))
+          .hasMessageContaining("FORCE of");
     }
   }
 

@@ -25,7 +25,8 @@ final class LoggedErrors {
               "Fail to init sending channel",
               "Fail to add a replicator",
               "Fail to check install snapshot connection",
-              "Invoke send failed"));
+              "Invoke send failed",
+              "Rpc response send failed"));
 
   private static final Pattern NUMBER = Pattern.compile("\\b[0-9a-f]{8}\\b|\\d+");
 

@@ -1,6 +1,7 @@
 package io.tideline.lab.torture;
 
 import io.tideline.client.Entry;
+import io.tideline.client.ErrorCode;
 import io.tideline.client.FanOut;
 import io.tideline.client.FanOutResult;
 import io.tideline.client.Identifier;
@@ -13,6 +14,7 @@ import io.tideline.client.Tail;
 import io.tideline.client.TailEvent;
 import io.tideline.client.TailSpec;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
 import io.tideline.client.search.IndexSchema;
 import io.tideline.client.search.Query;
@@ -243,7 +245,14 @@ final class SteadyChat implements AutoCloseable {
   }
 
   private boolean isThere(Delivery delivery) {
-    return client.get(delivery.inbox(), delivery.sequenceId()).isPresent();
+    try {
+      return client.get(delivery.inbox(), delivery.sequenceId()).isPresent();
+    } catch (TidelineException e) {
+      if (e.code() != ErrorCode.NOT_RETAINED) {
+        throw e;
+      }
+      return false;
+    }
   }
 
   /** Hours have passed for the nodes: waits until the inboxes are empty, which they must become. */

@@ -177,9 +177,28 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
     boolean runs = super.init(options);
     if (runs) {
       WaitingReads.endScanner(this);
+      leaveCommitsToLeader();
     }
     votes = !runs || voters().contains(getServerId());
     return runs;
+  }
+
+  /**
+   * In a group with one voter JRaft starts with its whole log as committed, also on a learner, and
+   * applies nothing before the leader tells of a higher index. That may never be. Nor may the log
+   * just be applied: the voter may have lost its end.
+   *
+   * <p>The leader may have been heard already. Its next heartbeat then says the same again.
+   */
+  private void leaveCommitsToLeader() {
+    writeLock.lock();
+    try {
+      if (getNodeState() == State.STATE_FOLLOWER && voters().size() == 1) {
+        NodeFacts.forgetCommitted(this);
+      }
+    } finally {
+      writeLock.unlock();
+    }
   }
 
   @Override

@@ -438,6 +438,28 @@ final class ReplicatedGroupsTest {
     await().atMost(SOON).until(() -> RaftHosts.applied(back, 1).equals(List.of("one", "two")));
   }
 
+  /** Nothing is written after its start, so the leader tells of no higher commit index. */
+  @Test
+  void aLearnerOfASingleVoterAppliesItsLogWhenItComesBack() throws Exception {
+    cluster = new RaftHosts(directory, 2, 0, ELECTION_TIMEOUT);
+    Host voter = cluster.hosts.getFirst();
+    Host learner = cluster.hosts.getLast();
+    List<String> voters = List.of(voter.name());
+    voter.open(1, voters);
+    learner.open(1, voters);
+    cluster.write(1, "one", SOON);
+    node(voter, 1).addLearners(List.of(Membership.first(learner.name())), status -> {});
+    cluster.write(1, "two", SOON);
+    await().atMost(SOON).until(() -> RaftHosts.applied(learner, 1).contains("two"));
+    learner.close();
+    Host back = new Host(learner.address, learner.directory, ELECTION_TIMEOUT);
+    cluster.hosts.set(1, back);
+    back.open(1, voters, false);
+    await()
+        .atMost(SOON)
+        .untilAsserted(() -> assertThat(RaftHosts.applied(back, 1)).containsExactly("one", "two"));
+  }
+
   @Test
   void aNodeInErrorIsMadeAnewOnTheSameStateAndAppliesNothingTwice() throws Exception {
     start(1);

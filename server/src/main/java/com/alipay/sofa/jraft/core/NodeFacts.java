@@ -18,6 +18,8 @@ public record NodeFacts(long term, ConfigurationEntry membership) {
 
   private static final VarHandle LOG =
       WaitingReads.field(NodeImpl.class, "logManager", LogManager.class);
+  private static final VarHandle COMMITTED =
+      WaitingReads.field(BallotBox.class, "lastCommittedIndex", long.class);
 
   public static NodeFacts of(NodeImpl node) {
     return new NodeFacts(node.getCurrentTerm(), node.getConf());
@@ -43,6 +45,14 @@ public record NodeFacts(long term, ConfigurationEntry membership) {
   public static void startElections(NodeImpl node) {
     node.increaseTermTo(
         node.getCurrentTerm(), new Status(RaftError.ENEWLEADER, "this member votes now"));
+  }
+
+  /**
+   * Has a node that does not lead take only what it has applied for committed, until its leader
+   * tells of more. Under the node's write lock.
+   */
+  public static void forgetCommitted(NodeImpl node) {
+    COMMITTED.setVolatile(node.getBallotBox(), node.getLastAppliedLogIndex());
   }
 
   /**

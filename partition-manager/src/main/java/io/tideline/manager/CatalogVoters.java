@@ -19,7 +19,7 @@ public final class CatalogVoters {
   static final int MAX = 5;
 
   /** With fewer there is nobody to take over a vote. */
-  private static final int NODES_MIN = 3;
+  public static final int NODES_MIN = 3;
 
   private CatalogVoters() {}
 

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** How the list of a cluster's nodes changes. It begins when the first one joins or leaves. */
+/** How the list of a cluster's nodes changes. It begins with the first join, removal or label. */
 final class NodeList {
 
   private NodeList() {}

@@ -1,6 +1,7 @@
 package io.tideline.server.catalog;
 
 import io.tideline.manager.CatalogImage;
+import io.tideline.manager.CatalogVoters;
 import io.tideline.manager.Media;
 import io.tideline.manager.NodePlace;
 import io.tideline.manager.PartitionDescriptor;
@@ -184,6 +185,20 @@ public final class StoreCatalog implements Catalog, SplitWatch {
         && !(now.equals(NodePlace.of(image.nodes()).getOrDefault(self, NodePlace.UNKNOWN))
             && media.equals(Media.of(image.nodes(), self)))) {
       work.execute(() -> quietly(() -> joins.label(now, media)));
+    }
+  }
+
+  /**
+   * While the catalog has no list of nodes, all of the configuration vote, and no vote can go to
+   * another one. A label begins the list, though it says nothing new.
+   */
+  private void listNodesIfDue(CatalogImage image, Set<String> lost) {
+    NodePlace now = place;
+    if (now != null
+        && image.nodes().getNodesCount() == 0
+        && !lost.isEmpty()
+        && peers.members().all().size() > CatalogVoters.NODES_MIN) {
+      work.execute(() -> quietly(() -> joins.label(now, partitions.disks().media())));
     }
   }
 
@@ -594,6 +609,7 @@ public final class StoreCatalog implements Catalog, SplitWatch {
       return;
     }
     Set<String> lost = scheduler.lost();
+    listNodesIfDue(image, lost);
     if (group.isDue(image.nodes(), lost)) {
       catalog
           .replica()

@@ -17,6 +17,7 @@ import io.tideline.proto.v1.DrainNodeRequest;
 import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.ListNodesRequest;
 import io.tideline.proto.v1.ListPartitionsRequest;
+import io.tideline.proto.v1.ListStoresRequest;
 import io.tideline.proto.v1.NodeDescriptor;
 import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.PlanClusterRequest;
@@ -131,6 +132,53 @@ final class ClusterGrowthTest {
       write(third, written);
       assertThat(third.scanned("old", "a")).isEqualTo(1);
       assertThat(third.append("old", "a", "two")).isEqualTo(2);
+    }
+  }
+
+  /** One votes on the catalog, and the other one only follows it. */
+  @Test
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void twoNodesStartAgainInTurnWhileNothingChanges() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 1)) {
+      cluster.node(0).createStore("old", SequenceMode.SEQUENCE_MODE_DENSE);
+      cluster.node(0).append("old", "a", "one");
+      cluster.join(0);
+      for (int node : new int[] {1, 0, 1}) {
+        cluster.stop(node);
+        cluster.beginStart(node).get(15, TimeUnit.SECONDS);
+        await(Duration.ofSeconds(30)).until(() -> cluster.node(1).scanned("old", "a") == 1);
+        // It is answered when the second one has all of the catalog's log.
+        await(Duration.ofSeconds(30))
+            .until(
+                () ->
+                    cluster
+                            .node(1)
+                            .stores()
+                            .listStores(ListStoresRequest.getDefaultInstance())
+                            .getStoresCount()
+                        == 1);
+      }
+    }
+  }
+
+  /** None has joined, left or said where it stands, so the catalog has no list of them at first. */
+  @Test
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void fourFoundersBearTheLossOfTwoInTurnAndTakeThemBack() throws Exception {
+    try (TestCluster cluster =
+        TestCluster.start(directory, 4, null, "partition.replace_after_ms=1s")) {
+      TestNode first = cluster.node(0);
+      cluster.stop(3);
+      await(Duration.ofSeconds(25)).until(() -> isLearnerOfCatalog(first, "n4"));
+      cluster.stop(2);
+      await(Duration.ofSeconds(30))
+          .untilAsserted(() -> first.admin().setBalance(SetBalanceRequest.getDefaultInstance()));
+
+      cluster.configure(3, "node.data_directory=" + directory.resolve("new-disk"));
+      cluster.start(3);
+      cluster.start(2);
+      cluster.node(3).createStore("chat", THREE);
+      write(cluster.node(2), 0);
     }
   }
 
@@ -426,6 +474,14 @@ final class ClusterGrowthTest {
         .filter(replica -> replica.getPartition().getPartitionId() == partition)
         .filter(replica -> List.of("LEADER", "FOLLOWER").contains(replica.getRole()))
         .count();
+  }
+
+  private static boolean isLearnerOfCatalog(TestNode asked, String node) {
+    return replicas(asked).stream()
+        .map(PartitionStatus::getPartition)
+        .filter(partition -> partition.getPartitionId() == 0)
+        .flatMap(partition -> partition.getReplicasList().stream())
+        .anyMatch(copy -> copy.getNodeId().equals(node) && copy.getLearner());
   }
 
   private static List<PartitionStatus> replicas(TestNode asked) {

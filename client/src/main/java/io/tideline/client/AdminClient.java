@@ -225,13 +225,24 @@ public final class AdminClient {
   /**
    * Merges two neighbouring partitions into one while they serve; writers wait for about a second
    * at most. If their copies are on different nodes, they move first, and the answer says so: call
-   * again until it has the merged partition, at least every two seconds. Errors:
-   * PARTITION_NOT_FOUND, OUT_OF_RANGE if they are no neighbours, PARTITION_UNAVAILABLE if a copy
-   * does not answer: then both stay as they are.
+   * {@link #mergePartitions(long, long, long)} until it has the merged partition, at least every
+   * two seconds. Errors: PARTITION_NOT_FOUND, OUT_OF_RANGE if they are no neighbours,
+   * PARTITION_UNAVAILABLE if a copy does not answer: then both stay as they are.
    *
    * @param leftPartitionId the one whose timelines come first
    */
   public MergeState mergePartitions(long leftPartitionId, long rightPartitionId) {
+    return mergePartitions(leftPartitionId, rightPartitionId, 0);
+  }
+
+  /**
+   * Asks how far a merge is, and begins no other one. Errors: those of {@link
+   * #mergePartitions(long, long)}, and OUT_OF_RANGE if the merge was cancelled or given up.
+   *
+   * @param mergeId {@link MergeState#mergeId} of the last answer; with 0 a merge is begun, unless
+   *     one is under way
+   */
+  public MergeState mergePartitions(long leftPartitionId, long rightPartitionId, long mergeId) {
     MergePartitionsResponse reply =
         Caller.await(
             caller.call(
@@ -239,13 +250,16 @@ public final class AdminClient {
                 MergePartitionsRequest.newBuilder()
                     .setLeftPartitionId(leftPartitionId)
                     .setRightPartitionId(rightPartitionId)
+                    .setMergeId(mergeId)
                     .build(),
                 WriteKind.REPEATABLE,
                 "",
                 settings),
             true);
     return new MergeState(
-        reply.hasMerged() ? WireStores.fromWire(reply.getMerged()) : null, reply.getWaitsFor());
+        reply.hasMerged() ? WireStores.fromWire(reply.getMerged()) : null,
+        reply.getWaitsFor(),
+        reply.getMergeId());
   }
 
   /**

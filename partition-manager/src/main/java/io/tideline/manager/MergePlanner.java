@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 
 /** Brings the copies of two neighbours to the same nodes, so that they can be merged. */
 public final class MergePlanner {
@@ -25,6 +26,7 @@ public final class MergePlanner {
    *
    * @param moving whose copies go, where they can
    * @param usable ids of the nodes that may have copies and answer
+   * @param hasRoom whether a copy of a partition fits on a node, by the node's id
    * @param places by node id, of the nodes that have labels
    * @return empty while a move is under way, or if none can be made
    */
@@ -32,28 +34,31 @@ public final class MergePlanner {
       PartitionDescriptor moving,
       PartitionDescriptor staying,
       Collection<String> usable,
+      BiPredicate<PartitionDescriptor, String> hasRoom,
       Map<String, NodePlace> places) {
     if (moving.members().move() != null || staying.members().move() != null) {
       return Optional.empty();
     }
-    return move(moving, staying, usable, places).or(() -> move(staying, moving, usable, places));
+    return move(moving, staying, usable, hasRoom, places)
+        .or(() -> move(staying, moving, usable, hasRoom, places));
   }
 
   /**
    * The move that leaves the copies spread best. None that spreads them worse than those of both
-   * partitions are: while all nodes are usable, there is always another one.
+   * partitions are: while all nodes are usable and have room, there is always another one.
    */
   private static Optional<BeginMove> move(
       PartitionDescriptor moving,
       PartitionDescriptor staying,
       Collection<String> usable,
+      BiPredicate<PartitionDescriptor, String> hasRoom,
       Map<String, NodePlace> places) {
     BeginMove best = null;
     long toBeat =
         Math.min(spread(moving.replicas(), places), spread(staying.replicas(), places)) - 1;
     for (String to : missing(moving, staying)) {
       // A node that has yet to delete an old copy gets no new one.
-      if (!usable.contains(to) || moving.members().mayBeOn(to)) {
+      if (!usable.contains(to) || moving.members().mayBeOn(to) || !hasRoom.test(moving, to)) {
         continue;
       }
       for (String from : missing(staying, moving)) {

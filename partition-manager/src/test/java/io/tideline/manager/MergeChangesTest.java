@@ -135,17 +135,22 @@ final class MergeChangesTest {
     for (int moves = 0; !MergePlanner.isAligned(partition(moving), partition(staying)); moves++) {
       assertThat(moves).isLessThan(NODES);
       Optional<BeginMove> next =
-          MergePlanner.nextMove(partition(moving), partition(staying), nodes, Map.of());
+          MergePlanner.nextMove(
+              partition(moving), partition(staying), nodes, (_, _) -> true, Map.of());
       assertThat(next).isPresent();
       move(next.get());
     }
-    assertThat(MergePlanner.nextMove(partition(moving), partition(staying), nodes, Map.of()))
+    assertThat(
+            MergePlanner.nextMove(
+                partition(moving), partition(staying), nodes, (_, _) -> true, Map.of()))
         .isEmpty();
   }
 
   private void move(BeginMove move) {
     done(CatalogChange.newBuilder().setBeginMove(move).build());
-    assertThat(MergePlanner.nextMove(partition(1), partition(2), List.of("n0"), Map.of()))
+    assertThat(
+            MergePlanner.nextMove(
+                partition(1), partition(2), List.of("n0"), (_, _) -> true, Map.of()))
         .isEmpty();
     long id = move.getPartitionId();
     done(
@@ -179,7 +184,12 @@ final class MergeChangesTest {
   void aMoveThatIsCancelledEndsTheMerge() {
     done(begin(1, 2));
     BeginMove move =
-        MergePlanner.nextMove(partition(2), partition(1), List.of("n0", "n1", "n2", "n3"), Map.of())
+        MergePlanner.nextMove(
+                partition(2),
+                partition(1),
+                List.of("n0", "n1", "n2", "n3"),
+                (_, _) -> true,
+                Map.of())
             .orElseThrow();
     done(CatalogChange.newBuilder().setBeginMove(move).build());
     done(
@@ -200,7 +210,8 @@ final class MergeChangesTest {
   }
 
   private String next(long smaller, long larger, String... usable) {
-    return MergePlanner.nextMove(partition(smaller), partition(larger), List.of(usable), Map.of())
+    return MergePlanner.nextMove(
+            partition(smaller), partition(larger), List.of(usable), (_, _) -> true, Map.of())
         .map(move -> move.getPartitionId() + " " + move.getFrom() + " " + move.getTo())
         .orElse("");
   }

@@ -2,6 +2,7 @@ package io.tideline.manager.balance;
 
 import io.tideline.proto.internal.v1.NodeReport;
 import io.tideline.proto.internal.v1.PartitionReport;
+import io.tideline.proto.v1.StorageType;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -71,6 +72,25 @@ public final class ClusterLoad {
   public record Space(long bytes, long freeBytes) {
 
     static final Space UNKNOWN = new Space(0, 0);
+
+    /**
+     * What is free for copies of a store with so many bytes more, as a part of the disks that fit;
+     * 1 if unknown.
+     *
+     * @param hdds those of these disks that are HDDs
+     */
+    double freeAfter(Space hdds, StorageType storage, long moreBytes) {
+      long size = bytes;
+      long free = freeBytes;
+      if (storage == StorageType.STORAGE_TYPE_HDD) {
+        size = hdds.bytes();
+        free = hdds.freeBytes();
+      } else if (storage == StorageType.STORAGE_TYPE_SSD) {
+        size -= hdds.bytes();
+        free -= hdds.freeBytes();
+      }
+      return size == 0 ? 1 : (double) (free - moreBytes) / size;
+    }
   }
 
   /**
@@ -173,6 +193,17 @@ public final class ClusterLoad {
   /** Empty for a node that has told nothing. */
   public synchronized Optional<OfNode> node(String nodeId) {
     return Optional.ofNullable(nodes.get(nodeId)).map(Heard::load);
+  }
+
+  /**
+   * Whether a node's disks would keep as much free as they must with a copy of a partition. False
+   * for a node that has told nothing.
+   */
+  public synchronized boolean hasRoom(String nodeId, long partitionId, StorageType storage) {
+    long bytes = partition(partitionId).bytes();
+    return node(nodeId)
+        .filter(told -> told.disks().freeAfter(told.hdds(), storage, bytes) >= Proposals.FREE_MIN)
+        .isPresent();
   }
 
   /** When a node has first told something since it was started; empty if it has told nothing. */

@@ -205,16 +205,7 @@ final class NodeState {
 
   /** The same, with so many bytes more. */
   double freeAfter(StorageType storage, long bytes) {
-    long size = disks.bytes();
-    long free = disks.freeBytes();
-    if (storage == StorageType.STORAGE_TYPE_HDD) {
-      size = hdds.bytes();
-      free = hdds.freeBytes();
-    } else if (storage == StorageType.STORAGE_TYPE_SSD) {
-      size -= hdds.bytes();
-      free -= hdds.freeBytes();
-    }
-    return size == 0 ? 1 : (double) (free + leavingBytes - receivingBytes - bytes) / size;
+    return disks.freeAfter(hdds, storage, bytes + receivingBytes - leavingBytes);
   }
 
   int copiesOf(long storeId) {

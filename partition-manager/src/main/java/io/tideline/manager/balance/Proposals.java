@@ -36,7 +36,7 @@ final class Proposals {
    * What a copy must leave free of a disk. If the other nodes took over all that a lost one had,
    * whatever their room, none of them would take writes any more.
    */
-  private static final double FREE_MIN = 0.15;
+  static final double FREE_MIN = 0.15;
 
   /** The same of the second copy, without which the next disk that fails takes all there is. */
   private static final double FREE_SECOND_MIN = 0.05;

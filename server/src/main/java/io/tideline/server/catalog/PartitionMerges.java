@@ -7,12 +7,14 @@ import io.tideline.manager.NodePlace;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.PartitionMerge;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.manager.balance.ClusterLoad;
 import io.tideline.proto.internal.v1.BeginMerge;
 import io.tideline.proto.internal.v1.BeginMove;
 import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.CatalogOutcome;
 import io.tideline.proto.internal.v1.InvalidField;
 import io.tideline.proto.internal.v1.PlannedMerge;
+import io.tideline.proto.v1.StorageType;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Peers;
 import io.tideline.server.cluster.ReplicaSeal;
@@ -42,6 +44,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -544,18 +547,27 @@ final class PartitionMerges {
     if (left.members().move() != null || right.members().move() != null || alive.isEmpty()) {
       return;
     }
+    List<String> holders =
+        Stream.concat(left.replicas().stream(), right.replicas().stream()).toList();
+    boolean isWhole = alive.containsAll(holders);
+    ClusterLoad load = catalog.load();
+    if (isWhole && holders.stream().anyMatch(node -> load.node(node).isEmpty())) {
+      return; // This node has just begun to lead: they tell of their disks in a second.
+    }
+    StorageType storage = store.options().getStorageType();
     Optional<BeginMove> move =
         MergePlanner.nextMove(
             merge.leftMoves() ? left : right,
             merge.leftMoves() ? right : left,
-            catalog.placeable(store.options().getStorageType()).stream()
-                .filter(alive::contains)
-                .toList(),
+            catalog.placeable(storage).stream().filter(alive::contains).toList(),
+            (partition, node) -> load.hasRoom(node, partition.partitionId(), storage),
             NodePlace.of(catalog.image().nodes()));
-    boolean isWhole = alive.containsAll(left.replicas()) && alive.containsAll(right.replicas());
     if (move.isEmpty() || !isWhole) {
       var _ =
-          giveUp(merge, refused(merge, "their copies cannot come together on nodes that answer"));
+          giveUp(
+              merge,
+              refused(
+                  merge, "their copies cannot come together on nodes that answer and have room"));
     } else {
       LOG.info(
           "a copy of partition {} moves for merge {}: {}",

@@ -26,6 +26,7 @@ final class MergeCalls {
 
   private static final FieldPath LEFT = FieldPath.of("left_partition_id");
   private static final FieldPath RIGHT = FieldPath.of("right_partition_id");
+  private static final FieldPath MERGE_ID = FieldPath.of("merge_id");
 
   private final Catalog catalog;
   private final PeerAdmin peers;
@@ -63,17 +64,21 @@ final class MergeCalls {
     PartitionDescriptor left = require(store, leftId);
     PartitionDescriptor right = require(store, rightId);
     requireNeighbours(store, left, right);
+    if (request.getMergeId() != 0) {
+      requireUnderWay(store, request);
+    }
     for (PartitionDescriptor one : List.of(left, right)) {
       if (store.isYetToBeMade(one.partitionId())) {
         return waits(
             "partition "
                 + one.partitionId()
-                + " is new, and not on all its nodes yet; if one of them is down, start it");
+                + " is new, and not on all its nodes yet; if one of them is down, start it",
+            request.getMergeId());
       }
     }
     PartitionMerge planned = left.merge();
     if (planned != null && planned.partitionIds().equals(List.of(leftId, rightId))) {
-      return waits(state(left, right, planned));
+      return waits(state(left, right, planned), underWay(store, leftId, rightId));
     }
     boolean isTogether = MergePlanner.isAligned(left, right);
     if (isTogether && !left.isOn(catalog.members().self().nodeId())) {
@@ -93,7 +98,35 @@ final class MergeCalls {
     StoreDescriptor after = StoreCalls.change(catalog.mergePartitions(merge.build()), context);
     return merged(after, leftId, rightId)
         .map(made -> done(after, made))
-        .orElseGet(() -> waits("copies of the two go to the same nodes"));
+        .orElseGet(
+            () ->
+                waits("copies of the two go to the same nodes", underWay(after, leftId, rightId)));
+  }
+
+  /** The id of the merge of the two that is neither over nor given up; 0 if there is none. */
+  private static long underWay(StoreDescriptor store, long leftId, long rightId) {
+    return store
+        .partition(leftId)
+        .map(PartitionDescriptor::merge)
+        .filter(
+            merge -> merge.partitionIds().equals(List.of(leftId, rightId)) && !merge.isGivenUp())
+        .map(PartitionMerge::id)
+        .orElse(0L);
+  }
+
+  /** Whoever waits for a merge must not begin the next one by asking. */
+  private static void requireUnderWay(StoreDescriptor store, MergePartitionsRequest request) {
+    long leftId = request.getLeftPartitionId();
+    long rightId = request.getRightPartitionId();
+    if (underWay(store, leftId, rightId) != request.getMergeId()) {
+      throw Check.refuse(
+          ERROR_REASON_OUT_OF_RANGE,
+          MERGE_ID,
+          request.getMergeId(),
+          "a merge that is under way",
+          "names a merge that was cancelled or given up: partitions %d and %d stay apart. A merge needs all copies to answer, and nodes with room for those that move; the log of the catalog's leader says what was missing. Then merge them anew"
+              .formatted(leftId, rightId));
+    }
   }
 
   /** What a merge waits for that was begun before. */
@@ -151,8 +184,9 @@ final class MergeCalls {
             .build());
   }
 
-  private static Reply waits(String why) {
-    return Reply.of(MergePartitionsResponse.newBuilder().setWaitsFor(why).build());
+  private static Reply waits(String why, long mergeId) {
+    return Reply.of(
+        MergePartitionsResponse.newBuilder().setWaitsFor(why).setMergeId(mergeId).build());
   }
 
   private static void requireNeighbours(

@@ -3,8 +3,13 @@ package io.tideline.server.service;
 import static io.tideline.server.node.TestNode.timeline;
 import static io.tideline.server.service.Refusals.retried;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.tideline.lsm.fs.FileSystem;
+import io.tideline.lsm.fs.RealFileSystem;
+import io.tideline.lsm.testing.DelegatingFileSystem;
 import io.tideline.proto.v1.AppendResponse;
 import io.tideline.proto.v1.ErrorDetail;
 import io.tideline.proto.v1.ErrorReason;
@@ -16,12 +21,17 @@ import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Partitions are merged through real gRPC. */
@@ -44,6 +54,11 @@ final class MergeEndToEndTest {
           .isEqualTo("2");
       assertThat(refused(node, 3, 1, ErrorReason.ERROR_REASON_OUT_OF_RANGE).getLimit())
           .contains("the last of its store");
+      Refusals.assertRefused(
+          ErrorReason.ERROR_REASON_OUT_OF_RANGE,
+          () -> {
+            var _ = node.admin().mergePartitions(request(1, 2).toBuilder().setMergeId(9).build());
+          });
       assertThat(node.partitions("im")).hasSize(3);
     }
   }
@@ -81,13 +96,15 @@ final class MergeEndToEndTest {
       MergePartitionsRequest both = request(1, 2);
       MergePartitionsResponse begun = retried(() -> cluster.node(1).admin().mergePartitions(both));
       assertThat(begun.getWaitsFor()).contains("same nodes");
+      MergePartitionsRequest same = both.toBuilder().setMergeId(begun.getMergeId()).build();
       PartitionDescriptor merged =
           retried(
                   () -> {
-                    MergePartitionsResponse state = cluster.node(2).admin().mergePartitions(both);
+                    MergePartitionsResponse state = cluster.node(2).admin().mergePartitions(same);
                     return state.hasMerged() ? state : null;
                   })
               .getMerged();
+      assertThat(merged.getPartitionId()).isEqualTo(begun.getMergeId());
       assertThat(merged.getReplicasList()).hasSize(1);
       for (int i = 2; i <= 6; i++) {
         session = write(cluster.node(i % 3), session);
@@ -97,6 +114,45 @@ final class MergeEndToEndTest {
           assertThat(count(cluster.node(node), "z", session)).isEqualTo(i);
         }
       }
+    }
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void aMergeWithoutRoomForItsCopiesIsGivenUpAndWhoeverWaitsIsTold() throws Exception {
+    FileSystem nearlyFull =
+        new DelegatingFileSystem() {
+          private final FileSystem real = new RealFileSystem();
+
+          @Override
+          protected FileSystem delegate() {
+            return real;
+          }
+
+          @Override
+          public long totalBytes(Path directory) throws IOException {
+            return 10 * real.usableBytes(directory);
+          }
+        };
+    TestCluster.Machine machine =
+        new TestCluster.Machine(InstantSource.system(), ClusterClock.MONOTONIC_MILLIS, nearlyFull);
+    try (TestCluster cluster = TestCluster.start(directory, 3, _ -> machine)) {
+      TestNode node = cluster.node(0);
+      node.createStore(
+          "im",
+          StoreOptions.newBuilder()
+              .setSequenceMode(SequenceMode.SEQUENCE_MODE_DENSE)
+              .setReplicas(1)
+              .build(),
+          "m");
+      long id = retried(() -> node.admin().mergePartitions(request(1, 2))).getMergeId();
+      MergePartitionsRequest same = request(1, 2).toBuilder().setMergeId(id).build();
+      await()
+          .atMost(Duration.ofSeconds(15))
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(() -> node.admin().mergePartitions(same))
+                      .hasMessageContaining("cancelled or given up"));
     }
   }
 

@@ -423,7 +423,7 @@ public final class PartitionCommands {
             output.note("Waiting: " + told + ".");
           }
           TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
-          state = client.admin().mergePartitions(leftId, rightId);
+          state = client.admin().mergePartitions(leftId, rightId, state.mergeId());
         }
         long merged = Objects.requireNonNull(state.merged()).partitionId();
         output.done(

@@ -40,6 +40,10 @@ final class Flood implements AutoCloseable {
   private static final int CALM_USERS = 50;
 
   private static final int CALM_PER_SECOND = CALM_USERS * LIMIT_PER_SECOND / 2;
+  private static final int WILD_PER_SECOND = FACTOR * LIMIT_PER_SECOND;
+
+  /** A JVM has compiled a path after some 100,000 calls; until then the others wait for that. */
+  private static final int WARM_UP_PER_SECOND = 5 * WILD_PER_SECOND;
 
   private enum Turn {
     CALM,
@@ -78,8 +82,9 @@ final class Flood implements AutoCloseable {
 
   /** Has the way of a refusal compiled; nothing of it counts. */
   void warmUp() throws IOException {
-    var _ = turn(Turn.FLOODED);
-    answers = WildUser.Answers.NONE;
+    wild.begin(turnLength, WARM_UP_PER_SECOND);
+    var _ = callCalmly();
+    var _ = wild.await();
   }
 
   void round() throws IOException {
@@ -94,7 +99,7 @@ final class Flood implements AutoCloseable {
     if (turn != Turn.FLOODED) {
       return callCalmly();
     }
-    wild.begin(turnLength);
+    wild.begin(turnLength, WILD_PER_SECOND);
     double p99 = callCalmly();
     answers = answers.plus(wild.await());
     return p99;

@@ -174,7 +174,7 @@ public final class SecurityBenchCommand extends LabCommand {
   private ObjectNode flood(Subjects subjects) throws IOException, InterruptedException {
     try (Flood flood = new Flood(subjects, FLOOD_TURN, context.nanoClock())) {
       var _ =
-          repeat("warming up refusals", Math.min(warmUpSeconds, floodSeconds / 5), flood::warmUp);
+          repeat("warming up refusals", Math.min(warmUpSeconds, floodSeconds / 2), flood::warmUp);
       var _ = repeat("flooding", floodSeconds, flood::round);
       return flood.report();
     }

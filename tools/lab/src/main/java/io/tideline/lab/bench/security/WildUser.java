@@ -27,14 +27,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The user of a {@link Flood} who calls far too often. His device is not that of the others, nor
- * the node's machine. So he is a process of his own, at the lowest priority: what the others feel
- * of him is the node's work.
+ * the node's machine. So he is a process of his own, which gives way to any other: what the others
+ * feel of him is the node's work.
  *
  * <p>Threading: confined. Lifetime: until {@link #close}, or the end of this process.
  */
 final class WildUser implements AutoCloseable {
-  private static final int CALLS_PER_SECOND = Flood.FACTOR * Flood.LIMIT_PER_SECOND;
-
   /** Begins the lines of his process that are meant for its parent; a JVM prints others. */
   private static final String MARK = "wild ";
 
@@ -66,7 +64,7 @@ final class WildUser implements AutoCloseable {
   }
 
   static WildUser start(Login login) throws IOException {
-    List<String> command = new ArrayList<>(List.of("nice", "-n", "19"));
+    List<String> command = new ArrayList<>(List.of("chrt", "--idle", "0"));
     command.addAll(
         JavaLaunch.likeThisProcess(WildUser.class.getName(), "256m")
             .withQuickCompiler()
@@ -81,8 +79,8 @@ final class WildUser implements AutoCloseable {
   }
 
   /** Returns when he begins to call for so long. */
-  void begin(Duration length) throws IOException {
-    orders.println(length.toNanos());
+  void begin(Duration length, int callsPerSecond) throws IOException {
+    orders.println(length.toNanos() + " " + callsPerSecond);
     var _ = report();
   }
 
@@ -107,7 +105,7 @@ final class WildUser implements AutoCloseable {
     process.destroy();
   }
 
-  /** His process: reads the token, and then how many nanoseconds each turn lasts. */
+  /** His process: reads the token, and then of each turn the nanoseconds and the rate. */
   static void main(String[] args) throws IOException {
     ToolContext context = ToolContext.ofProcess();
     BufferedReader orders =
@@ -124,7 +122,7 @@ final class WildUser implements AutoCloseable {
       TidelineClient heedless = client.withRetryPolicy(RetryPolicy.never());
       for (String line = orders.readLine(); line != null; line = orders.readLine()) {
         tell(context, "begins");
-        Answers answers = call(heedless, poll, Long.parseLong(line), random, context.nanoClock());
+        Answers answers = call(heedless, poll, new Scanner(line), random, context.nanoClock());
         tell(context, answers.served() + " " + answers.refused() + " " + answers.hinted());
       }
     }
@@ -136,14 +134,16 @@ final class WildUser implements AutoCloseable {
   }
 
   private static Answers call(
-      TidelineClient client, SyncSpec poll, long nanos, Random random, LongSupplier nanoClock) {
+      TidelineClient client, SyncSpec poll, Scanner order, Random random, LongSupplier nanoClock) {
+    long nanos = order.nextLong();
+    long meanGap = TimeUnit.SECONDS.toNanos(1) / order.nextInt();
     List<CompletableFuture<Answers>> calls = new ArrayList<>();
     long due = nanoClock.getAsLong();
     for (long end = due + nanos; due < end; ) {
       Flood.parkUntil(due, nanoClock);
       calls.add(client.syncAsync(poll).handle((_, failure) -> count(failure)));
       // By chance, or his calls would always meet the others' at the same point.
-      due += random.nextLong(2 * TimeUnit.SECONDS.toNanos(1) / CALLS_PER_SECOND);
+      due += random.nextLong(2 * meanGap);
     }
     return calls.stream().map(CompletableFuture::join).reduce(Answers.NONE, Answers::plus);
   }

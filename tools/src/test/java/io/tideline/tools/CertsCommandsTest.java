@@ -12,6 +12,7 @@ import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.TidelineServer;
 import io.tideline.server.tls.CertificateAuthority;
 import io.tideline.server.tls.CertificateFolder;
+import io.tideline.server.tls.Certificates;
 import io.tideline.tools.certs.Issuing;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolContext;
@@ -62,7 +63,7 @@ class CertsCommandsTest {
     assertThat(certs(ExitCode.FAILED, "show")).contains("billing/tls.crt is valid only until");
 
     String key = Files.readString(certs.resolve("nodes/b/tls.key"));
-    certs(ExitCode.OK, "renew billing node-1 --host 10.0.0.9");
+    certs(ExitCode.OK, "renew billing node-1 --host 10.0.0.9 --valid 90d");
     assertThat(certs.resolve("nodes/b/tls.key")).hasContent(key);
     String loopback = "\"localhost\",\"127.0.0.1\",\"::1\"";
     assertThat(certs(ExitCode.OK, "show -o json").lines())
@@ -73,6 +74,39 @@ class CertsCommandsTest {
             first -> assertThat(first).contains("\"all.test\"," + loopback + ",\"10.0.0.9\"]"),
             account -> assertThat(account).contains("account admin", "\"hosts\":[]"),
             account -> assertThat(account).contains("account billing", "\"hosts\":[]"));
+  }
+
+  @Test
+  void aRenewedCertificateIsValidForAsLongAsTheOldOne() throws Exception {
+    certs(ExitCode.OK, "create a=h");
+    certs(ExitCode.OK, "add account billing --valid 90d");
+    certs(ExitCode.OK, "renew");
+    certs(ExitCode.OK, "renew");
+    assertThat(hoursLeft()).containsExactly(730 * 24L, 730 * 24L, 90 * 24L);
+
+    certs(ExitCode.OK, "renew billing --valid 40d");
+    assertThat(hoursLeft()).containsExactly(730 * 24L, 730 * 24L, 40 * 24L);
+  }
+
+  @Test
+  void aCertificateThatTheOldCaCutShortGetsTheDefaultLife() throws Exception {
+    Instant now = Instant.now();
+    Instant longAgo = now.minus(CertificateAuthority.CA_LIFE).plus(Duration.ofDays(10));
+    CertificateFolder.create(certs, UUID.randomUUID().toString(), longAgo);
+    certs(ExitCode.OK, "add account billing");
+    assertThat(hoursLeft()).containsExactly(10 * 24L);
+
+    certs(ExitCode.OK, "renew --new-ca");
+    certs(ExitCode.OK, "renew");
+    assertThat(hoursLeft()).containsExactly(730 * 24L);
+  }
+
+  /** Of each certificate, rounded. */
+  private List<Long> hoursLeft() throws Exception {
+    Instant from = Instant.now().minus(Duration.ofMinutes(30));
+    return CertificateFolder.open(certs).issued().stream()
+        .map(one -> Duration.between(from, Certificates.end(one.certificate())).toHours())
+        .toList();
   }
 
   @Test

@@ -43,7 +43,7 @@ public record CertificateAuthority(String clusterId, X509Certificate certificate
   public static final Duration CERTIFICATE_LIFE = Duration.ofDays(730);
 
   /** A new certificate is valid on a machine whose clock is so far behind. */
-  private static final Duration BACKDATED = Duration.ofHours(1);
+  static final Duration BACKDATED = Duration.ofHours(1);
 
   private static final Pattern HOST_NAME =
       Pattern.compile(

@@ -158,6 +158,21 @@ public final class CertificateFolder {
   }
 
   /**
+   * The life that a certificate was issued with; the default if it ends with its CA, which may have
+   * cut it short.
+   */
+  public Duration lifeOf(Issued issued) {
+    X509Certificate certificate = issued.certificate();
+    Instant end = Certificates.end(certificate);
+    Instant made = certificate.getNotBefore().toInstant().plus(CertificateAuthority.BACKDATED);
+    boolean endsWithCa = trusted.stream().map(Certificates::end).anyMatch(end::equals);
+    // One that another tool has signed need not be backdated.
+    return endsWithCa || !made.isBefore(end)
+        ? CertificateAuthority.CERTIFICATE_LIFE
+        : Duration.between(made, end);
+  }
+
+  /**
    * All that were issued: nodes, then accounts, by name.
    *
    * @throws TlsException if a certificate is damaged, or in another one's folder

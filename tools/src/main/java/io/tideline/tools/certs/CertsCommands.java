@@ -17,6 +17,7 @@ import io.tideline.tools.node.ServerCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -263,7 +264,8 @@ public final class CertsCommands {
             old.holder() instanceof CertificateIdentity.Node
                 ? Issuing.hosts(options.hostsBeside(Certificates.hosts(old.certificate())))
                 : List.of();
-        renewed.add(folder.issue(old.holder(), hosts, now, options.life()));
+        Duration life = options.namesLife() ? options.life() : folder.lifeOf(old);
+        renewed.add(folder.issue(old.holder(), hosts, now, life));
       }
       return renewed;
     }

@@ -29,7 +29,7 @@ final class FolderOptions {
       names = "--valid",
       paramLabel = "DURATION",
       converter = ConnectionOptions.DurationConverter.class,
-      description = "How long the certificates are valid (default: 730d).")
+      description = "How long the certificates are valid (default: 730d; renewed ones as before).")
   private @Nullable Duration life;
 
   Path directory() {

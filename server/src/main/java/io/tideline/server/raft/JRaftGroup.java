@@ -270,6 +270,15 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
     }
   }
 
+  @Override
+  public boolean lacksCommittedEntries() {
+    try {
+      return running.node().lacksCommittedEntries();
+    } catch (IllegalStateException inErrorOrShutDown) {
+      return true;
+    }
+  }
+
   private void readIndex(ReadOnlyOption how, Consumer<@Nullable String> done) {
     try {
       running

@@ -131,6 +131,9 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
   /** The term for which this node stands because the leader has asked it to. */
   private volatile long takeOverTerm = -1;
 
+  /** What a leader said last to be committed; more than any log has until one has said it. */
+  private volatile long toldCommittedIndex = Long.MAX_VALUE;
+
   private volatile boolean isEnding;
 
   /**
@@ -170,6 +173,13 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
   /** As {@link LeaderContact#behindMillis}; what it has applied as a leader does not count. */
   long behindMillis() {
     return contact.behindMillis(getLastAppliedLogIndex());
+  }
+
+  /** As {@link io.tideline.server.replica.RaftGroup#lacksCommittedEntries}. */
+  boolean lacksCommittedEntries() {
+    long told = toldCommittedIndex;
+    // A repaired member may have more than its log.
+    return Math.max(getLastLogIndex(), durable.get().index()) < told;
   }
 
   @Override
@@ -227,6 +237,7 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
     if (request.getTerm() < NodeFacts.of(this).term()) {
       return super.handleAppendEntriesRequest(request, done);
     }
+    toldCommittedIndex = request.getCommittedIndex();
     // JRaft goes on in a term that it could not save. With an entry of it this member would promise
     // not to listen to older leaders, and forget that in a restart. A leader sends none before it
     // was answered in its term.

@@ -499,6 +499,14 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   }
 
   @Override
+  public boolean isCatchingUp() {
+    return group.role() == PartitionStatus.Role.FOLLOWER
+        && group.leader().isPresent()
+        && group.behindMillis() >= BEHIND_MILLIS
+        && group.lacksCommittedEntries();
+  }
+
+  @Override
   public CompletableFuture<Void> transferLeader(Optional<String> member) {
     return group.transferLeader(member);
   }

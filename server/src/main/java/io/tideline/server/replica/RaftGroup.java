@@ -67,6 +67,12 @@ public interface RaftGroup extends AutoCloseable {
   long behindMillis();
 
   /**
+   * Of a member that follows: whether its log ends before what a leader said last to be committed,
+   * or no leader has said that yet. For moments that is so with every follower of a busy group.
+   */
+  boolean lacksCommittedEntries();
+
+  /**
    * Has the state flushed. Completes when what was applied at the call is durable; fails with an
    * IOException that says why not. The log keeps what was flushed, for other members, until it is
    * long.

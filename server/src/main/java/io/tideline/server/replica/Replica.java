@@ -62,6 +62,12 @@ public interface Replica {
   /** As {@link RaftGroup#behindMillis}. */
   long behindMillis();
 
+  /**
+   * Whether it follows a leader but cannot acknowledge new writes, for it lacks earlier ones: it
+   * waits for a snapshot, copies one, or is sent the log. Not one that just trails a busy leader.
+   */
+  boolean isCatchingUp();
+
   /** As {@link RaftGroup#transferLeader}. */
   CompletableFuture<Void> transferLeader(Optional<String> member);
 }

@@ -11,6 +11,7 @@ import io.tideline.proto.v1.TableDamage;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.PeerAdmin;
+import io.tideline.server.replica.PartitionStatus.Role;
 import io.tideline.server.replica.Replica;
 import io.tideline.server.service.Marshallers.Reply;
 import java.util.ArrayList;
@@ -158,11 +159,12 @@ final class PartitionListing {
 
   private PartitionStatus status(PartitionDescriptor descriptor, Replica partition) {
     var status = partition.status();
+    boolean isCatchingUp = status.role() == Role.FOLLOWER && partition.isCatchingUp();
     PartitionStatus.Builder reply =
         PartitionStatus.newBuilder()
             .setPartition(descriptor)
             .setNodeId(cluster.self())
-            .setRole(status.role().name())
+            .setRole(isCatchingUp ? "CATCHING_UP" : status.role().name())
             .setTerm(status.term())
             .setAppliedIndex(status.appliedIndex())
             .setFlushedIndex(status.durable().position().index())

@@ -74,6 +74,11 @@ public final class FakeGroup implements RaftGroup {
     return behindMillis;
   }
 
+  @Override
+  public boolean lacksCommittedEntries() {
+    return false;
+  }
+
   synchronized List<Consumer<@Nullable String>> questions() {
     return List.copyOf(questions);
   }

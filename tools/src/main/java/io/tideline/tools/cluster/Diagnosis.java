@@ -156,8 +156,21 @@ final class Diagnosis {
                   State.DEGRADED,
                   where + " has no vote until it has caught up",
                   "keep all other nodes and disks until then"));
+      case "CATCHING_UP" ->
+          problems.add(
+              new Problem(
+                  State.DEGRADED,
+                  where + " is catching up and acknowledges no writes yet",
+                  "keep all other nodes running until then; if it lasts, look at that node's log"));
       case "LEADER", "FOLLOWER" -> {
-        if (view.lag(replica) > lagMax) {
+        if (view.leader().isPresent() && replica.partition().leaderNodeId().isEmpty()) {
+          problems.add(
+              new Problem(
+                  State.DEGRADED,
+                  where + " hears from no leader",
+                  "if it lasts, see that %s reaches the Raft port of %s"
+                      .formatted(view.leaderNode(), replica.nodeId())));
+        } else if (view.lag(replica) > lagMax) {
           problems.add(
               new Problem(
                   State.DEGRADED,

@@ -3,6 +3,7 @@ package io.tideline.tools.cluster;
 import static io.tideline.tools.cluster.Replicas.damaged;
 import static io.tideline.tools.cluster.Replicas.failed;
 import static io.tideline.tools.cluster.Replicas.follower;
+import static io.tideline.tools.cluster.Replicas.followerOfNobody;
 import static io.tideline.tools.cluster.Replicas.inRole;
 import static io.tideline.tools.cluster.Replicas.leader;
 import static io.tideline.tools.cluster.Replicas.leaderOfFew;
@@ -140,6 +141,19 @@ class DiagnosisTest {
         .containsExactly("partition 7 of chat on node-2 has no vote until it has caught up");
     assertThat(problems.getFirst().advice()).contains("keep all other nodes");
     assertThat(Diagnosis.state(problems)).isEqualTo(Diagnosis.State.DEGRADED);
+  }
+
+  @Test
+  void copiesThatAcknowledgeNoWritesDegradeHoweverLittleTheyAreBehind() {
+    assertThat(
+            problems(
+                leader("node-1", 1, 100),
+                inRole("node-2", "CATCHING_UP"),
+                followerOfNobody("node-3")))
+        .extracting(Diagnosis.Problem::what)
+        .containsExactly(
+            "partition 7 of chat on node-2 is catching up and acknowledges no writes yet",
+            "partition 7 of chat on node-3 hears from no leader");
   }
 
   @ParameterizedTest

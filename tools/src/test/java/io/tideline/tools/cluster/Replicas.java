@@ -33,12 +33,16 @@ final class Replicas {
 
   /** The leader of a partition that has three copies, of a store that asks for more. */
   static PartitionStatus leaderOfFew(String node, int wanted) {
-    return replica(node, "LEADER", 1, 100, "", 0, wanted);
+    return replica(node, "LEADER", 1, 100, "", 0, wanted, "node-1");
+  }
+
+  static PartitionStatus followerOfNobody(String node) {
+    return replica(node, "FOLLOWER", 1, 100, "", 0, 3, "");
   }
 
   private static PartitionStatus replica(
       String node, String role, long term, long applied, String failure, int damagedTables) {
-    return replica(node, role, term, applied, failure, damagedTables, 3);
+    return replica(node, role, term, applied, failure, damagedTables, 3, "node-1");
   }
 
   /** A replica of partition 7, which the nodes 1 to 3 have. */
@@ -49,7 +53,8 @@ final class Replicas {
       long applied,
       String failure,
       int damagedTables,
-      int wanted) {
+      int wanted,
+      String leader) {
     return new PartitionStatus(
         node,
         new PartitionInfo(
@@ -62,7 +67,7 @@ final class Replicas {
             Stream.of("node-1", "node-2", "node-3")
                 .map(id -> new PartitionInfo.Replica(id, id + ":7420", false))
                 .toList(),
-            "node-1",
+            leader,
             wanted),
         role,
         term,

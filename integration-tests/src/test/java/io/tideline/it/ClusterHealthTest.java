@@ -1,0 +1,182 @@
+package io.tideline.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tideline.lsm.fs.RealFileSystem;
+import io.tideline.lsm.testing.FaultFileSystem;
+import io.tideline.lsm.testing.FaultRule;
+import io.tideline.lsm.testing.FaultRule.Fault;
+import io.tideline.lsm.testing.FaultRule.Operation;
+import io.tideline.proto.v1.FlushPartitionsRequest;
+import io.tideline.proto.v1.PartitionStatus;
+import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.StoreOptions;
+import io.tideline.proto.v1.TransferLeaderRequest;
+import io.tideline.server.cluster.ClusterClock;
+import io.tideline.server.config.ConfigKey;
+import io.tideline.server.node.TestCluster;
+import io.tideline.server.node.TestNode;
+import io.tideline.tools.Main;
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.ToolContext;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code cluster health} must not let an operator stop a node that writes cannot do without. */
+@Tag("slow")
+@EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+class ClusterHealthTest {
+
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final String STORE = "chat";
+  private static final StoreOptions THREE_COPIES =
+      StoreOptions.newBuilder()
+          .setSequenceMode(SequenceMode.SEQUENCE_MODE_DENSE)
+          .setReplicas(3)
+          .build();
+
+  @TempDir Path directory;
+
+  @Test
+  void aCopyThatWaitsForASnapshotDegradesThoughFewEntriesBehind() throws Exception {
+    FaultFileSystem disk = new FaultFileSystem(new RealFileSystem(), 1);
+    try (TestCluster cluster =
+        TestCluster.start(
+            directory,
+            3,
+            i ->
+                new TestCluster.Machine(
+                    InstantSource.system(),
+                    ClusterClock.MONOTONIC_MILLIS,
+                    i == 2 ? disk : new RealFileSystem()))) {
+      TestNode writer = cluster.node(0);
+      writer.createStore(STORE, THREE_COPIES);
+      awaitHealthy(cluster);
+      cluster.stop(2);
+      for (int i = 0; i < 3; i++) {
+        await().atMost(PATIENCE).ignoreExceptions().until(() -> writer.append(STORE, "a", "x") > 0);
+        long partition = writer.partitions(STORE).getFirst().getPartition().getPartitionId();
+        var cut = FlushPartitionsRequest.newBuilder().setPartitionId(partition).build();
+        for (TestNode node : cluster.nodes()) {
+          var _ = node.admin().flushPartitions(cut);
+        }
+      }
+      // Where snapshots arrive.
+      disk.arm(
+          FaultRule.always(
+              Fault.NO_SPACE, Set.of(Operation.WRITE), file -> file.toString().contains("/in/")));
+      cluster.start(2);
+      await("a snapshot is tried").atMost(PATIENCE).until(() -> disk.faultsFired() > 0);
+
+      await()
+          .atMost(PATIENCE)
+          .during(Duration.ofSeconds(1))
+          .untilAsserted(
+              () ->
+                  assertThat(health(cluster, ExitCode.FAILED))
+                      .contains("DEGRADED", "of chat on n3 is catching up"));
+
+      disk.disarm();
+      awaitHealthy(cluster);
+    }
+  }
+
+  @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs 127.0.0.3")
+  void aCopyThatItsLeaderCannotReachDegrades() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 3)) {
+      cluster.stop(2);
+      String hidden = "127.0.0.3";
+      cluster.configure(2, "network.bind_address=" + hidden);
+      try (Relay _ = new Relay(cluster.config(2).count(ConfigKey.GRPC_PORT), hidden);
+          Relay raft = new Relay(cluster.config(2).count(ConfigKey.RAFT_PORT), hidden)) {
+        cluster.start(2);
+        await().atMost(PATIENCE).ignoreExceptions().until(() -> leadsCatalog(cluster.node(0)));
+        awaitHealthy(cluster);
+
+        raft.cut();
+
+        await()
+            .atMost(PATIENCE)
+            .during(Duration.ofSeconds(1))
+            .untilAsserted(
+                () ->
+                    assertThat(health(cluster, ExitCode.FAILED))
+                        .contains("DEGRADED: 3 of 3", "the catalog on n3 hears from no leader"));
+      }
+    }
+  }
+
+  @Test
+  void aBusyClusterStaysHealthy() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 3)) {
+      TestNode writer = cluster.node(0);
+      writer.createStore(STORE, THREE_COPIES);
+      awaitHealthy(cluster);
+      CompletableFuture<Void> writes =
+          CompletableFuture.runAsync(
+              () -> {
+                for (int i = 0; i < 500; i++) {
+                  var _ = writer.append(STORE, "a", "x");
+                }
+              });
+      do {
+        assertThat(health(cluster, ExitCode.OK)).startsWith("HEALTHY");
+      } while (!writes.isDone());
+      writes.get();
+    }
+  }
+
+  /** Asks for that if it does not. */
+  private static boolean leadsCatalog(TestNode node) {
+    PartitionStatus catalog = node.partitions("").getFirst();
+    if (catalog.getRole().equals("LEADER")) {
+      return true;
+    }
+    var _ =
+        node.admin()
+            .transferLeader(
+                TransferLeaderRequest.newBuilder().setTargetNodeId(catalog.getNodeId()).build());
+    return false;
+  }
+
+  private static void awaitHealthy(TestCluster cluster) {
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(() -> assertThat(health(cluster, ExitCode.OK)).startsWith("HEALTHY"));
+  }
+
+  private static String health(TestCluster cluster, int exitCode) {
+    StringWriter text = new StringWriter();
+    PrintWriter both = new PrintWriter(text, true);
+    ToolContext context =
+        new ToolContext(
+            InputStream.nullInputStream(),
+            OutputStream.nullOutputStream(),
+            both,
+            both,
+            false,
+            100,
+            Map.of(),
+            InstantSource.system(),
+            System::nanoTime);
+    int ended = Main.execute(context, "cluster", "health", "--endpoint", cluster.grpcAddress(0));
+    assertThat(ended).as("%s", text).isEqualTo(exitCode);
+    return text.toString();
+  }
+}

@@ -38,9 +38,6 @@ public final class UserPermit implements Permit {
   /** Smaller replies hold no more than any call does. */
   private static final int SMALL_REPLY_BYTES_MAX = 4 << 10;
 
-  /** No request takes longer to arrive, by gRPC or by HTTP. */
-  private static final long ARRIVAL_MILLIS_MAX = 60_000;
-
   private final Doorkeeper door;
   private final MethodRule method;
   private final EndUser user;
@@ -51,10 +48,10 @@ public final class UserPermit implements Permit {
   /** As they were when the token was looked at last. */
   private volatile UserLimits limits = UserLimits.getDefaultInstance();
 
-  /** The accounts by which the token counts when the request has arrived, and its issuer then. */
+  /** The accounts by which the token counted when the request had arrived, and its issuer then. */
   private record Accepted(AccessImage accounts, Issuer issuer) {}
 
-  /** Null while that is not known, and for a tail, which outlasts tokens. */
+  /** Null before that, and for a tail, which outlasts tokens. */
   private volatile @Nullable Accepted accepted;
 
   /** Whether the audit log has counted a refusal of the call. */
@@ -76,13 +73,7 @@ public final class UserPermit implements Permit {
 
   /** Requires all that can be known before the request has arrived. */
   void admit() {
-    AccessImage accounts = door.accounts();
-    long now = door.nowMillis();
-    Issuer issuer = issuerBy(accounts, now);
-    if (!method.isTail() && now + ARRIVAL_MILLIS_MAX < user.token().endMillis()) {
-      accepted = new Accepted(accounts, issuer);
-    }
-    user.usage().takeCall(limits);
+    user.usage().takeCall(issuer().getLimits());
     if (!method.isForUsers()) {
       throw notForUsers();
     }
@@ -135,14 +126,12 @@ public final class UserPermit implements Permit {
   private Issuer issuer() {
     AccessImage accounts = door.accounts();
     Accepted known = accepted;
-    return known != null && known.accounts() == accounts
-        ? known.issuer()
-        : issuerBy(accounts, door.nowMillis());
+    return known != null && known.accounts() == accounts ? known.issuer() : issuerBy(accounts);
   }
 
-  private Issuer issuerBy(AccessImage accounts, long nowMillis) {
+  private Issuer issuerBy(AccessImage accounts) {
     try {
-      Issuer issuer = user.requireValid(accounts, nowMillis, method.isTail());
+      Issuer issuer = user.requireValid(accounts, door.nowMillis(), method.isTail());
       limits = issuer.getLimits();
       return issuer;
     } catch (AccessRefusal refusal) {
@@ -226,12 +215,10 @@ public final class UserPermit implements Permit {
   public void accept(Message request, int requestBytes) {
     held.arrived();
     user.usage().takeBytes(limits, requestBytes);
-    // Again: a caller may begin a call, and send its request after he was revoked.
+    // Again: a caller may begin a call, and send its request after his token has ended.
     AccessImage accounts = door.accounts();
-    Issuer issuer = issuer();
-    if (accepted == null && !method.isTail()) {
-      accepted = new Accepted(accounts, issuer);
-    }
+    Issuer issuer = issuerBy(accounts);
+    accepted = method.isTail() ? null : new Accepted(accounts, issuer);
     if (method.isAboutAStore()) {
       unaudited = method.need() == Need.NEED_ANY_RIGHT ? null : request;
       var _ = ruleOn(method.storeOf(request));

@@ -28,6 +28,7 @@ import org.eclipse.jetty.io.EofException;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.thread.Scheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -138,7 +139,23 @@ final class Exchange {
     if (request.getLength() > bytesMax) {
       throw tooLarge(bytesMax);
     }
-    Deadline due = Deadline.after(BODY_SECONDS_MAX, TimeUnit.SECONDS);
+    // By a timer: bytes that are not the body's, such as trailers, keep a read from timing out.
+    Scheduler.Task late =
+        request
+            .getComponents()
+            .getScheduler()
+            .schedule(
+                () -> request.fail(new TimeoutException("the body is late")),
+                BODY_SECONDS_MAX,
+                TimeUnit.SECONDS);
+    try {
+      return readBody(bytesMax, memory);
+    } finally {
+      late.cancel();
+    }
+  }
+
+  private byte[] readBody(int bytesMax, HttpMemory.Share memory) throws IOException {
     InputStream in = Content.Source.asInputStream(request);
     byte[] body = NOTHING;
     int size = 0;
@@ -146,9 +163,6 @@ final class Exchange {
       size += count;
       if (size > bytesMax) {
         throw tooLarge(bytesMax);
-      }
-      if (due.isExpired()) {
-        throw tooSlow();
       }
       if (size == body.length) {
         int room = Math.clamp(2L * size, FIRST_BYTES, bytesMax + 1);

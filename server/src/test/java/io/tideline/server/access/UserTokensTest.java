@@ -221,8 +221,8 @@ final class UserTokensTest {
   @Test
   void callIsRefusedIfItsTokenHasEndedOrWasRevokedWhenItsRequestComes() throws Exception {
     assertLateRequestFails(
-        app.sign(app.header(), app.claims("c", 0, 20, "")),
-        () -> AHEAD_MILLIS.addAndGet(55_000),
+        app.sign(app.header(), app.claims("c", 0, 120, "")),
+        () -> AHEAD_MILLIS.addAndGet(155_000),
         "ended at");
     assertLateRequestFails(
         app.sign(app.header(), app.claims("c", 0, 120, "")),

@@ -16,13 +16,16 @@ import java.net.SocketException;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
@@ -112,6 +115,31 @@ final class FrontDoorTest {
       assertThat(new String(socket.getInputStream().readAllBytes(), ISO_8859_1))
           .startsWith("HTTP/1.1 431")
           .contains("more than 64 headers");
+    }
+  }
+
+  /** Each byte keeps the connection from being idle, and none is one of the body. */
+  @Test
+  @Tag("slow")
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void aRequestWhoseTrailersTrickleIsRefusedInTime() throws Exception {
+    try (Socket socket = http.connect()) {
+      String unended = "Transfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\nX: ";
+      socket.getOutputStream().write(bytes(Caller.head("ListStores") + unended));
+      await()
+          .atMost(Duration.ofSeconds(55))
+          .pollInterval(Duration.ofSeconds(3))
+          .until(
+              () -> {
+                boolean isAnswered = socket.getInputStream().available() > 0;
+                if (!isAnswered) {
+                  socket.getOutputStream().write('x');
+                }
+                return isAnswered;
+              });
+
+      assertThat(new String(socket.getInputStream().readAllBytes(), ISO_8859_1))
+          .contains("did not arrive within 40 s");
     }
   }
 

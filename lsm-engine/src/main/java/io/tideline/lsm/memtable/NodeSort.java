@@ -4,21 +4,40 @@ import io.tideline.lsm.memory.SlabArena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
+import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Deque;
 
 /**
  * Sorts nodes by key. Puts the first bits of each key, behind those that all keys share, and the
  * node's ordinal into one long, sorts the longs, and looks closer only where those bits are equal.
  *
  * <p>Nodes are visited in the order of their addresses, which the processor fetches ahead.
+ *
+ * <p>Keys may be such that each closer look tells few apart: {@code b, aaaaaab, aaaaaaaaaaaab} and
+ * so on. So one look ends before the next begins, which bounds the heap to 28 bytes a node, and
+ * after {@link #LEVELS_MAX} of them the rest is compared, which bounds the time.
  */
 final class NodeSort {
 
   /** Up to this many nodes are sorted by insertion. */
   private static final int INSERTION_MAX = 12;
 
+  /**
+   * More places at which many keys part than ordinary names have; about as many passes over the
+   * keys as comparing them takes.
+   */
+  private static final int LEVELS_MAX = 16;
+
   private static final ValueLayout.OfLong BIG_ENDIAN =
       ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
+
+  /**
+   * Nodes in the order of addresses whose keys, continued with zeros, share {@code depth} bytes.
+   *
+   * @param level how often they were looked at before
+   */
+  private record Range(int from, int to, int depth, int level) {}
 
   private final SlabArena arena;
   private final MemorySegment memory;
@@ -32,7 +51,20 @@ final class NodeSort {
 
   /** Sorts nodes that come in the order of their addresses. */
   static void sort(SlabArena arena, int[] nodes) {
-    new NodeSort(arena, nodes).sort(0, nodes.length, 0);
+    NodeSort order = new NodeSort(arena, nodes);
+    Deque<Range> unsorted = new ArrayDeque<>();
+    unsorted.push(new Range(0, nodes.length, 0, 0));
+    while (!unsorted.isEmpty()) {
+      Range range = unsorted.pop();
+      int count = range.to - range.from;
+      if (count <= INSERTION_MAX) {
+        order.insertionSort(range.from, range.to);
+      } else if (range.level == LEVELS_MAX) {
+        order.mergeSort(range.from, range.to, new int[count / 2]);
+      } else {
+        order.sortByPrefixes(range, unsorted);
+      }
+    }
   }
 
   /** Puts a few sorted nodes among many: a search for each of the few, and a copy. */
@@ -65,15 +97,11 @@ final class NodeSort {
     return low;
   }
 
-  /**
-   * Sorts a range of nodes in the order of addresses whose keys, continued with zeros, share {@code
-   * depth} bytes.
-   */
-  private void sort(int from, int to, int depth) {
-    if (to - from <= INSERTION_MAX) {
-      insertionSort(from, to);
-      return;
-    }
+  /** Sorts a range but for the parts that need a closer look, which go to {@code unsorted}. */
+  private void sortByPrefixes(Range range, Deque<Range> unsorted) {
+    int from = range.from;
+    int to = range.to;
+    int depth = range.depth;
     int count = to - from;
     // Keys that differ in nothing but how many zeros they end with are in order of length.
     boolean ended = endWithin(from, to, depth);
@@ -99,7 +127,8 @@ final class NodeSort {
         end++;
       }
       if (end - i > INSERTION_MAX && !ended) {
-        sort(from + i, from + end, start + (Long.SIZE - ordinalBits) / Byte.SIZE);
+        int shared = start + (Long.SIZE - ordinalBits) / Byte.SIZE;
+        unsorted.push(new Range(from + i, from + end, shared, range.level + 1));
       } else if (end - i > 1) {
         resolve(from, i, end, packed, ordinalMask, prefixes, old);
       }
@@ -187,6 +216,23 @@ final class NodeSort {
               | (i < length ? memory.get(ValueLayout.JAVA_BYTE, from + i) & 0xFF : 0);
     }
     return prefix;
+  }
+
+  /** Sorts by comparing, with {@code spare} room for half of the nodes. */
+  private void mergeSort(int from, int to, int[] spare) {
+    if (to - from <= INSERTION_MAX) {
+      insertionSort(from, to);
+      return;
+    }
+    int half = (to - from) / 2;
+    int right = from + half;
+    mergeSort(from, right, spare);
+    mergeSort(right, to, spare);
+    System.arraycopy(nodes, from, spare, 0, half);
+    for (int left = 0, at = from; left < half; at++) {
+      boolean isRightFirst = right < to && compare(nodes[right], spare[left]) < 0;
+      nodes[at] = isRightFirst ? nodes[right++] : spare[left++];
+    }
   }
 
   private void insertionSort(int from, int to) {

@@ -2,6 +2,7 @@ package io.tideline.lsm.memtable;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
 import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.WriteBatch;
@@ -12,6 +13,7 @@ import io.tideline.lsm.row.InternalKey;
 import io.tideline.lsm.row.KeyHash;
 import io.tideline.lsm.row.RowSource;
 import io.tideline.lsm.testing.Seeds;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -22,6 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class MemtableTest {
@@ -171,6 +174,40 @@ class MemtableTest {
         assertGroups(model);
       }
     }
+    assertGroups(model);
+  }
+
+  /**
+   * Keys that leave a long common prefix one by one, and many that go all the way: each closer look
+   * of the sort tells few of them apart.
+   */
+  @ParameterizedTest
+  @CsvSource({
+    "97, 6, " + WriteBatch.KEY_BYTES_MAX,
+    "0, 7, " + WriteBatch.KEY_BYTES_MAX,
+    "255, 1, 300",
+    "97, 6, 60"
+  })
+  void laddersOfKeysComeInOrderWithLittleMemory(int filler, int rungBytes, int keyBytesMax)
+      throws Exception {
+    SplittableRandom random = new SplittableRandom(Seeds.seedOr(9));
+    TreeSet<byte[]> model = new TreeSet<>(Arrays::compareUnsigned);
+    int rungs = keyBytesMax / rungBytes;
+    for (int i = 0; i < rungs + 500; i++) {
+      byte[] key = new byte[i < rungs ? 1 + i * rungBytes : keyBytesMax - random.nextInt(3)];
+      Arrays.fill(key, (byte) filler);
+      for (int k = key.length - (i < rungs ? 1 : 2); k < key.length; k++) {
+        key[k] += (byte) random.nextInt(-8, 9);
+      }
+      model.add(key);
+      apply(batch().append(key, i + 1, 1, 0, new byte[0]));
+    }
+    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    long before = threads.getCurrentThreadAllocatedBytes();
+    try (GroupSource groups = memtable.groups(memtable.limit())) {
+      assertThat(groups.seek(null)).isTrue();
+    }
+    assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(4 << 20);
     assertGroups(model);
   }
 

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -45,6 +46,7 @@ final class PinnedSnapshots {
     private final List<SnapshotIndexFile> indexFiles;
     private final Consumer<CorruptionException> suspect;
     private final Map<String, SentFile> sent = new ConcurrentHashMap<>();
+    private final Set<String> unreadable = ConcurrentHashMap.newKeySet();
     private volatile long readAtNanos;
     private volatile boolean wasRead;
 
@@ -101,6 +103,23 @@ final class PinnedSnapshots {
               "a file with crc32c " + Integer.toHexString(file.crc32c()),
               Integer.toHexString(soFar.crc32c())));
       return false;
+    }
+
+    /**
+     * Reports a file that could not be read to the engine, which finds out whether it is damaged.
+     * Only once, since a reader asks again soon and each failed verification counts towards damage.
+     */
+    void unreadable(FileInfo file, long offset, IOException cause) {
+      if (!unreadable.add(file.name())) {
+        return;
+      }
+      LOG.warn("partition {}: {} cannot be sent: {}", partitionId, file.name(), cause.toString());
+      suspect.accept(
+          new CorruptionException(
+              snapshot.directory().resolve(file.name()),
+              offset,
+              "a file that can be read",
+              cause.toString()));
     }
   }
 

@@ -158,7 +158,13 @@ final class SnapshotService extends SnapshotServiceGrpc.SnapshotServiceImplBase 
       }
     }
     FileInfo file = fileOf(snapshot, request.getName());
-    byte[] bytes = read(() -> snapshot.open(fileSystem, file.name()), file.size(), request);
+    byte[] bytes;
+    try {
+      bytes = read(() -> snapshot.open(fileSystem, file.name()), file.size(), request);
+    } catch (IOException e) {
+      pin.unreadable(file, request.getOffset(), e);
+      throw e;
+    }
     if (!pin.verify(file, request.getOffset(), bytes)) {
       throw Status.FAILED_PRECONDITION
           .withDescription(file.name() + " is damaged on the node that sends it")

@@ -10,6 +10,8 @@ import com.google.common.base.Ticker;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import io.tideline.lsm.CorruptionException;
+import io.tideline.lsm.Damage;
 import io.tideline.lsm.EngineSnapshot;
 import io.tideline.lsm.EngineState;
 import io.tideline.lsm.KeyRange;
@@ -35,6 +37,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Snapshots between two nodes over a real port: whole, cut off, damaged, on failing disks. */
 class SnapshotTransferTest {
@@ -258,6 +262,60 @@ class SnapshotTransferTest {
       arrived(receiver.fetch(PARTITION, offer.uri(), engine)).install();
     }
     assertThat(fixture.hash(engine).rows()).isEqualTo(fixture.rows());
+  }
+
+  /** What is wrong with a table. */
+  enum Harm {
+    FLIPPED,
+    SHORTENED,
+    UNREADABLE
+  }
+
+  /** Else it would offer the same table for ever. */
+  @ParameterizedTest
+  @EnumSource(Harm.class)
+  void theSenderLearnsOfDamageInWhatItSends(Harm harm) throws Exception {
+    FaultFileSystem disk = new FaultFileSystem(new RealFileSystem(), 1);
+    Path own = directory.resolve("own");
+    try (TransferFixture node = new TransferFixture(own, LIMITS, disk)) {
+      node.writeRun();
+      EngineSnapshot.FileInfo file =
+          EngineSnapshot.read(node.files, own.resolve("sender/7")).files().getFirst();
+      Path table = own.resolve("sender/7").resolve(file.name());
+      ByteString bytes = ByteString.copyFrom(Files.readAllBytes(table));
+      switch (harm) {
+        case FLIPPED -> Files.write(table, flip(bytes).toByteArray());
+        case SHORTENED -> Files.write(table, bytes.substring(0, bytes.size() / 2).toByteArray());
+        case UNREADABLE ->
+            disk.arm(
+                FaultRule.always(
+                    FaultRule.Fault.IO_ERROR,
+                    EnumSet.of(FaultRule.Operation.READ),
+                    path -> path.endsWith(file.name())));
+      }
+      // As a leader does, until its engine makes no more snapshots.
+      await()
+          .pollInterval(10, TimeUnit.MILLISECONDS)
+          .until(
+              () -> {
+                try (SnapshotOffer offer = node.sender.offer(PARTITION, node.engine);
+                    SnapshotSource source =
+                        new SnapshotSource(
+                            PeerTransport.PLAIN,
+                            SnapshotUri.parse(offer.uri()).orElseThrow(),
+                            10_000)) {
+                  assertRefused(
+                      harm == Harm.FLIPPED
+                          ? Status.Code.FAILED_PRECONDITION
+                          : Status.Code.DATA_LOSS,
+                      () -> source.read(file.name(), 0, bytes.size()));
+                  return false;
+                } catch (CorruptionException known) {
+                  return true;
+                }
+              });
+      assertThat(node.engine.damage()).extracting(Damage::file).containsExactly(table);
+    }
   }
 
   @Tag("slow")

@@ -76,8 +76,19 @@ final class TransferFixture implements AutoCloseable {
   }
 
   TransferFixture(Path directory, TransferLimits limits, long memtableBytes) throws IOException {
+    this(directory, limits, memtableBytes, new RealFileSystem());
+  }
+
+  TransferFixture(Path directory, TransferLimits limits, FileSystem sendersDisk)
+      throws IOException {
+    this(directory, limits, OPTIONS.memtableBytes(), sendersDisk);
+  }
+
+  private TransferFixture(
+      Path directory, TransferLimits limits, long memtableBytes, FileSystem sendersDisk)
+      throws IOException {
     this.directory = directory;
-    this.resources = EngineResources.create(files, 256L << 20, 4L << 20, 1);
+    this.resources = EngineResources.create(sendersDisk, 256L << 20, 4L << 20, 1);
     this.engine =
         Engine.open(
             directory.resolve("sender/7"), OPTIONS.withMemtableBytes(memtableBytes), resources);
@@ -91,7 +102,8 @@ final class TransferFixture implements AutoCloseable {
             .start();
     this.address = "127.0.0.1:" + server.getPort();
     this.sender =
-        new SnapshotTransfers(files, directory.resolve("sender/t"), address, a -> false, limits);
+        new SnapshotTransfers(
+            sendersDisk, directory.resolve("sender/t"), address, a -> false, limits);
     made[0] = sender;
   }
 

@@ -19,10 +19,10 @@ public final class ReplicaFailures {
   private ReplicaFailures() {}
 
   /**
-   * Damage in the files of one partition, a Raft node of it that cannot be mended, or an entry that
-   * cannot be applied stops that partition, which tells why and answers REPLICA_FAILED until {@link
-   * ReplicaRepair} has opened it again; whatever else stops a replica is of the node. So is all
-   * that stops a catalog which no other node has.
+   * Damage in the files of one partition, a Raft node of it that cannot be mended, an entry that
+   * cannot be applied, or a defect in its engine stops that partition, which tells why and answers
+   * REPLICA_FAILED until {@link ReplicaRepair} has opened it again; whatever else stops a replica
+   * is of the node. So is all that stops a catalog which no other node has.
    *
    * @param root directory of all partitions
    * @param isAlone whether there are no other nodes

@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The replication group of one partition works no more on this node, though neither its log nor its
- * files have failed: its Raft node is in error, or an entry cannot be applied. Others on the node
- * are not concerned.
+ * files have failed: its Raft node is in error, an entry cannot be applied, or a defect has stopped
+ * its engine. Others on the node are not concerned.
  */
 public final class GroupFailedException extends IOException {
 

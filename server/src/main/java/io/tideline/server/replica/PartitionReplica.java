@@ -1,5 +1,6 @@
 package io.tideline.server.replica;
 
+import com.google.common.base.Throwables;
 import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.Damage;
 import io.tideline.lsm.Engine;
@@ -819,7 +820,8 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     }
   }
 
-  private void fail(Throwable cause) {
+  private void fail(Throwable failed) {
+    Throwable cause = confined(failed);
     if (closing) {
       LOG.warn("partition {} failed while it was closed: its log has the rest", partitionId, cause);
       return;
@@ -834,6 +836,24 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     proposer.abandonInFlight("the replica failed: " + cause);
     ready.completeExceptionally(cause);
     context.fatal().accept(cause);
+  }
+
+  /**
+   * Makes a defect that has stopped the engine a failure of this partition alone, whether a write,
+   * a flush or {@link #sample} met it: each node that has the partition may have the same.
+   */
+  private Throwable confined(Throwable failed) {
+    Throwable stop = engine.failure().orElse(null);
+    boolean isDefect = stop instanceof RuntimeException || stop instanceof AssertionError;
+    if (!isDefect
+        || failed instanceof GroupFailedException
+        || !Throwables.getCausalChain(failed).contains(stop)) {
+      return failed;
+    }
+    return new GroupFailedException(
+        partitionId,
+        "a defect has stopped the engine of partition " + partitionId + ": " + stop,
+        failed);
   }
 
   /** Has a table verified that was found damaged by somebody else who read it. */

@@ -4,12 +4,16 @@ import static io.tideline.server.node.TestNode.message;
 import static io.tideline.server.node.TestNode.timeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.awaitility.Awaitility.await;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
+import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.RealFileSystem;
+import io.tideline.lsm.fs.StorageFile;
+import io.tideline.lsm.testing.DelegatingFileSystem;
 import io.tideline.lsm.testing.FaultFileSystem;
 import io.tideline.lsm.testing.FaultRule;
 import io.tideline.lsm.testing.FaultRule.Fault;
@@ -23,20 +27,29 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.cluster.ClusterClock;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
+import java.util.EnumSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** A disk that fails a sync ends the process, with its exit code and its reason. */
+/**
+ * A disk that fails a sync ends the process, with its exit code and its reason; a defect does not.
+ */
 @Tag("slow")
 final class FatalDiskTest {
 
   private static final long PATIENCE_SECONDS = 60;
+  private static final Duration POLL = Duration.ofMillis(20);
 
   @TempDir private Path directory;
 
@@ -112,6 +125,78 @@ final class FatalDiskTest {
       }
       assertThat(node.server().whenFatal().get(15, TimeUnit.SECONDS))
           .hasMessageContaining("FORCE of");
+    }
+  }
+
+  /** What finds the engine stopped. */
+  enum Finder {
+    WRITE,
+    UPKEEP
+  }
+
+  static Set<Finder> finders() {
+    return "full".equals(System.getProperty("tideline.scale"))
+        ? EnumSet.allOf(Finder.class)
+        : EnumSet.of(Finder.WRITE);
+  }
+
+  /** Each node that has the partition may meet the same defect. */
+  @ParameterizedTest
+  @MethodSource("finders")
+  void aDefectInAMergeStopsOnlyItsPartitionUntilThatIsOpenedAgain(Finder finder) throws Exception {
+    FileSystem real = new RealFileSystem();
+    AtomicInteger merges = new AtomicInteger();
+    Path catalog = directory.resolve("partitions/0");
+    FileSystem disk =
+        new DelegatingFileSystem() {
+          @Override
+          protected FileSystem delegate() {
+            return real;
+          }
+
+          @Override
+          public StorageFile open(Path path, Mode mode) throws IOException {
+            if (mode == Mode.CREATE_NEW
+                && !path.startsWith(catalog)
+                && Thread.currentThread().getName().startsWith("tideline-compaction-")
+                && merges.incrementAndGet() == 1) {
+              throw new IllegalStateException("a defect");
+            }
+            return real.open(path, mode);
+          }
+        };
+    var machine =
+        new TestCluster.Machine(InstantSource.system(), ClusterClock.MONOTONIC_MILLIS, disk);
+    var config = TestNode.config(directory).with("engine.runs_per_tier=2");
+    try (TestNode node = TestNode.start(config, machine, Recovery.NONE)) {
+      node.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE);
+      long id = node.partitions("im").getFirst().getPartition().getPartitionId();
+      var flush = FlushPartitionsRequest.newBuilder().setPartitionId(id).build();
+      for (int run = 0; run < 2; run++) {
+        node.append("im", "a", "m");
+        var _ = node.admin().flushPartitions(flush);
+      }
+      await().pollInterval(POLL).until(() -> merges.get() > 0);
+      var fatal = node.server().whenFatal();
+      var patiently =
+          await()
+              .pollInterval(POLL)
+              .atMost(PATIENCE_SECONDS, TimeUnit.SECONDS)
+              .ignoreException(StatusRuntimeException.class);
+      patiently.until(
+          () -> {
+            // Only an engine that was opened again merges again.
+            if (merges.get() > 1 || fatal.isDone()) {
+              return true;
+            }
+            if (finder == Finder.WRITE) {
+              var _ = node.timelines().append(TestNode.appending("im", "b", "m"));
+            }
+            return false;
+          });
+      assertThat(fatal).isNotDone();
+      patiently.until(() -> node.scanned("im", "a") == 2);
+      assertThat(node.append("im", "a", "m")).isEqualTo(3);
     }
   }
 

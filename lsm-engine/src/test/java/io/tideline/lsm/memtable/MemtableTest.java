@@ -221,9 +221,13 @@ class MemtableTest {
       assertThat(groups.seek(InternalKey.of(InternalKey.TIMELINES, middle))).isTrue();
       assertThat(InternalKey.userKey(groups.key())).isEqualTo(middle);
     }
-    assertThat(found)
-        .usingElementComparator(Arrays::compareUnsigned)
-        .containsExactlyElementsOf(model);
+    // One by one: containsExactly compares each with all others.
+    assertThat(found.size()).isEqualTo(model.size());
+    int at = 0;
+    for (byte[] expected : model) {
+      assertThat(found.get(at)).as("key %d", at).isEqualTo(expected);
+      at++;
+    }
   }
 
   @Test

@@ -32,7 +32,7 @@ import picocli.CommandLine.Option;
       "Starts two open nodes and a closed one on this machine. They get empty polls and appends in",
       "short turns, with each kind of credentials, and their CPU time is compared round by round.",
       "Then one user calls 50 times as often as he may, while the waits of others are measured.",
-      "Ratios are medians, with the bounds that hold them at 95 %%. Six minutes. Linux only.",
+      "Ratios are medians, with the bounds that hold them at 95 %%. Seven minutes. Linux only.",
       "",
       "Examples:",
       "  tideline bench security",

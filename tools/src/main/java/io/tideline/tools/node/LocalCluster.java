@@ -258,8 +258,9 @@ public final class LocalCluster implements AutoCloseable {
    */
   public Duration awaitServing(int node) throws IOException {
     NodeProcess process = running(node);
-    if (!process.awaitAnswer(
-        client(), endpoint(node), () -> sinceStart(node).compareTo(READY_MAX) > 0)) {
+    // Not from its start: it may have run for hours, and been cut off a moment ago.
+    long due = nanoClock.getAsLong() + READY_MAX.toNanos();
+    if (!process.awaitAnswer(client(), endpoint(node), () -> nanoClock.getAsLong() - due > 0)) {
       throw notReady(node, process);
     }
     return sinceStart(node);

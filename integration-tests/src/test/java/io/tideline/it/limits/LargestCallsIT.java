@@ -36,6 +36,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
@@ -122,6 +123,17 @@ class LargestCallsIT {
       }
     }
     assertThat(slow).as("p99 of others in ms, by what was called meanwhile").isEmpty();
+    assertThat(node.log()).doesNotContain("OutOfMemoryError").doesNotContain("defect of this");
+  }
+
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Test
+  void searchesThatPassManyLongNamesAreAnsweredOrRefusedByName() throws Exception {
+    LargestSearches.prepareLongNames(node.wire());
+    for (Message request : LargestSearches.overLongNames()) {
+      var _ = call(SearchServiceGrpc.getSearchMessagesMethod(), request, AT_ONCE);
+      assertThat(node.isAlive()).as("after %s", request).isTrue();
+    }
     assertThat(node.log()).doesNotContain("OutOfMemoryError").doesNotContain("defect of this");
   }
 

@@ -37,9 +37,13 @@ final class LargestSearches {
 
   private static final String STORE = "indexed";
 
+  /** Has a message and meta in as many timelines as a scope may have, all with long names. */
+  private static final String LONG_NAMES = "long-names";
+
   private static final int SCOPE_TIMELINES = 10_000;
   private static final int CONDITIONS = 1_024;
   private static final int HITS = 1_000;
+  private static final int WINDOW = 10_000;
   private static final int NEIGHBOURS = 20;
   private static final int METRICS = 16;
 
@@ -73,6 +77,27 @@ final class LargestSearches {
       PutMetaRequest.Builder put = PutMetaRequest.newBuilder().setStore(STORE);
       wire.meta().putMeta(put.setTimeline(timeline(i)).setFields(fields(i, 5_000)).build());
     }
+  }
+
+  /** Writes what those {@link #overLongNames} read: 80 MB of names. */
+  static void prepareLongNames(Wire wire) {
+    wire.createStore(
+        LONG_NAMES, StoreOptions.newBuilder().setMessageIndex(SCHEMA).setMetaIndex(SCHEMA).build());
+    for (int i = 0; i < SCOPE_TIMELINES; i++) {
+      TimelineId timeline = Wire.id(i + "n".repeat(4_000));
+      wire.append(LONG_NAMES, timeline, fields(i, 1));
+      PutMetaRequest.Builder put = PutMetaRequest.newBuilder().setStore(LONG_NAMES);
+      wire.meta().putMeta(put.setTimeline(timeline).setFields(fields(i, 1)).build());
+    }
+  }
+
+  /** Small requests that pass the most hits: to the end of the window, and to find their scope. */
+  static List<SearchMessagesRequest> overLongNames() {
+    SearchMessagesRequest.Builder last = SearchMessagesRequest.newBuilder().setStore(LONG_NAMES);
+    last.getPageBuilder().setOffset(WINDOW - 1).setLimit(1);
+    SearchMessagesRequest.Builder scoped = SearchMessagesRequest.newBuilder().setStore(LONG_NAMES);
+    scoped.getScopeBuilder().getMetaBuilder().setQuery(Query.getDefaultInstance());
+    return List.of(last.build(), scoped.build());
   }
 
   static SearchMessagesRequest messages() {

@@ -19,7 +19,7 @@ record Scope(byte[] prefix, @Nullable List<byte[]> timelines) {
   static final Scope ALL = new Scope(new byte[0], null);
 
   /** Of their identifiers together: a node is asked for them in one request. */
-  private static final long TIMELINES_BYTES_MAX = 4 << 20;
+  static final long TIMELINES_BYTES_MAX = 4 << 20;
 
   /**
    * A partition to ask.
@@ -29,12 +29,12 @@ record Scope(byte[] prefix, @Nullable List<byte[]> timelines) {
   record Share(PartitionDescriptor partition, List<byte[]> timelines) {}
 
   static Scope of(FieldPath path, List<byte[]> timelines) {
-    Check.bytes(
-        path,
-        timelines.stream().mapToLong(timeline -> timeline.length).sum(),
-        TIMELINES_BYTES_MAX,
-        "search in fewer timelines at once");
+    Check.bytes(path, bytes(timelines), TIMELINES_BYTES_MAX, "search in fewer timelines at once");
     return new Scope(new byte[0], timelines);
+  }
+
+  static long bytes(List<byte[]> timelines) {
+    return timelines.stream().mapToLong(timeline -> timeline.length).sum();
   }
 
   /** The partitions that have timelines of it, in key order. */

@@ -5,6 +5,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FIELD_TYPE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IDENTIFIER_TYPE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INDEX_NOT_FOUND;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_TOKEN;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 
 import com.google.protobuf.ByteString;
@@ -40,6 +41,7 @@ import io.tideline.server.search.query.SearchLimits;
 import io.tideline.server.service.Marshallers.Reply;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
@@ -55,6 +57,16 @@ final class SearchCalls {
 
   /** A hit takes so much heap beside its bytes: its sort values are objects. */
   private static final int HIT_BYTES = 512;
+
+  /** So much takes a timeline of a scope beside its bytes: an array, and its places in lists. */
+  private static final int TIMELINE_BYTES = 48;
+
+  /**
+   * Hits that were found and not kept.
+   *
+   * @param last the sort values of the last one; empty if there is none
+   */
+  private record Passed(int count, List<SortValue> last) {}
 
   /** What the requests have in common. */
   private record Asked(
@@ -219,11 +231,11 @@ final class SearchCalls {
     if (!asked.getPageToken().isEmpty()) {
       plan.addAllAfter(tokens.decode(asked.getPageToken()));
     } else if (asked.getOffset() > 0) {
-      List<PartitionHit> skipped = round.keys(asked.getSortList(), asked.getOffset());
-      if (skipped.size() < asked.getOffset()) {
+      Passed skipped = round.pass(asked.getSortList(), asked.getOffset(), _ -> {});
+      if (skipped.count() < asked.getOffset()) {
         plan.getPageBuilder().setLimit(0);
       } else {
-        plan.addAllAfter(skipped.getLast().getSortList());
+        plan.addAllAfter(skipped.last());
       }
     }
     CompiledSearch search = new CompiledSearch(round.plan().setHits(plan).build());
@@ -307,15 +319,21 @@ final class SearchCalls {
       return coverage;
     }
 
-    /** The first hits, without their rows; a page at a time, which bounds what partitions sort. */
-    List<PartitionHit> keys(List<SortKey> sort, int count) throws InterruptedException {
-      List<PartitionHit> keys = new ArrayList<>();
+    /**
+     * Goes through the first hits, without their rows; a page at a time, which bounds what
+     * partitions sort and the call holds.
+     *
+     * @param pages reserves what it keeps of them
+     */
+    Passed pass(List<SortKey> sort, int count, Consumer<List<PartitionHit>> pages)
+        throws InterruptedException {
+      Passed passed = new Passed(0, List.of());
       List<SortValue> after = List.of();
       do {
         HitsPlan.Builder hits = HitsPlan.newBuilder().setKeysOnly(true).addAllAfter(after);
         hits.getPageBuilder()
             .addAllSort(sort)
-            .setLimit(Math.min(Limits.PAGE_ENTRIES_MAX, count - keys.size()));
+            .setLimit(Math.min(Limits.PAGE_ENTRIES_MAX, count - passed.count()));
         CompiledSearch search = new CompiledSearch(plan().setHits(hits).build());
         HitPage page = search.newPage();
         // A partition that hangs must leave time for the page itself.
@@ -323,10 +341,14 @@ final class SearchCalls {
         try (CallContext.Part part = context.part(millis)) {
           var _ = scatter(search, gather(page), part.context());
         }
-        keys.addAll(page.hits());
+        List<PartitionHit> keys = page.hits();
+        if (!keys.isEmpty()) {
+          pages.accept(keys);
+          passed = new Passed(passed.count() + keys.size(), keys.getLast().getSortList());
+        }
         after = page.horizon();
-      } while (keys.size() < count && !after.isEmpty());
-      return keys;
+      } while (passed.count() < count && !after.isEmpty());
+      return passed;
     }
 
     private Scope scope(SearchScope given) throws InterruptedException {
@@ -378,9 +400,10 @@ final class SearchCalls {
             types(store).toString(),
             "has identifiers of other types than the store that is searched; name its timelines in a list");
       }
-      List<PartitionHit> found;
+      List<byte[]> found = new ArrayList<>();
       try {
-        found = metas.keys(List.of(), SearchLimits.TIMELINES_MAX + 1);
+        var _ =
+            metas.pass(List.of(), SearchLimits.TIMELINES_MAX + 1, hits -> keep(hits, found, path));
       } catch (InvalidSearchException e) {
         throw e.within(path.toString());
       }
@@ -392,9 +415,25 @@ final class SearchCalls {
             Integer.toString(SearchLimits.TIMELINES_MAX),
             "finds more than " + SearchLimits.TIMELINES_MAX + " timelines; narrow it");
       }
+      return Scope.of(path, found);
+    }
+
+    /** Adds the timelines of a page of meta to a scope, unless that would be too large. */
+    private void keep(List<PartitionHit> hits, List<byte[]> timelines, FieldPath path) {
       // Meta is sorted by its timeline alone.
-      return Scope.of(
-          path, found.stream().map(hit -> hit.getSort(0).getText().toByteArray()).toList());
+      List<ByteString> more = hits.stream().map(hit -> hit.getSort(0).getText()).toList();
+      long bytes = more.stream().mapToLong(ByteString::size).sum();
+      if (Scope.bytes(timelines) + bytes > Scope.TIMELINES_BYTES_MAX) {
+        String limit = Scope.TIMELINES_BYTES_MAX + " bytes";
+        throw Check.refuse(
+            ERROR_REASON_TOO_LARGE,
+            path,
+            "more than " + limit,
+            limit,
+            "finds timelines whose identifiers have more than " + limit + "; narrow its query");
+      }
+      context.reserve(bytes + ((long) TIMELINE_BYTES * more.size()));
+      more.forEach(timeline -> timelines.add(timeline.toByteArray()));
     }
   }
 

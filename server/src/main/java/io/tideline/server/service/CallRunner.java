@@ -253,7 +253,7 @@ public final class CallRunner {
       }
       InboundBudget.Arriving arriving = listener.arriving;
       if (arriving != null) {
-        arriving.onRefused(() -> listener.fail(arriving.failure(), 0));
+        arriving.onRefused(() -> listener.refuse(arriving.failure()));
         if (manner == Manner.AT_ONCE && served.odds().isWorthTrying()) {
           arriving.threads().stayOnLoop(headers);
         }
@@ -293,7 +293,13 @@ public final class CallRunner {
     private final RpcMetrics.Call measured;
     private final CallContext context;
     private final InboundBudget.@Nullable Arriving arriving = InboundBudget.current();
-    private byte @Nullable [] request;
+
+    /**
+     * Dropped as soon as no budget counts it, by any thread: a caller can keep the stream of a call
+     * that is over, and this listener with it.
+     */
+    private volatile byte @Nullable [] request;
+
     private int requestSize;
     private boolean tooManyRequests;
 
@@ -328,6 +334,9 @@ public final class CallRunner {
       request = read(message, arriving);
       if (arriving != null) {
         noteRead(arriving, tooManyRequests);
+        if (arriving.isRefused()) {
+          request = null;
+        }
       }
     }
 
@@ -335,10 +344,9 @@ public final class CallRunner {
     public void onHalfClose() {
       if (arriving != null && arriving.isRefused()) {
         // Its last bytes were the ones that did not fit: the caller was told that nothing was done.
-        request = null;
         return;
       }
-      requestSize = request == null ? 0 : request.length;
+      requestSize = sizeOf(request);
       context.cameFrom(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
       if (arriving != null && arriving.threads().isOnLoop()) {
         answerAtOnce(arriving.threads());
@@ -399,7 +407,13 @@ public final class CallRunner {
       var _ = refusal.thenRun(() -> close(status, requestSize));
     }
 
-    void fail(Failure failure, int requestSize) {
+    /** While its request arrives; on any thread. */
+    void refuse(Failure failure) {
+      request = null;
+      fail(failure, 0);
+    }
+
+    private void fail(Failure failure, int requestSize) {
       context.releaseAll();
       close(ErrorMapper.toStatus(failure), requestSize);
     }
@@ -449,6 +463,7 @@ public final class CallRunner {
 
     @Override
     public void onCancel() {
+      request = null;
       context.releaseAll();
       if (refusal != null) {
         refusal.complete(null);
@@ -472,6 +487,10 @@ public final class CallRunner {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  private static int sizeOf(byte @Nullable [] request) {
+    return request == null ? 0 : request.length;
   }
 
   /** A second one is refused at once: behind a third, gRPC would never tell of the call's end. */
@@ -528,7 +547,7 @@ public final class CallRunner {
       Permit permit = AccessGuard.permit();
       StreamListener<Q> listener =
           new StreamListener<>(method, reader, handler, call, permit, isForwarded(headers, permit));
-      listener.arriving.onRefused(() -> listener.close(listener.arriving.failure()));
+      listener.arriving.onRefused(() -> listener.refuse(listener.arriving.failure()));
       return listener;
     };
   }
@@ -545,7 +564,10 @@ public final class CallRunner {
     private final InboundBudget.Arriving arriving =
         Objects.requireNonNull(InboundBudget.current(), "the server has no InboundBudget");
     private final AtomicLong sentBytes = new AtomicLong();
-    private byte @Nullable [] request;
+
+    /** As {@link UnaryListener#request}. */
+    private volatile byte @Nullable [] request;
+
     private boolean tooManyRequests;
     private int requestSize;
     private volatile @Nullable OpenStream stream;
@@ -575,15 +597,23 @@ public final class CallRunner {
       tooManyRequests = request != null;
       request = read(message, arriving);
       noteRead(arriving, tooManyRequests);
+      if (arriving.isRefused()) {
+        request = null;
+      }
+    }
+
+    /** While its request arrives; on any thread. */
+    void refuse(Failure failure) {
+      request = null;
+      close(failure);
     }
 
     @Override
     public void onHalfClose() {
       if (arriving.isRefused()) {
-        request = null;
         return;
       }
-      requestSize = request == null ? 0 : request.length;
+      requestSize = sizeOf(request);
       CallContext context = newContext(Context.current().getDeadline());
       try {
         Q accepted = accept(reader, request, tooManyRequests, context, arriving);
@@ -623,6 +653,7 @@ public final class CallRunner {
     }
 
     private void end() {
+      request = null;
       OpenStream open = stream;
       if (open != null) {
         open.ended();

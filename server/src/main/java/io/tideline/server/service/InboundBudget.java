@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The stream of a refused call is reset behind the refusal. gRPC does not do that, and takes no
  * more of the request either: the caller would keep the stream and its unsent bytes for ever. Only
  * clients of gRPC's C core (Python, C++, Ruby) reset it themselves, and would report a reset by the
- * node instead of the refusal.
+ * node instead of the refusal. Anybody can say that he is one: a closed node {@linkplain
+ * io.tideline.server.tls.RequestFrames ends such streams} in another way.
  *
  * <p>A caller who sends a part of a request, or does not end it, would keep its bytes for ever. So
  * each is due at some time, and is given up after it when another call finds no room. An account
@@ -271,8 +272,8 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
 
     /**
      * Ends the call's stream at once, with all that is on its way in either direction; again, and
-     * at any time. A status that was sent before reaches the caller, unless it waits behind replies
-     * that the caller has not taken.
+     * until gRPC has told the call that it is complete. A status that was sent before reaches the
+     * caller, unless it waits behind replies that the caller has not taken.
      *
      * <p>gRPC has no method for it, but resets a stream whose deadline passes while it is served.
      * So the context of a call has a parent that can be cancelled with that cause.

@@ -7,8 +7,9 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
-import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
@@ -22,6 +23,10 @@ import org.jspecify.annotations.Nullable;
  * Stands between HTTP/2 and gRPC on a closed node, for callers who have passed {@link Probation}
  * and are not trusted all the same. Each frame of a {@linkplain #watch watched} request is asked
  * for, and copied: else a frame of one byte would keep the whole buffer in which it came.
+ *
+ * <p>A stream that has its status before its request has ended is reset, whoever calls and whoever
+ * has refused him: no limit counts that call any more, and gRPC would keep it for as long as he
+ * likes. NO_ERROR tells clients that the status stands (RFC 9113, 8.1).
  *
  * <p>Threading: confined to the connection's event loop, where calls also begin.
  */
@@ -56,8 +61,12 @@ public final class RequestFrames extends Http2FrameListenerDecorator {
    */
   private record Watched(Watcher watcher, long dueNanos) {}
 
+  private final GrpcHttp2ConnectionHandler grpc;
   private final Http2Connection connection;
   private final Http2Connection.PropertyKey key;
+
+  /** That of {@link #grpc}; null before the first call. */
+  private @Nullable ChannelHandlerContext http2;
 
   /** Of the call that is beginning. */
   private @Nullable Watcher beginning;
@@ -67,15 +76,23 @@ public final class RequestFrames extends Http2FrameListenerDecorator {
   /** One for the connection: that is cheaper than a timer for each call. */
   private @Nullable Future<?> nextLook;
 
-  private RequestFrames(Http2FrameListener grpc, Http2Connection connection) {
-    super(grpc);
-    this.connection = connection;
+  private RequestFrames(GrpcHttp2ConnectionHandler grpc) {
+    super(grpc.decoder().frameListener());
+    this.grpc = grpc;
+    this.connection = grpc.connection();
     this.key = connection.newKey();
   }
 
   static void install(GrpcHttp2ConnectionHandler grpc) {
-    RequestFrames frames = new RequestFrames(grpc.decoder().frameListener(), grpc.connection());
+    RequestFrames frames = new RequestFrames(grpc);
     grpc.decoder().frameListener(frames);
+    frames.connection.addListener(
+        new Http2ConnectionAdapter() {
+          @Override
+          public void onStreamHalfClosed(Http2Stream stream) {
+            frames.resetIfAnswered(stream);
+          }
+        });
   }
 
   /** Watches the request of the call that begins in this thread, if that comes by gRPC. */
@@ -104,6 +121,7 @@ public final class RequestFrames extends Http2FrameListenerDecorator {
       var _ = context.pipeline().firstContext().close();
       return;
     }
+    http2 = context;
     beginning = null;
     ScopedValue.where(READING, this)
         .call(
@@ -122,6 +140,23 @@ public final class RequestFrames extends Http2FrameListenerDecorator {
         lookAfter(nanos, context);
       }
     }
+  }
+
+  private void resetIfAnswered(Http2Stream stream) {
+    ChannelHandlerContext context = http2;
+    if (context == null || stream.state() != Http2Stream.State.HALF_CLOSED_LOCAL) {
+      return;
+    }
+    Runnable reset =
+        () -> {
+          if (stream.state() == Http2Stream.State.HALF_CLOSED_LOCAL) {
+            long code = Http2Error.NO_ERROR.code();
+            var _ = grpc.resetStream(context, stream.id(), code, context.newPromise());
+            context.flush();
+          }
+        };
+    // Not at once: Netty is in the middle of writing the status.
+    context.executor().execute(reset);
   }
 
   private void lookAfter(long nanos, ChannelHandlerContext context) {

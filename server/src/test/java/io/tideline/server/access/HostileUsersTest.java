@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.primitives.Bytes;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -27,6 +28,7 @@ import io.tideline.proto.v1.FilterList;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.LatestRequest;
 import io.tideline.proto.v1.Projection;
+import io.tideline.proto.v1.Right;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.SequenceMode;
@@ -38,7 +40,9 @@ import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.UserLimits;
 import io.tideline.server.access.Visitor.Way;
 import io.tideline.server.node.TestNode;
+import io.tideline.server.service.Limits;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.net.Socket;
 import java.net.http.HttpClient;
 import java.nio.file.Files;
@@ -54,6 +58,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -70,6 +75,10 @@ final class HostileUsersTest {
   private static final MethodDescriptor<ScanRequest, ScanResponse> SCAN =
       TimelineServiceGrpc.getScanMethod();
   private static final String SCAN_PATH = "/" + SCAN.getFullMethodName();
+  private static final String TAIL_PATH = "/tideline.v1.TimelineService/Tail";
+
+  /** Less than the refused requests of any one caller in a test would keep. */
+  private static final long KEPT_BYTES_MAX = 7 << 20;
 
   @TempDir private static Path directory;
   private static Callers callers;
@@ -158,7 +167,8 @@ final class HostileUsersTest {
                     .build());
 
     String audit = await().atMost(PATIENCE).until(this::audit, text -> text.contains("marker"));
-    assertThat(audit.length()).isLessThan(64 << 10);
+    Stream<String> theirs = audit.lines().filter(line -> line.matches(".*user:app/(own|prying).*"));
+    assertThat(theirs.mapToInt(String::length).sum()).isBetween(16 << 10, 64 << 10);
     assertThat(audit).contains("0own-", "more_timelines", "user:app/prying");
     assertThat(audit).doesNotContain("0prying-");
   }
@@ -286,6 +296,66 @@ final class HostileUsersTest {
     assertThat(ends.peek()).contains("DEADLINE_EXCEEDED", "did not arrive");
     node.append(INBOXES, "patient", "still there");
     assertThat(tail.next().toString()).contains("still there");
+  }
+
+  @Test
+  void refusedCallsThatTheirCallerNeverEndsKeepNothing() throws Exception {
+    limit(UserLimits.newBuilder().setCallsPerSecond(1_000).setBurst(1_000));
+    String user = app.token("lingering");
+    String account = Callers.service(node, "lingering", Callers.on(INBOXES, Right.RIGHT_READ));
+    try (RawConnection raw = RawConnection.toGrpc(callers, node)) {
+      long before = liveHeap();
+      leaveRefused(raw, user, Limits.USER_REQUEST_BYTES_MAX, 20, SCAN_PATH, TAIL_PATH);
+      assertThat(liveHeap() - before).as("of a user").isLessThan(KEPT_BYTES_MAX);
+      leaveRefused(raw, account, Limits.REQUEST_BYTES_MAX, 1, SCAN_PATH, TAIL_PATH);
+      assertThat(liveHeap() - before).as("of an account").isLessThan(KEPT_BYTES_MAX);
+
+      // Those that are refused before their request is read keep their streams and headers.
+      leaveRefused(raw, user, 0, 1, "/tideline.v1.TimelineService/Append", "/no.Such/Method");
+      leaveRefused(raw, null, Limits.STOCK_REQUEST_BYTES_MAX, 1, SCAN_PATH, RawConnection.HEALTH);
+      assertThat(raw.answeredAndNotReset()).isZero();
+    }
+  }
+
+  /** There the streams of some callers stay. */
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Test
+  void norDoTheyKeepTheirRequestsOnAnOpenNode() throws Exception {
+    try (TestNode open =
+            TestNode.start(TestNode.config(directory.resolve("open")), InstantSource.system());
+        RawConnection raw = RawConnection.inPlainText(open)) {
+      long before = liveHeap();
+      leaveRefused(raw, null, Limits.REQUEST_BYTES_MAX, 1, SCAN_PATH, TAIL_PATH);
+      assertThat(liveHeap() - before).isLessThan(KEPT_BYTES_MAX);
+    }
+  }
+
+  /**
+   * Makes calls whose request is too large, or is two, and neither ends nor resets them.
+   *
+   * @param times of each that is compressed
+   */
+  private static void leaveRefused(
+      RawConnection raw, @Nullable String token, int bytesMax, int times, String... paths)
+      throws IOException {
+    byte[] tooLarge = RawConnection.message(bytesMax + 1, true);
+    byte[] packed = RawConnection.message(200_000, true);
+    byte[] plain = RawConnection.message(200_000, false);
+    for (String agent : List.of("user-agent grpc-c/1", "user-agent other")) {
+      for (String path : paths) {
+        raw.begin(path, token, agent);
+        raw.sendUnended(Bytes.concat(plain, plain));
+        for (int i = 0; i < 2 * times; i++) {
+          raw.begin(path, token, agent, "grpc-encoding gzip");
+          raw.sendUnended(i % 2 == 0 ? tooLarge : Bytes.concat(packed, packed));
+        }
+      }
+    }
+  }
+
+  private static long liveHeap() {
+    System.gc();
+    return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
   }
 
   @Test

@@ -9,9 +9,15 @@ import io.tideline.server.node.TestNode;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.zip.GZIPOutputStream;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
@@ -22,22 +28,38 @@ final class RawConnection implements AutoCloseable {
 
   private static final int DATA = 0;
   private static final int HEADERS = 1;
+  private static final int RST_STREAM = 3;
   private static final int SETTINGS = 4;
   private static final int PING = 6;
   private static final int WINDOW_UPDATE = 8;
   private static final int UNKNOWN_TYPE = 99;
+  private static final int END_STREAM = 1;
   private static final int END_HEADERS = 4;
+  private static final int FRAME_BYTES_MAX = 16 << 10;
   private static final byte[] NO_HEADER_TABLE = {0, 1, 0, 0, 0, 0};
 
-  private final SSLSocket socket;
+  private final Socket socket;
+  private final Set<Integer> answered = new HashSet<>();
+  private final Set<Integer> reset = new HashSet<>();
   private int stream = -1;
 
-  private RawConnection(SSLSocket socket) {
+  private RawConnection(Socket socket) {
     this.socket = socket;
   }
 
   static RawConnection toGrpc(Callers callers, TestNode node) throws Exception {
-    SSLSocket socket = connect(callers, node.server().info().address().grpcAddress(), "h2");
+    return over(connect(callers, node.server().info().address().grpcAddress(), "h2"));
+  }
+
+  static RawConnection inPlainText(TestNode node) throws IOException {
+    HostAndPort at = HostAndPort.fromString(node.server().info().address().grpcAddress());
+    Socket socket = new Socket(at.getHost(), at.getPort());
+    socket.setSoTimeout(30_000);
+    return over(socket);
+  }
+
+  private static RawConnection over(Socket socket) throws IOException {
+    socket.setTcpNoDelay(true);
     socket.getOutputStream().write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(US_ASCII));
     socket.getOutputStream().write(frame(SETTINGS, 0, 0, new byte[0]));
     return new RawConnection(socket);
@@ -60,8 +82,8 @@ final class RawConnection implements AutoCloseable {
     return socket;
   }
 
-  /** Sends the headers of a call. */
-  void begin(String path, @Nullable String token) throws IOException {
+  /** Sends the headers of a call; further ones are a name, a space and a value. */
+  void begin(String path, @Nullable String token, String... further) throws IOException {
     List<String> headers =
         new ArrayList<>(
             List.of(
@@ -71,6 +93,7 @@ final class RawConnection implements AutoCloseable {
                 ":path " + path,
                 "content-type application/grpc",
                 "te trailers"));
+    headers.addAll(List.of(further));
     if (token != null) {
       headers.add("authorization Bearer " + token);
     }
@@ -95,6 +118,48 @@ final class RawConnection implements AutoCloseable {
       }
       out.write(rest);
     }
+  }
+
+  /** So many zeros as one message of gRPC. */
+  static byte[] message(int size, boolean isCompressed) throws IOException {
+    byte[] bytes = new byte[size];
+    if (isCompressed) {
+      ByteArrayOutputStream packed = new ByteArrayOutputStream();
+      try (GZIPOutputStream gzip = new GZIPOutputStream(packed)) {
+        gzip.write(bytes);
+      }
+      bytes = packed.toByteArray();
+    }
+    return ByteBuffer.allocate(5 + bytes.length)
+        .put((byte) (isCompressed ? 1 : 0))
+        .putInt(bytes.length)
+        .put(bytes)
+        .array();
+  }
+
+  /** Sends the last call's request without its end, and waits for the status. */
+  void sendUnended(byte[] request) throws IOException {
+    for (int from = 0; from < request.length; from += FRAME_BYTES_MAX) {
+      int to = Math.min(request.length, from + FRAME_BYTES_MAX);
+      socket.getOutputStream().write(frame(DATA, 0, stream, Arrays.copyOfRange(request, from, to)));
+    }
+    while (!answered.contains(stream)) {
+      var _ = readFrame();
+    }
+  }
+
+  /**
+   * Calls that have their status, and whose streams the node has not reset when it falls silent.
+   */
+  long answeredAndNotReset() throws IOException {
+    while (!reset.containsAll(answered)) {
+      try {
+        var _ = readFrame();
+      } catch (SocketTimeoutException silence) {
+        break;
+      }
+    }
+    return answered.stream().filter(id -> !reset.contains(id)).count();
   }
 
   /**
@@ -147,12 +212,26 @@ final class RawConnection implements AutoCloseable {
   /** Returns when the node has read all that was sent. */
   private void awaitRead() throws IOException {
     socket.getOutputStream().write(frame(PING, 0, 0, new byte[8]));
-    DataInputStream frames = new DataInputStream(socket.getInputStream());
-    int lengthAndType;
+    int type;
     do {
-      lengthAndType = frames.readInt();
-      frames.skipNBytes(1 + Integer.BYTES + (lengthAndType >>> 8));
-    } while ((lengthAndType & 0xff) != PING);
+      type = readFrame();
+    } while (type != PING);
+  }
+
+  /** Returns its type. */
+  private int readFrame() throws IOException {
+    DataInputStream frames = new DataInputStream(socket.getInputStream());
+    int lengthAndType = frames.readInt();
+    int flags = frames.readByte();
+    int id = frames.readInt();
+    frames.skipNBytes(lengthAndType >>> 8);
+    int type = lengthAndType & 0xff;
+    if (type == HEADERS && (flags & END_STREAM) != 0) {
+      answered.add(id);
+    } else if (type == RST_STREAM) {
+      reset.add(id);
+    }
+    return type;
   }
 
   private static byte[] frame(int type, int flags, int stream, byte[] payload) {

@@ -194,6 +194,10 @@ final class NodeCalls {
             .filter(node -> !node.getLeaving())
             .map(ClusterNode::getNodeId)
             .toList();
+    if (left.isEmpty()) {
+      // The catalog lists no nodes while they are those with which the cluster began.
+      left = catalog.members().ids();
+    }
     return Reply.of(RemoveNodeResponse.newBuilder().addAllNodeIds(left).build());
   }
 }

@@ -1,6 +1,9 @@
 package io.tideline.server.http;
 
+import static io.tideline.proto.v1.IndexState.INDEX_STATE_READY;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -14,35 +17,62 @@ import io.grpc.CallOptions;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.ClientCalls;
+import io.tideline.proto.v1.DescribeIndexesRequest;
 import io.tideline.proto.v1.ErrorDetail;
+import io.tideline.proto.v1.IndexReplica;
+import io.tideline.proto.v1.RemoveNodeRequest;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.http.Caller.Refusal;
 import io.tideline.server.node.TestNode;
+import io.tideline.server.tls.CertifiedKey;
+import io.tideline.server.tls.TestCertificates;
 import java.io.DataInputStream;
 import java.io.InputStream;
+import java.net.http.HttpClient;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The same calls by gRPC, as JSON and in binary form, each way on a store of its own. */
+/**
+ * The same calls by gRPC, as JSON and in binary form, on a closed node. Each way has stores, an
+ * account and an issuer of its own.
+ */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class SameAsGrpcTest {
 
-  /** A store's life. $S is the store, $T a timeline of it, $M a message. */
+  /**
+   * $N is the name of the store, the account and the issuer, $O that of another store. $S is the
+   * store, $T a timeline of it, $I its identifier, $M a message, $K a public key. {@code
+   * <Method.a.0.b>} is that field of the method's last reply.
+   *
+   * <p>Hot timelines and operators come and go, so they are listed while there are none.
+   */
   private static final String DIALOGUE =
       """
+      ListHotTimelines {"limit":5,"allNodes":true}
+      ListOperators {}
       CreateStore {"name":$N,"identifierSchema":[{"name":"c","type":"IDENTIFIER_TYPE_STRING"}],"options":{"messageIndex":{"fields":[{"name":"n","type":"INDEX_FIELD_TYPE_LONG"}]},"metaIndex":{"fields":[{"name":"n","type":"INDEX_FIELD_TYPE_LONG"}]}}}
       DescribeStore {"name":$N}
+      DescribeIndexes {$S}
+      ListStores {}
       Append {$S,$T,"message":$M,"messageKey":"k"}
       Append {$S,$T,"message":$M,"messageKey":"k"}
       BatchAppend {$S,"items":[{$T,"message":$M},{$T,"message":$M},{$T,"message":$M,"expectedLastSequenceId":99}]}
@@ -74,8 +104,43 @@ final class SameAsGrpcTest {
       Trim {$S,$T,"throughSequenceId":1}
       DeleteMeta {$S,$T}
       DeleteTimeline {$S,$T}
+      GetNodeStatus {}
+      ListNodes {}
+      ListPartitions {$S,"allNodes":true}
+      DrainNode {"nodeId":"<GetNodeStatus.node_id>","undo":true}
+      RemoveNode {"nodeId":"gone"}
+      SetBalance {"enabled":true}
+      PlanCluster {}
+      FlushPartitions {"partitionId":<CreateStore.partitions.0.partition_id>}
+      SplitPartition {"partitionId":<CreateStore.partitions.0.partition_id>,"splitPoint":$I}
       DropStore {"name":$N}
+      CreateStore {"name":$O,"identifierSchema":[{"name":"c","type":"IDENTIFIER_TYPE_STRING"}],"options":{"sequenceMode":"SEQUENCE_MODE_MANUAL"},"initialPartitions":{"splitPoints":[$I]}}
+      Put {"store":$O,$T,"sequenceId":-7,"message":$M}
+      MergePartitions {"leftPartitionId":<CreateStore.partitions.0.partition_id>,"rightPartitionId":<CreateStore.partitions.1.partition_id>}
+      DropStore {"name":$O}
+      DescribeCaller {}
+      CreateAccount {"name":$N,"kind":"ACCOUNT_KIND_PERSON","grants":[{"stores":"im_*","rights":["RIGHT_READ","RIGHT_EDIT"]}],"limits":{"tails":0}}
+      AlterAccount {"name":$N,"grant":[{"rights":["RIGHT_MONITOR"]}],"limits":{"bytesPerSecond":1099511627776}}
+      CreateToken {"account":$N,"note":"天气"}
+      ListAccounts {}
+      RevokeToken {"tokenId":"<CreateToken.info.token_id>"}
+      DropAccount {"name":$N}
+      EnforceAccess {"enforce":true}
+      CheckAccess {}
+      CreateIssuer {"name":$N,"keys":[{"keyId":"1","publicKeyPem":$K}],"policy":{"rules":[{$S,"timelines":"USER_TIMELINES_OWN","commitCursors":true}]}}
+      AlterIssuer {"name":$N,"removeKeyIds":["1"],"addKeys":[{"keyId":"2","publicKeyPem":$K}],"ttlMaxMs":2592000000}
+      RevokeUser {"issuer":$N,"user":"ana"}
+      ListIssuers {}
+      DropIssuer {"name":$N}
       """;
+
+  /** Methods that cannot succeed here, and why. Only their refusals are compared. */
+  private static final Map<String, String> ONLY_REFUSED =
+      Map.of(
+          "RecoverStore", "is not implemented",
+          "TransferLeader", "needs a second replica",
+          "MoveReplica", "needs a second node",
+          "CancelMove", "needs a move");
 
   private static final String MESSAGE =
       """
@@ -83,8 +148,24 @@ final class SameAsGrpcTest {
       "b":{"bytesValue":"AP8="},"at":{"geoPointValue":{"latitude":0.1}}}}
       """;
 
-  /** Fields that differ from store to store, or from moment to moment. */
-  private static final String FLEETING = ".*(_ms|_token|store_id|partition_id|_micros)";
+  /** As in a string of JSON. */
+  private static final String PUBLIC_KEY =
+      """
+      -----BEGIN PUBLIC KEY-----
+      MFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAE6IutlOvn3hQsJio6X5xY5jFOR/kv
+      YWQQetSX8KBuKeIqrpY5mZyXboFU41MgWcXAyaXuj5wFd5/NsDJoSPKEoQ==
+      -----END PUBLIC KEY-----
+      """
+          .replace("\n", "\\n");
+
+  /** Fields that differ from way to way, or from moment to moment. */
+  private static final Pattern FLEETING =
+      Pattern.compile(
+          "(?!ttl_).*(_ms|_micros|token|token_id|store_id|partition_id)"
+              + "|(disk_|free_|log_|memtable_|table_)?bytes|table_files"
+              + "|applied_index|flushed_index|backlog|load|scrub|warnings");
+
+  private static final Pattern EARLIER_FIELD = Pattern.compile("<(\\w+)\\.([\\w.]+)>");
 
   @TempDir private static Path directory;
   private static TestNode node;
@@ -92,8 +173,20 @@ final class SameAsGrpcTest {
 
   @BeforeAll
   static void start() throws Exception {
-    node = TestNode.start(directory);
-    http = new Caller(node);
+    TestCertificates certificates = new TestCertificates(directory.resolve("certs"));
+    CertifiedKey admin = CertifiedKey.read(certificates.account("admin"));
+    node =
+        TestNode.start(
+            TestNode.config(directory.resolve("data"))
+                .with("security.mode=enforce", "tls.directory=" + certificates.node("node-1")),
+            InstantSource.system());
+    http =
+        new Caller(
+            node,
+            "https",
+            HttpClient.newBuilder()
+                .version(HttpClient.Version.HTTP_1_1)
+                .sslContext(certificates.clientContext(admin)));
   }
 
   @AfterAll
@@ -103,26 +196,39 @@ final class SameAsGrpcTest {
   }
 
   @Test
+  void h1EveryMethodThatCanSucceedIsInTheDialogue() {
+    Set<String> compared = DIALOGUE.lines().map(line -> method(line).getName()).collect(toSet());
+
+    assertThat(Contract.METHODS.stream().map(MethodDescriptor::getName))
+        .filteredOn(name -> !compared.contains(name))
+        .as("methods without a line in DIALOGUE")
+        .containsExactlyInAnyOrderElementsOf(ONLY_REFUSED.keySet());
+  }
+
+  @Test
   void h1RepliesAreThoseOfGrpc() throws Exception {
+    Way grpc = new Way("way_grpc");
+    Map<Codec, Way> ways =
+        Map.of(Codec.JSON, new Way("way_json"), Codec.PROTO, new Way("way_proto"));
     for (String line : DIALOGUE.lines().toList()) {
-      MethodDescriptor method = Contract.method(line.substring(0, line.indexOf(' ')));
-      Object expected = byGrpc(method, request(method, line, "store_grpc"));
-      assertThat(expected).as(line).isInstanceOf(Message.class);
+      MethodDescriptor method = method(line);
+      String expected = grpc.heard(line, byGrpc(method, grpc.request(line)));
       for (Codec codec : Codec.values()) {
-        String store = "store_" + codec.name().toLowerCase(Locale.ROOT);
-        Object answer = byHttp(method, request(method, line, store), codec);
-        assertThat(answer).as(line).isInstanceOf(Message.class);
-        assertThat(lasting((Message) answer).toString().replace(store, "store_grpc"))
+        Way way = requireNonNull(ways.get(codec));
+        assertThat(way.heard(line, byHttp(method, way.request(line), codec)))
             .as("%s as %s", line, codec)
-            .isEqualTo(lasting((Message) expected).toString());
+            .isEqualTo(expected);
       }
-      if (method.getName().equals("CreateStore")) {
-        List.of("store_grpc", "store_json", "store_proto").forEach(SameAsGrpcTest::awaitIndexes);
+      if (line.contains("messageIndex")) {
+        grpc.awaitIndexes();
+        ways.values().forEach(Way::awaitIndexes);
       }
     }
   }
 
+  /** First: it flushes and samples all partitions, and those of the dialogue come and go. */
   @Test
+  @Order(1)
   void h1EveryMethodIsServedAndRefusesAsByGrpc() throws Exception {
     int refusals = 0;
     for (MethodDescriptor method : Contract.METHODS) {
@@ -147,35 +253,83 @@ final class SameAsGrpcTest {
     assertThat(refusals).isGreaterThan(2 * Contract.METHODS.size());
   }
 
-  private static void awaitIndexes(String store) {
-    for (String name : List.of("SearchMessages", "SearchMeta")) {
-      MethodDescriptor search = Contract.method(name);
+  /** Else the dialogue would compare an empty reply. */
+  @Test
+  void removingAnUnknownNodeTellsThoseThatAreLeftThoughNoneEverJoined() {
+    RemoveNodeRequest request = RemoveNodeRequest.newBuilder().setNodeId("gone").build();
+
+    assertThat(node.admin().removeNode(request).getNodeIdsList()).containsExactly("node-1");
+  }
+
+  private static MethodDescriptor method(String line) {
+    return Contract.method(line.substring(0, line.indexOf(' ')));
+  }
+
+  /** One of the three callers. */
+  private static final class Way {
+    private final String name;
+    private final Map<String, Message> lastReplies = new HashMap<>();
+
+    Way(String name) {
+      this.name = name;
+    }
+
+    Message request(String line) throws Exception {
+      String json =
+          EARLIER_FIELD
+              .matcher(line.substring(line.indexOf(' ')))
+              .replaceAll(found -> earlier(found.group(1), found.group(2)))
+              .replace("$S", "\"store\":$N")
+              .replace("$N", "\"" + name + "\"")
+              .replace("$O", "\"" + name + "_other\"")
+              .replace("$T", "\"timeline\":$I")
+              .replace("$I", Caller.timeline("c"))
+              .replace("$K", "\"" + PUBLIC_KEY + "\"")
+              .replace("$M", MESSAGE);
+      return Caller.parse(json, DynamicMessage.newBuilder(method(line).getInputType())).build();
+    }
+
+    private String earlier(String method, String path) {
+      Object value = requireNonNull(lastReplies.get(method), method);
+      for (String step : path.split("\\.", -1)) {
+        value =
+            value instanceof Message message
+                ? message.getField(message.getDescriptorForType().findFieldByName(step))
+                : ((List<?>) value).get(Integer.parseInt(step));
+      }
+      return value.toString();
+    }
+
+    /** Requires a success, and returns what must be the same in all ways. */
+    String heard(String line, Object answer) {
+      assertThat(answer).as("%s by %s", line, name).isInstanceOf(Message.class);
+      lastReplies.put(method(line).getName(), (Message) answer);
+      return lasting((Message) answer).toString().replaceAll("way_(grpc|json|proto)", "way");
+    }
+
+    void awaitIndexes() {
+      DescribeIndexesRequest request = DescribeIndexesRequest.newBuilder().setStore(name).build();
       await()
           .atMost(Caller.PATIENCE)
           .pollDelay(Duration.ZERO)
-          .until(() -> byGrpc(search, request(search, " {$S}", store)) instanceof Message);
+          .untilAsserted(
+              () ->
+                  assertThat(node.search().describeIndexes(request).getReplicasList())
+                      .extracting(IndexReplica::getState)
+                      .containsExactly(INDEX_STATE_READY, INDEX_STATE_READY));
     }
-  }
-
-  private static Message request(MethodDescriptor method, String line, String store)
-      throws Exception {
-    String json =
-        line.substring(line.indexOf(' '))
-            .replace("$S", "\"store\":$N")
-            .replace("$N", "\"" + store + "\"")
-            .replace("$T", "\"timeline\":$I")
-            .replace("$I", Caller.timeline("c"))
-            .replace("$M", MESSAGE);
-    return Caller.parse(json, DynamicMessage.newBuilder(method.getInputType())).build();
   }
 
   private static Message lasting(Message message) {
     Message.Builder kept = message.toBuilder().clear();
     for (Map.Entry<FieldDescriptor, Object> set : message.getAllFields().entrySet()) {
       FieldDescriptor field = set.getKey();
+      if (FLEETING.matcher(field.getName()).matches()) {
+        continue;
+      }
       if (set.getValue() instanceof List<?> values) {
         values.forEach(v -> kept.addRepeatedField(field, v instanceof Message m ? lasting(m) : v));
-      } else if (!field.getName().matches(FLEETING)) {
+      } else {
         kept.setField(field, set.getValue() instanceof Message m ? lasting(m) : set.getValue());
       }
     }

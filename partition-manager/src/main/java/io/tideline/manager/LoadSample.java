@@ -8,8 +8,9 @@ import java.util.Objects;
  *
  * @param timeline encoded identifier
  * @param weight the load it stands for
+ * @param second in which it was taken, counted from any beginning
  */
-public record LoadSample(byte[] timeline, long weight) {
+public record LoadSample(byte[] timeline, long weight, long second) {
 
   public LoadSample {
     Objects.requireNonNull(timeline, "timeline");

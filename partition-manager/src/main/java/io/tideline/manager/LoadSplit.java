@@ -26,6 +26,12 @@ public record LoadSplit(List<byte[]> splitPoints, byte[] hottest, int hottestPer
    */
   static final int SAMPLES_MIN = 100;
 
+  /**
+   * A node with so many partitions gets no more because of load. Load that wanders slowly leaves
+   * ever more behind, and the other half is for what must be: stores, splits by size, repairs.
+   */
+  public static final int NODE_PARTITIONS_MAX = CatalogImage.NODE_PARTITIONS_MAX / 2;
+
   private static final int PARTS_MAX = CatalogImage.SPLIT_POINTS_MAX + 1;
 
   /** Each part has at most this percentage of what a partition may have, so that it stays whole. */
@@ -51,11 +57,11 @@ public record LoadSplit(List<byte[]> splitPoints, byte[] hottest, int hottestPer
    * @param loadMax above which a partition is split
    * @param nodes that may lead the parts
    * @param samples of the partition's timelines
-   * @return empty if there are too few samples
+   * @return empty if there are too few samples, or the load only passes through
    */
   public static Optional<LoadSplit> of(
       long load, long loadMax, int nodes, List<LoadSample> samples) {
-    if (samples.size() < SAMPLES_MIN) {
+    if (samples.size() < SAMPLES_MIN || PassingLoad.prevails(load, loadMax, samples)) {
       return Optional.empty();
     }
     NavigableMap<byte[], Long> weights = new TreeMap<>(Arrays::compareUnsigned);
@@ -71,6 +77,14 @@ public record LoadSplit(List<byte[]> splitPoints, byte[] hottest, int hottestPer
                 : evenly(weights, total, parts(load, loadMax, nodes)),
             hottest.getKey(),
             Math.toIntExact(100 * hottest.getValue() / total)));
+  }
+
+  /** A node with a copy of a partition that has too many for a split by load; empty if none has. */
+  public static Optional<String> crowdedNode(CatalogImage image, long partitionId) {
+    return image.partition(partitionId).stream()
+        .flatMap(partition -> partition.replicas().stream())
+        .filter(node -> image.countOn(node) >= NODE_PARTITIONS_MAX)
+        .findFirst();
   }
 
   /** Whether there is anything to gain. */

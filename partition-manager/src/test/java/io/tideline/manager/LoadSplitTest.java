@@ -2,12 +2,18 @@ package io.tideline.manager;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.CatalogChange;
+import io.tideline.proto.internal.v1.CreateStore;
+import io.tideline.proto.v1.StoreOptions;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Where partitions are cut that have too much load. */
 final class LoadSplitTest {
@@ -89,8 +95,89 @@ final class LoadSplitTest {
     assertThat(LoadSplit.of(5_000, MAX, NODES, samples)).isEmpty();
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1, -1})
+  void namesThatRiseOrFallAreNotCutWhereTheyWere(int step) {
+    addPassing(step, 400);
+    for (long load : List.of(1_001L, 3_000L, 50_000L)) {
+      assertThat(LoadSplit.of(load, MAX, NODES, samples)).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, -1})
+  void loadThatStaysBesideThemIsCutOffIfItIsTooMuchByItself(int step) {
+    addPassing(step, 400);
+    add("a", 48, 1);
+    add("z", 48, 1);
+    assertThat(LoadSplit.of(2_000, MAX, NODES, samples)).isEmpty();
+    assertThat(points(10_000)).isNotEmpty();
+  }
+
+  /** As with inboxes of many users: no name comes twice, but the load stays where it is. */
+  @Test
+  void namesByChanceAreCut() {
+    Random random = new Random(1);
+    for (int i = 0; i < LoadSplit.SAMPLES_MIN; i++) {
+      add(Long.toHexString(random.nextLong()), 1, 1);
+    }
+    assertThat(points(1_001)).hasSize(2);
+  }
+
+  @Test
+  void aRangeThatHasJustBecomeHotIsCutAtOnce() {
+    samples.add(new LoadSample(bytes("a"), 10, 0));
+    for (int i = 0; i < 300; i++) {
+      samples.add(new LoadSample(bytes("m" + i % 10), 1, 1 + i / 100));
+    }
+    assertThat(points(1_001)).hasSize(2);
+  }
+
+  @Test
+  void aWriterThatGoesRoundAndRoundIsShared() {
+    for (int i = 0; i < 200; i++) {
+      samples.add(new LoadSample(bytes("m" + (100 + i % 100)), 1, i / 50));
+    }
+    assertThat(points(1_001)).hasSize(2);
+  }
+
+  @Test
+  void loadTakesOnlyHalfOfThePartitionsThatANodeMayHave() {
+    CatalogImage image = with(CatalogImage.EMPTY, "hot", 1, "n1");
+    image = with(image, "idle", CatalogImage.NODE_PARTITIONS_MAX / 2 - 2, "n1");
+    image = with(image, "elsewhere", CatalogImage.NODE_PARTITIONS_MAX / 2, "n2");
+    assertThat(LoadSplit.crowdedNode(image, 1)).isEmpty();
+    assertThat(LoadSplit.crowdedNode(with(image, "more", 1, "n1"), 1)).contains("n1");
+  }
+
+  private static CatalogImage with(CatalogImage image, String name, int partitions, String node) {
+    CreateStore.Builder store =
+        CreateStore.newBuilder()
+            .setName(name)
+            .setOptions(StoreOptions.newBuilder().setReplicas(1))
+            .addNodes(node);
+    for (int i = 1; i < partitions; i++) {
+      store.addSplitPoints(ByteString.copyFromUtf8("%05d".formatted(i)));
+    }
+    CatalogTransition created =
+        image.apply(CatalogChange.newBuilder().setCreateStore(store).build(), 1);
+    assertThat(created.outcome().hasDone()).isTrue();
+    return created.image();
+  }
+
+  /** Names that are written to once each, one after the other. */
+  private void addPassing(int step, int count) {
+    for (int i = 0; i < count; i++) {
+      samples.add(
+          new LoadSample(bytes("m" + (5_000 + step * i)), 1, i * LoadHistory.SECONDS / count));
+    }
+  }
+
+  /** Samples are of all seconds in turn. */
   private void add(String timeline, int count, int weight) {
-    samples.addAll(Collections.nCopies(count, new LoadSample(bytes(timeline), weight)));
+    for (int i = 0; i < count; i++) {
+      samples.add(new LoadSample(bytes(timeline), weight, samples.size() % LoadHistory.SECONDS));
+    }
   }
 
   private LoadSplit split(long load) {

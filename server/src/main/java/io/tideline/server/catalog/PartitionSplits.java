@@ -2,6 +2,7 @@ package io.tideline.server.catalog;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
+import io.tideline.manager.LoadSplit;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.PartitionMerge;
 import io.tideline.manager.PartitionSplit;
@@ -62,6 +63,9 @@ final class PartitionSplits {
   /** Looks at the sizes of partitions come once in so many calls, which are a second apart. */
   private static final int LOOKS_BETWEEN_SIZES = 10;
 
+  /** A crowded node stays so for hours; the log need not say it each second. */
+  private static final long CROWDED_QUIET_MILLIS = 600_000;
+
   private static final Logger LOG = LoggerFactory.getLogger(PartitionSplits.class);
 
   private final StoreCatalog catalog;
@@ -76,6 +80,9 @@ final class PartitionSplits {
   private final Map<Long, Long> indivisible = new HashMap<>();
 
   private int looks;
+
+  /** Until when the log says no more of crowded nodes. Guarded by this. */
+  private long quietUntilMillis = Long.MIN_VALUE;
 
   /** Partitions that this node is splitting, or asking others about. */
   private final Set<Long> busy = ConcurrentHashMap.newKeySet();
@@ -250,12 +257,29 @@ final class PartitionSplits {
         || !catalog.image().isBalanced()
         || !busy.isEmpty()
         || replica.isSplit()
-        || isWaiting(replica)) {
+        || isWaiting(replica)
+        || isCrowded(replica)) {
       return HotPartitions.Relief.NONE;
     }
     return copies < nodes
         ? HotPartitions.Relief.OF_WRITES_AND_READS
         : HotPartitions.Relief.OF_WRITES;
+  }
+
+  /** Whether a node with a copy has too many partitions for a split by load; says so at times. */
+  private boolean isCrowded(PartitionReplica replica) {
+    Optional<String> node = LoadSplit.crowdedNode(catalog.image(), replica.partitionId());
+    long now = MonotonicClock.MILLIS.getAsLong();
+    if (node.isPresent() && now >= quietUntilMillis) {
+      quietUntilMillis = now + CROWDED_QUIET_MILLIS;
+      LOG.warn(
+          "partition {} has too much load and is not split: {} has {} partitions or more. Merge"
+              + " idle ones, or add nodes",
+          replica.partitionId(),
+          node.get(),
+          LoadSplit.NODE_PARTITIONS_MAX);
+    }
+    return node.isPresent();
   }
 
   /**

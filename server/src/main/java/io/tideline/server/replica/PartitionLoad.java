@@ -177,7 +177,7 @@ public final class PartitionLoad {
     return Stream.concat(
             writes.samples(LoadHistory.SECONDS).stream(),
             withReads ? reads.samples(LoadHistory.SECONDS).stream() : Stream.empty())
-        .map(sample -> new LoadSample(sample.timeline(), sample.cost()))
+        .map(sample -> new LoadSample(sample.timeline(), sample.cost(), sample.second()))
         .toList();
   }
 

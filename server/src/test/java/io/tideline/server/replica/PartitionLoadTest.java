@@ -14,6 +14,7 @@ import io.tideline.lsm.WriteBatch;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.manager.LoadHistory;
 import io.tideline.manager.LoadSample;
+import io.tideline.manager.LoadSplit;
 import io.tideline.server.command.Command;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -69,6 +70,19 @@ class PartitionLoadTest {
     assertThat(load.samples(false))
         .hasSizeGreaterThan(500)
         .allMatch(sample -> Arrays.equals(sample.timeline(), bytes("elsewhere")));
+  }
+
+  @Test
+  void samplesTellThatNamesRise() {
+    second(0);
+    for (int i = 0; i < 8; i++) {
+      for (int j = 0; j < 2_000; j++) {
+        load.wrote(List.of(append("t" + (10_000 + 2_000 * i + j), 100)));
+      }
+      second(0);
+    }
+    assertThat(load.samples(false)).hasSizeGreaterThan(500);
+    assertThat(LoadSplit.of(2_000, 1_000, 3, load.samples(false))).isEmpty();
   }
 
   @Test

@@ -228,7 +228,8 @@ final class BusyCluster {
       if (maySplit
           && descriptor.split() == null
           && descriptor.members().move() == null
-          && one.history.isHot(splitLoad, true, now)) {
+          && one.history.isHot(splitLoad, true, now)
+          && LoadSplit.crowdedNode(cluster.image(), partition.id).isEmpty()) {
         maySplit = !split(one, descriptor, now);
       }
       report.addPartitions(
@@ -292,7 +293,7 @@ final class BusyCluster {
   }
 
   /** Takes some of the writes of a second by lot. */
-  private List<LoadSample> sample(NavigableMap<byte[], Double> writes) {
+  private List<LoadSample> sample(NavigableMap<byte[], Double> writes, int second) {
     double sum = writes.values().stream().mapToDouble(Double::doubleValue).sum();
     int taken = (int) Math.min(Math.ceil(sum), SAMPLES_PER_SECOND);
     double[] lots = random.doubles(taken).map(lot -> lot * sum).sorted().toArray();
@@ -303,7 +304,7 @@ final class BusyCluster {
     for (Map.Entry<byte[], Double> timeline : writes.entrySet()) {
       before += timeline.getValue();
       for (; lot < taken && lots[lot] < before; lot++) {
-        samples.add(new LoadSample(timeline.getKey(), each));
+        samples.add(new LoadSample(timeline.getKey(), each, second));
       }
     }
     return samples;
@@ -311,12 +312,13 @@ final class BusyCluster {
 
   /** Returns whether it is being split. */
   private boolean split(Led one, PartitionDescriptor descriptor, long now) {
+    List<LoadSample> samples = new ArrayList<>();
+    int second = 0;
+    for (NavigableMap<byte[], Double> writes : one.writes) {
+      samples.addAll(sample(writes, second++));
+    }
     Optional<LoadSplit> found =
-        LoadSplit.of(
-            one.history.load(true),
-            splitLoad,
-            cluster.nodes.size(),
-            one.writes.stream().flatMap(second -> sample(second).stream()).toList());
+        LoadSplit.of(one.history.load(true), splitLoad, cluster.nodes.size(), samples);
     if (found.isEmpty()) {
       return false;
     }

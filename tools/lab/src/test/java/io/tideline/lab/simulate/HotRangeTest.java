@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How simulated nodes share load that moves, by the rules of real ones. */
@@ -72,6 +73,23 @@ class HotRangeTest {
     assertThat(courses.values())
         .as("thrashing")
         .allMatch(course -> course.backwards() < most - least);
+  }
+
+  /** As names made of the time are: each is written to for a moment, and never again. */
+  @ParameterizedTest
+  @CsvSource({"1, 100", "-1, 100", "1, 2000", "-1, 2000"})
+  void namesThatRiseOrFallAreNotSplitBehindTheirWriter(int step, int lifeMillis) {
+    BusyCluster cluster = new BusyCluster(5, SPLIT_LOAD, SPLIT_MILLIS, 1);
+    int names = 0;
+    for (long from = 0; from < 60_000; from += lifeMillis / 10) {
+      cluster.write(name(50_000 + step * names++), SPLIT_LOAD / 5.0, from, from + lifeMillis);
+    }
+    cluster.runUntil(60_000);
+    assertThat(cluster.countedLoad()).isGreaterThan(SPLIT_LOAD);
+    assertThat(cluster.splits()).isZero();
+
+    write(cluster, 0, 6_000);
+    assertThat(cluster.splits()).as("load that stays is split as soon as ever").isEqualTo(1);
   }
 
   /** Has one half of the timelines written to for a while. */

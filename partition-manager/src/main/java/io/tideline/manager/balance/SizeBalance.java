@@ -40,6 +40,11 @@ final class SizeBalance {
   /** What a disk that relieves another one has afterwards. */
   private static final double FREE_ENOUGH = 0.25;
 
+  /** Of a full disk for whose copies there is room. */
+  private static final String WAITS =
+      "its copies wait for other copies, or until their partitions are led and all their"
+          + " nodes answer";
+
   /** How long a node is left alone for which there was no copy: each time twice as long. */
   private static final long RETRY_MILLIS = 10_000;
 
@@ -129,41 +134,50 @@ final class SizeBalance {
             .reversed()
             .thenComparing(node -> node.id));
     for (NodeState node : full) {
-      if (!proposals.isFull() && !relieve(node, storage, emptiest)) {
+      String obstacle = proposals.isFull() ? "" : relieve(node, storage, emptiest);
+      if (!obstacle.isEmpty()) {
         proposals.note(
-            "%s has only %s of its disk free, and no other one has room for its copies; add a node"
-                .formatted(node.id, Texts.percent(node.free(storage))));
+            "%s has only %s of its disk free, and %s"
+                .formatted(node.id, Texts.percent(node.free(storage)), obstacle));
       }
     }
   }
 
   /**
+   * Has a copy leave a node.
+   *
    * @param storage what the copies that go ask for
+   * @return why none does, for people; empty if one does, or there is nothing to say
    */
-  private boolean relieve(NodeState full, StorageType storage, List<NodeState> emptiest) {
+  private String relieve(NodeState full, StorageType storage, List<NodeState> emptiest) {
     List<PartitionState> largest = new ArrayList<>(full.copies);
+    largest.removeIf(partition -> partition.bytes == 0);
+    if (largest.isEmpty() && storage == StorageType.STORAGE_TYPE_ANY) {
+      return "no copy that stays there has data in tables; look at what else fills it";
+    }
     largest.removeIf(partition -> partition.storage != storage);
-    if (largest.isEmpty() && storage != StorageType.STORAGE_TYPE_ANY) {
-      return true; // None of them is in the way of anything.
+    if (largest.isEmpty()) {
+      return ""; // Its copies ask for other disks, and are looked at with those.
     }
     largest.sort(
         Comparator.comparingLong((PartitionState partition) -> partition.bytes)
             .reversed()
             .thenComparingLong(partition -> partition.id));
+    boolean hasRoom = false;
     for (PartitionState partition : largest) {
-      if (partition.bytes == 0) {
-        return false;
-      }
-      if (!partition.isCalm() || !proposals.maySend(partition, Due.SPACE)) {
+      boolean mayGo = mayGo(partition, Due.SPACE);
+      if (!mayGo && hasRoom) {
         continue;
       }
       for (NodeState to : emptiest) {
         if (to.freeAfter(storage, partition.bytes) < FREE_ENOUGH) {
           break;
         }
-        if (Proposals.mayReceive(to, Due.SPACE)
-            && proposals.suits(to, partition, Due.SPACE)
-            && Spreads.areKept(partition, full, to)) {
+        if (!proposals.suits(to, partition, Due.SPACE) || !Spreads.areKept(partition, full, to)) {
+          continue;
+        }
+        hasRoom = true;
+        if (mayGo && Proposals.mayReceive(to, Due.SPACE)) {
           String reason =
               "%s has %s of its disk free, and %s has %s"
                   .formatted(
@@ -171,11 +185,16 @@ final class SizeBalance {
                       Texts.percent(full.free(storage)),
                       to.id,
                       Texts.percent(to.free(storage)));
-          return move(partition, full, to, Due.SPACE, reason);
+          return move(partition, full, to, Due.SPACE, reason) ? "" : WAITS;
         }
       }
     }
-    return false;
+    return hasRoom ? WAITS : "no other one has room for its copies; add a node";
+  }
+
+  /** Whether a copy of a partition may be begun now, wherever it goes. */
+  private boolean mayGo(PartitionState partition, Due due) {
+    return partition.isCalm() && state.isLed(partition) && proposals.maySend(partition, due);
   }
 
   // --- Evening out ---
@@ -285,9 +304,7 @@ final class SizeBalance {
         continue;
       }
       isClosed = false;
-      if (partition.isCalm()
-          && partition.mayLeave(from, Due.SIZE, state.nowMillis())
-          && proposals.maySend(partition, Due.SIZE)) {
+      if (mayGo(partition, Due.SIZE) && partition.mayLeave(from, Due.SIZE, state.nowMillis())) {
         movable.add(partition);
       }
     }

@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.manager.NodePlace;
 import io.tideline.manager.PartitionDescriptor;
+import io.tideline.proto.v1.StorageType;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Data, disks, zones. */
 final class SizeBalanceTest {
@@ -101,6 +104,74 @@ final class SizeBalanceTest {
     Plan plan = cluster.look();
     assertThat(plan.decisions()).isEmpty();
     assertThat(plan.notes()).anyMatch(note -> note.contains("add a node"));
+  }
+
+  @Test
+  void aDiskWhoseCopiesWaitForOthersAsksForNoNode() {
+    TestCluster cluster = new TestCluster("n1", "n2");
+    cluster.create("chat", 1, 20);
+    cluster.free.put("n1", TestCluster.DISK_BYTES / 10);
+    cluster.report(id -> GIB, id -> 0);
+    for (int i = 0; i < 2; i++) {
+      assertThat(cluster.look().decisions()).hasSize(1).allSatisfy(cluster::begin);
+    }
+    Plan plan = cluster.look();
+    assertThat(plan.decisions()).isEmpty();
+    assertThat(plan.notes())
+        .singleElement()
+        .asString()
+        .contains("n1", "wait")
+        .doesNotContain("add");
+  }
+
+  @Test
+  void aDiskThatIsRelievedOfTypedStoresAsksForNoNode() {
+    TestCluster cluster = new TestCluster("n1", "n2");
+    cluster.create("chat", 1, 20);
+    cluster.alter("chat", StorageType.STORAGE_TYPE_SSD);
+    cluster.free.put("n1", TestCluster.DISK_BYTES / 10);
+    cluster.report(id -> GIB, id -> 0);
+    Plan plan = cluster.look();
+    assertThat(plan.decisions()).isNotEmpty();
+    assertThat(plan.notes()).isEmpty();
+
+    cluster.free.put("n2", TestCluster.DISK_BYTES / 10);
+    cluster.report(id -> GIB, id -> 0);
+    assertThat(cluster.lookUntilReady().notes())
+        .hasSize(2)
+        .allMatch(note -> note.contains("add a node"));
+  }
+
+  @Test
+  void aDiskThatIsFullOfSomethingElseAsksForNoNode() {
+    TestCluster cluster = new TestCluster("n1", "n2");
+    cluster.create("chat", 1, 20);
+    cluster.free.put("n1", TestCluster.DISK_BYTES / 10);
+    cluster.report(id -> 0, id -> 0);
+    assertThat(cluster.look().notes()).singleElement().asString().contains("what else fills it");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SPACE", "SIZE"})
+  void partitionsThatNobodyLeadsStayUntilSomebodyDoes(Due due) {
+    TestCluster cluster = new TestCluster("n1", "n2", "n3", "n4");
+    cluster.create("chat", 3, 12, cluster.nodes.subList(0, 3));
+    if (due == Due.SPACE) {
+      cluster.free.put("n1", TestCluster.DISK_BYTES / 10);
+    }
+    cluster.report(id -> GIB, id -> 0);
+    cluster.look(); // Their sizes are known, and nothing is begun.
+    cluster.partitions("chat").forEach(one -> cluster.stubborn.put(one.partitionId(), "nobody"));
+    cluster.report(id -> GIB, id -> 0);
+    cluster.nowMillis += 3_600_000;
+    cluster.report(id -> GIB, id -> 0);
+    assertThat(TestCluster.moves(cluster.lookUntilReady().decisions())).isEmpty();
+
+    cluster.stubborn.clear();
+    cluster.nowMillis += 3_600_000;
+    cluster.report(id -> GIB, id -> 0);
+    assertThat(cluster.look().decisions())
+        .anyMatch(decision -> decision instanceof Decision.Move move && move.due() == due);
   }
 
   @Test

@@ -58,6 +58,9 @@ final class TestCluster {
 
   private final Map<String, Long> sequences = new HashMap<>();
 
+  /** Whether any leader has told of a partition: before, the balancer takes all for led. */
+  private boolean hasTold;
+
   TestCluster(String... nodes) {
     this.nodes = new ArrayList<>(List.of(nodes));
     this.alive = new TreeSet<>(this.nodes);
@@ -183,6 +186,7 @@ final class TestCluster {
         String leader =
             stubborn.getOrDefault(partition.partitionId(), partition.replicas().getFirst());
         if (leader.equals(node)) {
+          hasTold = true;
           report.addPartitions(
               remarks
                   .getOrDefault(partition.partitionId(), PartitionReport.getDefaultInstance())
@@ -198,7 +202,11 @@ final class TestCluster {
 
   Plan look() {
     nowMillis += 1_000;
-    return balancer.look(image, load, nodes, alive, nowMillis);
+    Plan plan = balancer.look(image, load, nodes, alive, nowMillis);
+    assertThat(moves(plan.decisions()))
+        .as("no copy is begun of a partition that nobody leads")
+        .allMatch(move -> !hasTold || alive.contains(load.partition(move.partitionId()).leader()));
+    return plan;
   }
 
   /** Without changes of leaders. */

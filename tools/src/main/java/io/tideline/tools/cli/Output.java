@@ -91,14 +91,14 @@ public final class Output {
     return coloured.append(PLAIN).toString();
   }
 
-  /** One result: lines of {@code title value}, or one JSON object. */
+  /** One result: lines of {@code title value}, which is never cut, or one JSON object. */
   public void record(List<Column> columns, ObjectNode record) {
     if (isJson()) {
       context.out().println(Json.write(record));
     } else {
       int width = columns.stream().mapToInt(c -> TableText.width(c.title())).max().orElse(0);
       for (Column column : columns) {
-        String value = TableText.printable(column.cell().apply(record));
+        String value = TableText.oneLine(column.cell().apply(record));
         if (!value.isEmpty()) {
           String padding = " ".repeat(width - TableText.width(column.title()));
           context.out().println(column.title() + padding + "  " + value);

@@ -55,20 +55,25 @@ final class TableText {
     return line.toString().stripTrailing();
   }
 
+  /** {@code text} with spaces for its control characters. */
+  static String oneLine(String text) {
+    StringBuilder line = new StringBuilder();
+    text.codePoints().forEach(c -> line.appendCodePoint(Character.isISOControl(c) ? ' ' : c));
+    return line.toString();
+  }
+
   /** {@code text} on one line, cut to the widest cell allowed. */
-  static String printable(String text) {
-    StringBuilder kept = new StringBuilder();
+  private static String printable(String text) {
     int width = 0;
     for (int i = 0; i < text.length(); ) {
       int codePoint = text.codePointAt(i);
       width += width(codePoint);
       if (width > CELL_WIDTH_MAX) {
-        return kept.append('…').toString();
+        return oneLine(text.substring(0, i)) + '…';
       }
-      kept.appendCodePoint(Character.isISOControl(codePoint) ? ' ' : codePoint);
       i += Character.charCount(codePoint);
     }
-    return kept.toString();
+    return oneLine(text);
   }
 
   /** Terminal cells {@code text} takes. */

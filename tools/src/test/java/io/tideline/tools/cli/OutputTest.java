@@ -98,6 +98,14 @@ class OutputTest {
   }
 
   @Test
+  void valuesOfARecordAreWholeAndWithoutControlCharacters() {
+    String rules = "read inbox/{sub}; ".repeat(20);
+    output(OutputFormat.TABLE).record(COLUMNS.subList(0, 1), row(rules + "\u001b[2J\nlast", 1));
+
+    assertThat(surroundings.out().lines()).containsExactly("NAME  " + rules + " [2J last");
+  }
+
+  @Test
   void headingsAreBoldOnATerminalOnly() {
     TestSurroundings terminal = new TestSurroundings(true, Map.of());
     new Output(terminal.context(), OutputFormat.TABLE).list(COLUMNS, Stream.of(row("a", 1)), "");

@@ -79,10 +79,28 @@ public final class OtherCopies {
           obstacles.add(partition + " is " + replica.getRole() + " on " + replica.getNodeId());
         } else if (replica.getDamagedTableCount() > 0) {
           obstacles.add(partition + " has a damaged table on " + replica.getNodeId());
+        } else if (isCutOff(replica)) {
+          obstacles.add(partition + " hears from no leader on " + replica.getNodeId());
         }
       }
     }
     return obstacles;
+  }
+
+  /**
+   * Whether a voter may lack any number of writes. Not the other one of two: it can have no leader
+   * while this node is away, and nothing was acknowledged without it.
+   */
+  private static boolean isCutOff(PartitionStatus replica) {
+    List<String> voters =
+        replica.getPartition().getReplicasList().stream()
+            .filter(copy -> !copy.getLearner())
+            .map(copy -> copy.getNodeId())
+            .toList();
+    return replica.getRole().equals("FOLLOWER")
+        && replica.getPartition().getLeaderNodeId().isEmpty()
+        && voters.contains(replica.getNodeId())
+        && voters.size() > 2;
   }
 
   private static boolean isOfCatalog(PartitionStatus replica) {

@@ -33,6 +33,25 @@ final class OtherCopiesTest {
   }
 
   @Test
+  void aFollowerThatHearsFromNoLeaderIsAnObstacle() {
+    List<PartitionStatus> replicas = wellCluster();
+    replicas.set(4, ofNobody(replicas.get(4)));
+    assertThat(OtherCopies.obstacles(replicas, MEMBERS))
+        .containsExactly("partition 7 of store chat hears from no leader on n2");
+
+    // With this node away, the leader soon gives up, too.
+    replicas.set(5, ofNobody(replica(7, "n3", "FOLLOWER", "n1", "n2", "n3")));
+    assertThat(OtherCopies.obstacles(replicas, MEMBERS)).hasSize(2);
+  }
+
+  @Test
+  void theOtherOfTwoCopiesNeedsNoLeader() {
+    List<PartitionStatus> replicas = wellCluster();
+    replicas.add(ofNobody(replica(8, "n2", "FOLLOWER", "n1", "n2")));
+    assertThat(OtherCopies.obstacles(replicas, MEMBERS)).isEmpty();
+  }
+
+  @Test
   void aDamagedTableOfAnotherMemberIsAnObstacle() {
     List<PartitionStatus> replicas = wellCluster();
     replicas.add(
@@ -79,11 +98,18 @@ final class OtherCopiesTest {
             replica(7, "n3", "LEADER", "n1", "n2", "n3")));
   }
 
+  private static PartitionStatus ofNobody(PartitionStatus replica) {
+    return replica.toBuilder()
+        .setPartition(replica.getPartition().toBuilder().clearLeaderNodeId())
+        .build();
+  }
+
   private static PartitionStatus replica(
       long partitionId, String node, String role, String... holders) {
     PartitionDescriptor.Builder partition =
         PartitionDescriptor.newBuilder()
             .setPartitionId(partitionId)
+            .setLeaderNodeId(partitionId == 0 ? "n2" : "n3")
             .setStore(partitionId == 0 ? "" : "chat");
     for (String holder : holders) {
       partition.addReplicas(ReplicaDescriptor.newBuilder().setNodeId(holder));

@@ -163,7 +163,7 @@ final class Diagnosis {
                   where + " is catching up and acknowledges no writes yet",
                   "keep all other nodes running until then; if it lasts, look at that node's log"));
       case "LEADER", "FOLLOWER" -> {
-        if (view.leader().isPresent() && replica.partition().leaderNodeId().isEmpty()) {
+        if (view.isCutOff(replica)) {
           problems.add(
               new Problem(
                   State.DEGRADED,

@@ -64,7 +64,14 @@ record PartitionView(
   /** How many copies serve, or could take over at once. */
   long serving() {
     return leader.stream().count()
-        + others.stream().filter(replica -> replica.role().equals(FOLLOWER)).count();
+        + others.stream()
+            .filter(replica -> replica.role().equals(FOLLOWER) && !isCutOff(replica))
+            .count();
+  }
+
+  /** Whether a replica knows of no leader, though there is one. */
+  boolean isCutOff(PartitionStatus replica) {
+    return leader.isPresent() && replica.partition().leaderNodeId().isEmpty();
   }
 
   String leaderNode() {

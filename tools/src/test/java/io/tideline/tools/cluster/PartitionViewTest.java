@@ -1,6 +1,7 @@
 package io.tideline.tools.cluster;
 
 import static io.tideline.tools.cluster.Replicas.follower;
+import static io.tideline.tools.cluster.Replicas.followerOfNobody;
 import static io.tideline.tools.cluster.Replicas.leader;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -41,6 +42,19 @@ class PartitionViewTest {
   @Test
   void whoHasAReplicaAndSaysNothingIsSilent() {
     assertThat(view(leader("node-2", 1, 100)).silent()).containsExactly("node-1", "node-3");
+  }
+
+  @Test
+  void aFollowerThatDoesNotHearFromTheLeaderDoesNotServe() {
+    PartitionView view =
+        view(leader("node-1", 1, 100), follower("node-2", 100), followerOfNobody("node-3"));
+
+    assertThat(view.serving()).isEqualTo(2);
+  }
+
+  @Test
+  void duringAnElectionEachFollowerCouldTakeOver() {
+    assertThat(view(followerOfNobody("node-2"), followerOfNobody("node-3")).serving()).isEqualTo(2);
   }
 
   @Test

@@ -92,9 +92,7 @@ final class EngineOpener {
             directory.resolve(FileNames.MANIFEST),
             0,
             "a manifest",
-            "none, though the directory holds table "
-                + name
-                + "; restore the manifest or the whole directory");
+            "none, though the directory holds table " + name);
       }
     }
     return Manifest.create(fileSystem, directory, UUID.randomUUID(), ManifestState.EMPTY);

@@ -572,9 +572,9 @@ public final class ReplicaHost implements AutoCloseable {
           "THE LOG IS DAMAGED: {}. Acknowledged writes follow it and must not be lost. {}",
           e.getMessage(),
           settings.members().isAlone()
-              ? "Restore the file from a copy; `tideline inspect --data "
+              ? "No other node has it, and there are no backups; `tideline inspect --data "
                   + data
-                  + "` shows more. Without a copy, "
+                  + "` shows more. To go on and lose the newest writes, "
                   + RecoveryAdvice.startWith("--accept-loss", data)
                   + ": it continues from the last flush"
               : "The other members have it too: if all of them serve (`tideline cluster health`), "

@@ -235,7 +235,9 @@ record NodeIdentity(
       throw new IdentityException(
           "is damaged: its checksum is not "
               + expected.strip()
-              + "; restore it from a copy of the directory");
+              + ". A member of a healthy cluster can begin again with an empty data directory. A"
+              + " node on its own has this file three times: in its data directory and, as it was"
+              + " at the first start, in log/ and partitions/");
     }
     return new NodeIdentity(
         value(lines, "cluster"),

@@ -41,8 +41,10 @@ public final class DamageLog {
       } else {
         LOG.error(
             "partition {} has a DAMAGED table: {}. Reads of these keys fail, all else is served; its"
-                + " files are not merged any more. Stop the node, run `tideline inspect --data {}"
-                + " --verify`, restore the file from a copy and start the node again; quarantine/"
+                + " files are not merged any more. No other node has the partition, and there are"
+                + " no backups: it cannot be repaired. With the node stopped, `tideline inspect"
+                + " --data {}"
+                + " --verify` shows all damage; quarantine/"
                 + " beside the file keeps the damaged bytes",
             replica.partitionId(),
             table,

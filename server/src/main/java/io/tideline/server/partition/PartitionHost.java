@@ -802,9 +802,10 @@ public final class PartitionHost {
   private String wayOut(long partitionId, Exception e) {
     return e instanceof GroupFailedException
         ? "; its data stays as it is: report this, and start the node with a version that fixes it"
-        : "; stop the node, run `tideline inspect --data "
+        : "; no other node has it, and there are no backups. Check the disk and its mount;"
+            + " with the node stopped, `tideline inspect --data "
             + disks.inspected(partitionId)
-            + " --verify`, restore the file from a copy and start the node again";
+            + " --verify` shows all damage. If the files are lost, drop the store";
   }
 
   /** Copies that are to be repaired from other members, or opened again. */

@@ -87,7 +87,7 @@ final class DamagedWrites {
             + partitionId
             + " cannot read what this write needs, and has no other copy: "
             + cause.getMessage()
-            + "; restore the file from a copy. Other writes work",
+            + "; it cannot be repaired. Other writes work",
         0);
   }
 

@@ -52,7 +52,9 @@ public final class CallErrors {
                 ERROR_REASON_CORRUPTION,
                 "stored bytes are damaged: "
                     + corruption.getMessage()
-                    + "; run `tideline doctor` on the node and restore the file from a copy")
+                    + "; if the partition has other copies it is repaired from them, so try again"
+                    + " later; an only copy cannot be repaired. `tideline cluster health` says"
+                    + " more")
             .withValue(corruption.file() + " at offset " + corruption.offset());
       }
       case IOException io -> {

@@ -158,7 +158,9 @@ final class TableDamageTest {
             event -> {
               assertThat(event.getLevel()).isEqualTo(Level.ERROR);
               assertThat(event.getFormattedMessage())
-                  .contains("partition " + damagedId, table.toString(), "tideline inspect --data");
+                  .contains("partition " + damagedId, table.toString(), "tideline inspect --data")
+                  .contains("no backups")
+                  .doesNotContain("restore");
             });
   }
 

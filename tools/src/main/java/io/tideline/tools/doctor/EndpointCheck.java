@@ -80,9 +80,9 @@ record EndpointCheck(
                 + " partitions that do not serve and "
                 + status.damagedTableCount()
                 + " damaged table files",
-            "Its log names them. A member of a cluster copies them from the others by itself; for a"
-                + " node on its own, stop it, run 'tideline inspect --verify' on its data and"
-                + " restore the files from a backup.");
+            "Its log names them. What other nodes have too is copied from them by itself."
+                + " An only copy cannot be repaired, and there are no backups: with the node"
+                + " stopped, 'tideline inspect --verify' on its data shows what is lost.");
     return Optional.of(finding);
   }
 

@@ -90,7 +90,8 @@ record FilesCheck(Path directory, ToolContext context) implements Check {
             + problem.found(),
         "Check the disk (dmesg, smartctl). A member of a cluster repairs damaged tables from the"
             + " others: start it, with --rejoin if it refuses. Never give it an older copy of its"
-            + " directory: acknowledged writes would be missing. For a node on its own, keep a copy"
-            + " of the directory and restore the file from a backup.");
+            + " directory: acknowledged writes would be missing. A node on its own cannot be"
+            + " repaired, and there are no backups: it serves what is sound, and goes on without"
+            + " a damaged log if started with --accept-loss.");
   }
 }

@@ -465,6 +465,14 @@
                       </mapper>
                     </data>
                     <data>
+                      <src>${project.build.directory}/dist/conf/monitoring</src>
+                      <type>directory</type>
+                      <mapper>
+                        <type>perm</type>
+                        <prefix>/usr/share/tideline/monitoring</prefix>
+                      </mapper>
+                    </data>
+                    <data>
                       <src>${project.basedir}/packages/tideline.default</src>
                       <type>file</type>
                       <dst>tideline</dst>

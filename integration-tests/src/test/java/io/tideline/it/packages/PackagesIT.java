@@ -83,6 +83,8 @@ class PackagesIT {
           .contains("Tideline is installed")
           .doesNotContain("without the cache");
       assertThat(machine.run(NODE_PID)).as("installing starts nothing").isEqualTo("0\n");
+      assertThat(machine.run("ls /usr/share/tideline/monitoring"))
+          .contains("alerts.yaml", "dashboard.json");
       machine.run(DEMO);
 
       machine.run(block(THREE_MACHINES, "systemctl enable") + WRITE);

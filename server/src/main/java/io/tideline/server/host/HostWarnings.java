@@ -51,6 +51,17 @@ final class HostWarnings {
     if (stores.members().hasLeft()) {
       warnings.add("was removed from the cluster; stop it and delete its data directory");
     }
+    warnings.addAll(refusals());
+    if (log.stats().logBytes() > logBytesMax / LOG_TOLD_PART * (LOG_TOLD_PART - 1)) {
+      log.longestHolder().ifPresent(holder -> warnings.add(heldBack(holder)));
+    }
+    warnings.addAll(TimeWarnings.of(clock, partitions.replicas()));
+    return warnings;
+  }
+
+  /** Those that say that clients cannot write. */
+  List<String> refusals() {
+    List<String> warnings = new ArrayList<>();
     Refusal refusal = admission.nodeRefusal();
     if (refusal != null) {
       warnings.add(ReplicaHost.REFUSES_WRITES + ": " + refusal.detail());
@@ -61,10 +72,6 @@ final class HostWarnings {
     if (refusal == null) {
       warnings.addAll(refusingPartitions(!fullDisks.isEmpty()));
     }
-    if (log.stats().logBytes() > logBytesMax / LOG_TOLD_PART * (LOG_TOLD_PART - 1)) {
-      log.longestHolder().ifPresent(holder -> warnings.add(heldBack(holder)));
-    }
-    warnings.addAll(TimeWarnings.of(clock, partitions.replicas()));
     return warnings;
   }
 

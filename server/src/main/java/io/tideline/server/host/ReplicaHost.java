@@ -55,6 +55,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -521,10 +522,17 @@ public final class ReplicaHost implements AutoCloseable {
     return admission.inFlightBytes();
   }
 
-  /** Registers the metrics of partitions, log and writes. */
-  public void bindTo(NodeMetrics metrics) {
+  /** Registers the metrics of partitions, disks, log and writes. */
+  public void bindTo(NodeMetrics metrics, FileSystem files) {
     metrics.observe(catalog()::partitions);
     IndexMetrics.bind(indexes, metrics);
+    HealthMetrics.bindReplicas(this::allReplicas, metrics);
+    HealthMetrics.bindDisks(partitions.disks().all(), files, metrics);
+    metrics.gauge(
+        "tideline.writes.stopped",
+        "1 while the node, a disk or a partition that it leads refuses all writes, else 0",
+        "",
+        () -> warnings.refusals().isEmpty() ? 0 : 1);
     metrics.gauge(
         "tideline.partitions.not.opened",
         "Partitions whose files were found damaged at start",
@@ -545,6 +553,11 @@ public final class ReplicaHost implements AutoCloseable {
         "tideline.log.replayed", "Log entries applied again at start", "", this::replayedEntries);
     metrics.gauge(
         "tideline.writes.in.flight", "Bytes of writes in flight", "bytes", this::inFlightBytes);
+  }
+
+  private List<PartitionReplica> allReplicas() {
+    return Stream.concat(catalogReplica.replica().stream(), partitions.replicas().stream())
+        .toList();
   }
 
   /** As of a disk that was not mounted while this member began anew, voted and acknowledged. */

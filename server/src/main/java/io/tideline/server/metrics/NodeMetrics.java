@@ -144,6 +144,32 @@ public final class NodeMetrics implements AutoCloseable {
         .register(registry);
   }
 
+  /** A time that goes up and down; it is told in seconds. */
+  public void duration(String name, String description, LongSupplier millis) {
+    Gauge.builder(name, () -> seconds(millis.getAsLong()))
+        .description(description)
+        .baseUnit("seconds")
+        .register(registry);
+  }
+
+  /**
+   * The space of a disk.
+   *
+   * @param directory of its partitions; the label by which disks are told apart
+   */
+  public void disk(String directory, LongSupplier sizeBytes, LongSupplier freeBytes) {
+    Gauge.builder("tideline.disk.size", sizeBytes::getAsLong)
+        .description("Size of a disk")
+        .baseUnit("bytes")
+        .tag("directory", directory)
+        .register(registry);
+    Gauge.builder("tideline.disk.free", freeBytes::getAsLong)
+        .description("What can still be written to a disk, the reserve included")
+        .baseUnit("bytes")
+        .tag("directory", directory)
+        .register(registry);
+  }
+
   /** The present values in Prometheus' text format. */
   public String scrape() {
     List<Replica> now = source.get();

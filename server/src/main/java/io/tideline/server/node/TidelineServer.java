@@ -304,7 +304,7 @@ public final class TidelineServer implements AutoCloseable {
 
     metrics.observe(resources);
     memory.bindTo(metrics);
-    host.bindTo(metrics);
+    host.bindTo(metrics, files);
     inbound.bindTo(metrics);
     callMemory.bindTo(metrics);
     runner.bindTo(metrics);

@@ -190,6 +190,9 @@ final class NodeDisksTest {
           .singleElement()
           .asString()
           .contains("refuses writes", "the disk at " + hdd);
+      assertThat(node.metrics())
+          .contains("tideline_writes_stopped 1.0")
+          .containsPattern("tideline_disk_free_bytes\\{directory=\"" + hdd + ".*\"} 0.0");
     }
   }
 

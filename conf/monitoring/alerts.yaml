@@ -1,0 +1,161 @@
+# Prometheus' rules for Tideline. docs/metrics.md says how to scrape the nodes and lists the alerts.
+# The job's name must begin with "tideline". Give each cluster a job of its own.
+groups:
+  - name: tideline
+    rules:
+      - alert: TidelineNotScraped
+        expr: absent(up{job=~"tideline.*"})
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            Prometheus has no node in a job whose name begins with tideline, so it cannot tell that one is down. Name
+            the job so; see docs/metrics.md#scraping.
+
+      - alert: TidelineNodeDown
+        expr: up{job=~"tideline.*"} == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            {{ $labels.instance }} cannot be scraped. 'tideline cluster health' says whether it is down: then read its
+            log, run 'tideline doctor' there, and start it. If it runs, check Prometheus' token and CA.
+
+      # A node has this metric only once it has started.
+      - alert: TidelineNodeNotServing
+        expr: up{job=~"tideline.*"} == 1 unless tideline_writes_stopped
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            {{ $labels.instance }} runs but has not finished its start; as a rule it waits for a majority. Read its
+            log, and start the other nodes.
+
+      - alert: TidelineRestartLoop
+        expr: changes(process_start_time_seconds{job=~"tideline.*"}[30m]) >= 3
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            {{ $labels.instance }} has started again {{ $value }} times in 30 minutes. Read its log, and run
+            'tideline doctor' there.
+
+      - alert: TidelineNoLeader
+        expr: tideline_partitions_leaderless > 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            {{ $value }} replicas on {{ $labels.instance }} know no leader. 'tideline cluster health' names them.
+            Start the nodes that are down, and see that they reach each other's Raft ports.
+
+      - alert: TidelineReplicaFailed
+        expr: tideline_partitions{role="failed"} + ignoring (role) tideline_partitions_not_opened > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            {{ $value }} replicas on {{ $labels.instance }} have stopped or could not be opened.
+            'tideline cluster health' says why; see docs/replication.md#a-replica-that-has-stopped.
+
+      - alert: TidelineReplicaDamaged
+        expr: tideline_partitions_damaged > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            {{ $value }} replicas on {{ $labels.instance }} have damaged files. 'tideline cluster health' says whether
+            there is a copy to mend them from. Check the disk; see docs/replication.md#damage-on-one-member.
+
+      - alert: TidelineWritesRefused
+        expr: tideline_writes_stopped == 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            {{ $labels.instance }} refuses writes. 'tideline cluster health' says what is full: a disk, the log or
+            memory.
+
+      # Also a disk that cannot be asked: both are 0 then.
+      - alert: TidelineDiskLow
+        expr: tideline_disk_free_bytes <= 0.15 * tideline_disk_size_bytes
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            The disk of {{ $labels.directory }} on {{ $labels.instance }} has {{ $value | humanize1024 }}B free, 15 %
+            or less. Keep data for less long ('tideline store alter'), or add a disk or a node; see
+            docs/storage-types.md#adding-losing-and-removing-disks.
+
+      - alert: TidelineAppendsSlow
+        expr: |-
+          histogram_quantile(0.99, sum by (job, instance, le) (
+            rate(tideline_rpc_duration_seconds_bucket{method="TimelineService/Append"}[5m]))) > 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            One append in a hundred on {{ $labels.instance }} takes {{ $value | humanizeDuration }} or more.
+            'tideline top' shows who is busy, 'tideline cluster health' whether followers are behind. Else look at the
+            nodes' disks.
+
+      - alert: TidelineReplicationLag
+        expr: tideline_replication_lag_seconds > 30
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            A follower on {{ $labels.instance }} is {{ $value | humanizeDuration }} behind. 'tideline partition list'
+            shows which. Keep the other nodes running; if it grows, look at this node's disk and network.
+
+      # A follower that has been behind ever since its node started has no lag in seconds.
+      - alert: TidelineCatchingUp
+        expr: tideline_partitions_catching_up > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            {{ $value }} followers on {{ $labels.instance }} acknowledge no writes, for they lack earlier ones. Keep
+            the other nodes running until 'tideline cluster health' is content; if the number does not fall, read this
+            node's log.
+
+      - alert: TidelineIndexFailed
+        expr: tideline_index_failed > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            {{ $value }} indexes on {{ $labels.instance }} cannot be built. 'tideline store index show' and the node's
+            log say why; see docs/indexes.md#building.
+
+      - alert: TidelineCertificateEnds
+        expr: tideline_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            A certificate of {{ $labels.instance }}, or its CA, ends in {{ $value | humanizeDuration }}. Run
+            'tideline certs show' and 'tideline certs renew'; see docs/security.md#renewing.
+
+      - alert: TidelineAuthFailures
+        expr: rate(tideline_auth_failures_total[5m]) > 10
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            {{ $labels.instance }} refuses {{ $value | humanize }} calls a second for their credentials. Its audit log
+            says from where; see docs/security.md#the-audit-log.

@@ -1,0 +1,283 @@
+# For "promtool test rules", which MonitoringTest runs beside a copy of conf/monitoring/alerts.yaml.
+# In each case the node "ill" must raise the alert, not too early. The node "well" has what happens in a healthy
+# cluster, or stays just short of the limit: it must never raise any.
+rule_files: [alerts.yaml]
+evaluation_interval: 30s
+tests:
+  - name: NodeDown, a scrape that fails once is none
+    interval: 1m
+    input_series:
+      - series: up{job="tideline", instance="ill"}
+        values: 1 0x5
+      - series: up{job="tideline", instance="well"}
+        values: 1 0 1x4
+      - series: tideline_writes_stopped{job="tideline", instance="well"}
+        values: 0x6
+      - series: tideline_writes_stopped{job="tideline", instance="ill"}
+        values: 0 stale
+    promql_expr_test:
+      - expr: &fired >-
+          group by (alertname, instance) (max_over_time(ALERTS{alertstate="firing", alertname!="TidelineNotScraped"}[1h]))
+        eval_time: 1m30s
+      - expr: *fired
+        eval_time: 5m
+        exp_samples: [{labels: '{alertname="TidelineNodeDown", instance="ill"}', value: 1}]
+
+  - name: NodeNotServing, a start of three minutes is none
+    interval: 1m
+    input_series:
+      - series: up{job="tideline", instance="ill"}
+        values: 1x10
+      - series: up{job="tideline", instance="well"}
+        values: 1x10
+      - series: tideline_writes_stopped{job="tideline", instance="well"}
+        values: _x3 0x7
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 4m30s
+      - expr: *fired
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="TidelineNodeNotServing", instance="ill"}', value: 1}]
+
+  - name: RestartLoop, two restarts are none
+    interval: 1m
+    input_series:
+      - series: process_start_time_seconds{job="tideline", instance="ill"}
+        values: 1 2 3 4x2
+      - series: process_start_time_seconds{job="tideline", instance="well"}
+        values: 1 2 3x3
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 2m30s
+      - expr: *fired
+        eval_time: 4m
+        exp_samples: [{labels: '{alertname="TidelineRestartLoop", instance="ill"}', value: 1}]
+
+  - name: NoLeader, an election is none
+    interval: 30s
+    input_series:
+      - series: tideline_partitions_leaderless{job="tideline", instance="ill"}
+        values: 0 2x4
+      - series: tideline_partitions_leaderless{job="tideline", instance="well"}
+        values: 0 2 0x3
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 30s
+      - expr: *fired
+        eval_time: 2m
+        exp_samples: [{labels: '{alertname="TidelineNoLeader", instance="ill"}', value: 1}]
+
+  - name: ReplicaFailed, a replica that has stopped
+    interval: 1m
+    input_series:
+      - series: tideline_partitions{job="tideline", instance="ill", role="failed"}
+        values: 0 1x4
+      - series: tideline_partitions{job="tideline", instance="well", role="failed"}
+        values: 0x5
+      - series: tideline_partitions{job="tideline", instance="well", role="leader"}
+        values: 9x5
+      - series: tideline_partitions_not_opened{job="tideline", instance="ill"}
+        values: 0x5
+      - series: tideline_partitions_not_opened{job="tideline", instance="well"}
+        values: 0x5
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 1m30s
+      - expr: *fired
+        eval_time: 4m
+        exp_samples: [{labels: '{alertname="TidelineReplicaFailed", instance="ill"}', value: 1}]
+
+  - name: ReplicaFailed, a replica that was not opened
+    interval: 1m
+    input_series:
+      - series: tideline_partitions{job="tideline", instance="ill", role="failed"}
+        values: 0x5
+      - series: tideline_partitions{job="tideline", instance="well", role="failed"}
+        values: 0x5
+      - series: tideline_partitions_not_opened{job="tideline", instance="ill"}
+        values: 0 1x4
+      - series: tideline_partitions_not_opened{job="tideline", instance="well"}
+        values: 0x5
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 1m30s
+      - expr: *fired
+        eval_time: 4m
+        exp_samples: [{labels: '{alertname="TidelineReplicaFailed", instance="ill"}', value: 1}]
+
+  - name: ReplicaDamaged, damage that is mended at once is none
+    interval: 1m
+    input_series:
+      - series: tideline_partitions_damaged{job="tideline", instance="ill"}
+        values: 0 1x4
+      - series: tideline_partitions_damaged{job="tideline", instance="well"}
+        values: 0 1 0x3
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 1m30s
+      - expr: *fired
+        eval_time: 4m
+        exp_samples: [{labels: '{alertname="TidelineReplicaDamaged", instance="ill"}', value: 1}]
+
+  - name: WritesRefused, a short refusal is none
+    interval: 1m
+    input_series:
+      - series: tideline_writes_stopped{job="tideline", instance="ill"}
+        values: 1x4
+      - series: tideline_writes_stopped{job="tideline", instance="well"}
+        values: 1 1 0x2
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 1m30s
+      - expr: *fired
+        eval_time: 4m
+        exp_samples: [{labels: '{alertname="TidelineWritesRefused", instance="ill"}', value: 1}]
+
+  - name: DiskLow, 14 and 16 per cent
+    interval: 1m
+    input_series:
+      - series: tideline_disk_free_bytes{job="tideline", instance="ill", directory="/data"}
+        values: 14x9
+      - series: tideline_disk_free_bytes{job="tideline", instance="well", directory="/data"}
+        values: 16x9
+      - series: tideline_disk_size_bytes{job="tideline", instance="ill", directory="/data"}
+        values: 100x9
+      - series: tideline_disk_size_bytes{job="tideline", instance="well", directory="/data"}
+        values: 100x9
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 4m30s
+      - expr: *fired
+        eval_time: 9m
+        exp_samples: [{labels: '{alertname="TidelineDiskLow", instance="ill"}', value: 1}]
+
+  - name: DiskLow, a disk that cannot be asked
+    interval: 1m
+    input_series:
+      - series: tideline_disk_free_bytes{job="tideline", instance="ill", directory="/data"}
+        values: 0x9
+      - series: tideline_disk_free_bytes{job="tideline", instance="well", directory="/data"}
+        values: 50x9
+      - series: tideline_disk_size_bytes{job="tideline", instance="ill", directory="/data"}
+        values: 0x9
+      - series: tideline_disk_size_bytes{job="tideline", instance="well", directory="/data"}
+        values: 100x9
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 4m30s
+      - expr: *fired
+        eval_time: 9m
+        exp_samples: [{labels: '{alertname="TidelineDiskLow", instance="ill"}', value: 1}]
+
+  - name: AppendsSlow, 20 and 5 slow ones in a thousand
+    interval: 1m
+    input_series:
+      - series: tideline_rpc_duration_seconds_bucket{job="tideline", instance="ill", method="TimelineService/Append", le="1.0"}
+        values: 0+980x20
+      - series: tideline_rpc_duration_seconds_bucket{job="tideline", instance="ill", method="TimelineService/Append", le="2.5"}
+        values: 0+1000x20
+      - series: tideline_rpc_duration_seconds_bucket{job="tideline", instance="ill", method="TimelineService/Append", le="+Inf"}
+        values: 0+1000x20
+      - series: tideline_rpc_duration_seconds_bucket{job="tideline", instance="well", method="TimelineService/Append", le="1.0"}
+        values: 0+995x20
+      - series: tideline_rpc_duration_seconds_bucket{job="tideline", instance="well", method="TimelineService/Append", le="2.5"}
+        values: 0+1000x20
+      - series: tideline_rpc_duration_seconds_bucket{job="tideline", instance="well", method="TimelineService/Append", le="+Inf"}
+        values: 0+1000x20
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 10m30s
+      - expr: *fired
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="TidelineAppendsSlow", instance="ill"}', value: 1}]
+
+  - name: ReplicationLag, 31 and 29 seconds
+    interval: 1m
+    input_series:
+      - series: tideline_replication_lag_seconds{job="tideline", instance="ill"}
+        values: 31x4
+      - series: tideline_replication_lag_seconds{job="tideline", instance="well"}
+        values: 29x4
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 30s
+      - expr: *fired
+        eval_time: 4m
+        exp_samples: [{labels: '{alertname="TidelineReplicationLag", instance="ill"}', value: 1}]
+
+  - name: CatchingUp, ten minutes are none
+    interval: 1m
+    input_series:
+      - series: tideline_partitions_catching_up{job="tideline", instance="ill"}
+        values: 1x20
+      - series: tideline_partitions_catching_up{job="tideline", instance="well"}
+        values: 1x9 0x10
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 14m30s
+      - expr: *fired
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="TidelineCatchingUp", instance="ill"}', value: 1}]
+
+  - name: IndexFailed, a failure that is over is none
+    interval: 1m
+    input_series:
+      - series: tideline_index_failed{job="tideline", instance="ill"}
+        values: 1x15
+      - series: tideline_index_failed{job="tideline", instance="well"}
+        values: 1x4 0x10
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 9m30s
+      - expr: *fired
+        eval_time: 15m
+        exp_samples: [{labels: '{alertname="TidelineIndexFailed", instance="ill"}', value: 1}]
+
+  - name: CertificateEnds, 29 and 31 days
+    interval: 1m
+    input_series:
+      - series: tideline_certificate_expiry_timestamp_seconds{job="tideline", instance="ill"}
+        values: 2505600x9
+      - series: tideline_certificate_expiry_timestamp_seconds{job="tideline", instance="well"}
+        values: 2678400x9
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 4m30s
+      - expr: *fired
+        eval_time: 9m
+        exp_samples: [{labels: '{alertname="TidelineCertificateEnds", instance="ill"}', value: 1}]
+
+  - name: AuthFailures, 20 and 9 a second
+    interval: 1m
+    input_series:
+      - series: tideline_auth_failures_total{job="tideline", instance="ill"}
+        values: 0+1200x15
+      - series: tideline_auth_failures_total{job="tideline", instance="well"}
+        values: 0+540x15
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 5m30s
+      - expr: *fired
+        eval_time: 15m
+        exp_samples: [{labels: '{alertname="TidelineAuthFailures", instance="ill"}', value: 1}]
+
+  - name: NotScraped, a job of another name
+    interval: 1m
+    input_series:
+      - series: up{job="chat", instance="ill"}
+        values: 0x6
+    promql_expr_test:
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{labels: '{alertname="TidelineNotScraped"}', value: 1}]
+
+  - name: NotScraped, a job for one of several clusters is none
+    interval: 1m
+    input_series:
+      - series: up{job="tideline-eu", instance="well"}
+        values: 1x6
+      - series: tideline_writes_stopped{job="tideline-eu", instance="well"}
+        values: 0x6
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 6m

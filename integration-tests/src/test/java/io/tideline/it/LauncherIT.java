@@ -273,6 +273,20 @@ class LauncherIT {
         .contains("the first build needs the network");
   }
 
+  @Test
+  void onAFullDiskItBlamesThatAndNotTheNetwork() throws IOException {
+    Path commands = commandsOnly();
+    command(commands, "mvn", "echo '[ERROR] Could not transfer artifact x from central'; exit 1");
+    command(commands, "df", "echo Filesystem; echo /dev/sda 900000 897952 2048 100% /");
+
+    Cli.Result result = launcher.inCheckoutOnMachineWith(thisJava(), commands).run("--version");
+
+    assertThat(result.exitCode()).isEqualTo(1);
+    assertThat(result.output())
+        .contains("has only 2 MiB free", "Free some space")
+        .doesNotContain("needs the network");
+  }
+
   private static Map<String, String> thisJava() {
     return Map.of("JAVA_HOME", System.getProperty("java.home"));
   }

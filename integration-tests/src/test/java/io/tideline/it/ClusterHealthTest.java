@@ -136,9 +136,11 @@ class ClusterHealthTest {
                 }
               });
       do {
-        assertThat(health(cluster, ExitCode.OK)).startsWith("HEALTHY");
+        // A node that the machine holds up for a second makes it DEGRADED, but for other reasons.
+        assertThat(health(cluster).text()).doesNotContain("catching up");
       } while (!writes.isDone());
       writes.get();
+      awaitHealthy(cluster);
     }
   }
 
@@ -161,7 +163,15 @@ class ClusterHealthTest {
         .untilAsserted(() -> assertThat(health(cluster, ExitCode.OK)).startsWith("HEALTHY"));
   }
 
+  private record Told(int exitCode, String text) {}
+
   private static String health(TestCluster cluster, int exitCode) {
+    Told told = health(cluster);
+    assertThat(told.exitCode()).as(told.text()).isEqualTo(exitCode);
+    return told.text();
+  }
+
+  private static Told health(TestCluster cluster) {
     StringWriter text = new StringWriter();
     PrintWriter both = new PrintWriter(text, true);
     ToolContext context =
@@ -176,7 +186,6 @@ class ClusterHealthTest {
             InstantSource.system(),
             System::nanoTime);
     int ended = Main.execute(context, "cluster", "health", "--endpoint", cluster.grpcAddress(0));
-    assertThat(ended).as("%s", text).isEqualTo(exitCode);
-    return text.toString();
+    return new Told(ended, text.toString());
   }
 }

@@ -276,15 +276,19 @@ class LauncherIT {
   @Test
   void onAFullDiskItBlamesThatAndNotTheNetwork() throws IOException {
     Path commands = commandsOnly();
-    command(commands, "mvn", "echo '[ERROR] Could not transfer artifact x from central'; exit 1");
     command(commands, "df", "echo Filesystem; echo /dev/sda 900000 897952 2048 100% /");
+    Launcher checkout = launcher.inCheckoutOnMachineWith(thisJava(), commands);
+    // The second is what reaches the log if that has no room either.
+    for (String maven : List.of("echo '[ERROR] Could not transfer artifact x'; exit 1", "exit 1")) {
+      command(commands, "mvn", maven);
 
-    Cli.Result result = launcher.inCheckoutOnMachineWith(thisJava(), commands).run("--version");
+      Cli.Result result = checkout.run("--version");
 
-    assertThat(result.exitCode()).isEqualTo(1);
-    assertThat(result.output())
-        .contains("has only 2 MiB free", "Free some space")
-        .doesNotContain("needs the network");
+      assertThat(result.exitCode()).isEqualTo(1);
+      assertThat(result.output())
+          .contains("has only 2 MiB free", "Free some space")
+          .doesNotContain("needs the network");
+    }
   }
 
   private static Map<String, String> thisJava() {

@@ -235,9 +235,10 @@ record NodeIdentity(
       throw new IdentityException(
           "is damaged: its checksum is not "
               + expected.strip()
-              + ". A member of a healthy cluster can begin again with an empty data directory. A"
-              + " node on its own has this file three times: in its data directory and, as it was"
-              + " at the first start, in log/ and partitions/");
+              + ". If it is the file in log/ or partitions/, copy that of the data directory over it."
+              + " If it is that one, a node on its own can take the file of log/. A member can begin"
+              + " in another, empty directory if every partition has a leader without it; keep the"
+              + " old one, for partitions whose only copy is in it would be lost");
     }
     return new NodeIdentity(
         value(lines, "cluster"),

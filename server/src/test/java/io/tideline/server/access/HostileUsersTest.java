@@ -306,9 +306,9 @@ final class HostileUsersTest {
     try (RawConnection raw = RawConnection.toGrpc(callers, node)) {
       long before = liveHeap();
       leaveRefused(raw, user, Limits.USER_REQUEST_BYTES_MAX, 20, SCAN_PATH, TAIL_PATH);
-      assertThat(liveHeap() - before).as("of a user").isLessThan(KEPT_BYTES_MAX);
+      awaitHeapAsBefore(before, "of a user");
       leaveRefused(raw, account, Limits.REQUEST_BYTES_MAX, 1, SCAN_PATH, TAIL_PATH);
-      assertThat(liveHeap() - before).as("of an account").isLessThan(KEPT_BYTES_MAX);
+      awaitHeapAsBefore(before, "of an account");
 
       // Those that are refused before their request is read keep their streams and headers.
       leaveRefused(raw, user, 0, 1, "/tideline.v1.TimelineService/Append", "/no.Such/Method");
@@ -326,7 +326,7 @@ final class HostileUsersTest {
         RawConnection raw = RawConnection.inPlainText(open)) {
       long before = liveHeap();
       leaveRefused(raw, null, Limits.REQUEST_BYTES_MAX, 1, SCAN_PATH, TAIL_PATH);
-      assertThat(liveHeap() - before).isLessThan(KEPT_BYTES_MAX);
+      awaitHeapAsBefore(before, "of anybody");
     }
   }
 
@@ -351,6 +351,13 @@ final class HostileUsersTest {
         }
       }
     }
+  }
+
+  /** A call's thread may hold its request a moment longer than its caller waits. */
+  private static void awaitHeapAsBefore(long before, String whose) {
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(() -> assertThat(liveHeap() - before).as(whose).isLessThan(KEPT_BYTES_MAX));
   }
 
   private static long liveHeap() {

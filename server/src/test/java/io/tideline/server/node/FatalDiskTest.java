@@ -176,7 +176,10 @@ final class FatalDiskTest {
         node.append("im", "a", "m");
         var _ = node.admin().flushPartitions(flush);
       }
-      await().pollInterval(POLL).until(() -> merges.get() > 0);
+      await()
+          .pollInterval(POLL)
+          .atMost(PATIENCE_SECONDS, TimeUnit.SECONDS)
+          .until(() -> merges.get() > 0);
       var fatal = node.server().whenFatal();
       var patiently =
           await()

@@ -295,6 +295,7 @@ class SnapshotTransferTest {
       }
       // As a leader does, until its engine makes no more snapshots.
       await()
+          .atMost(1, TimeUnit.MINUTES)
           .pollInterval(10, TimeUnit.MILLISECONDS)
           .until(
               () -> {

@@ -123,7 +123,13 @@ public final class RealFileSystem implements FileSystem {
     }
     Path real = directory.toRealPath();
     Path parent = real.getParent();
-    return parent == null || !Files.getFileStore(real).equals(Files.getFileStore(parent));
+    try {
+      return parent == null || !Files.getFileStore(real).equals(Files.getFileStore(parent));
+    } catch (IOException unlisted) {
+      // In a chroot the table of mounts lacks the root. Devices tell all but bind mounts.
+      return !Files.getAttribute(real, "unix:dev")
+          .equals(Files.getAttribute(real.resolve(".."), "unix:dev"));
+    }
   }
 
   @Override

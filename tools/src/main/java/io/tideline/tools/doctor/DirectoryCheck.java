@@ -5,7 +5,6 @@ import io.tideline.tools.cli.Humans;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -55,15 +54,14 @@ record DirectoryCheck(Path directory, long reserveBytes) implements Check {
     List<Finding> findings = new ArrayList<>();
     findings.add(writable(existing));
     try {
-      FileStore store = Files.getFileStore(existing);
-      findings.add(space(store, existing));
+      findings.add(space(existing));
       for (String part : PARTS) {
         Path path = directory.resolve(part);
-        if (Files.exists(path) && !Files.getFileStore(path).equals(store)) {
-          findings.add(space(Files.getFileStore(path), path));
+        if (Files.exists(path) && !device(path).equals(device(existing))) {
+          findings.add(space(path));
         }
       }
-      findings.add(type(store));
+      findings.add(type(existing));
     } catch (IOException failure) {
       findings.add(
           Finding.fail(
@@ -105,9 +103,13 @@ record DirectoryCheck(Path directory, long reserveBytes) implements Check {
             : directory + " does not exist yet; " + existing + " can be written and synced");
   }
 
-  private Finding space(FileStore store, Path existing) throws IOException {
-    long free = store.getUsableSpace();
-    String found = Humans.size(free) + " free of " + Humans.size(store.getTotalSpace());
+  private static Object device(Path path) throws IOException {
+    return Files.getAttribute(path, "unix:dev");
+  }
+
+  private Finding space(Path existing) {
+    long free = existing.toFile().getUsableSpace();
+    String found = Humans.size(free) + " free of " + Humans.size(existing.toFile().getTotalSpace());
     if (free < reserveBytes) {
       return Finding.fail(
           name(),
@@ -125,8 +127,16 @@ record DirectoryCheck(Path directory, long reserveBytes) implements Check {
     return Finding.ok(name(), found);
   }
 
-  private Finding type(FileStore store) {
-    String type = store.type();
+  private Finding type(Path existing) {
+    String type;
+    try {
+      type = Files.getFileStore(existing).type();
+    } catch (IOException unlisted) {
+      return Finding.warn(
+          name(),
+          "the type of the file system is not known, as in a chroot: " + unlisted.getMessage(),
+          "See to it that it is a local disk.");
+    }
     if (VOLATILE.contains(type)) {
       return Finding.warn(
           name(),

@@ -92,7 +92,7 @@ public final class WorkDirectory implements AutoCloseable {
    * @throws ToolException if there is less room
    */
   public void requireRoom(long bytes) throws IOException {
-    long free = Files.getFileStore(path).getUsableSpace();
+    long free = path.toFile().getUsableSpace();
     if (free < bytes) {
       throw new ToolException(
           ExitCode.CONFIG,

@@ -91,7 +91,7 @@ public final class WorkDirectory implements AutoCloseable {
    * @param bytes what is needed at most
    * @throws ToolException if there is less room
    */
-  public void requireRoom(long bytes) throws IOException {
+  public void requireRoom(long bytes) {
     long free = path.toFile().getUsableSpace();
     if (free < bytes) {
       throw new ToolException(

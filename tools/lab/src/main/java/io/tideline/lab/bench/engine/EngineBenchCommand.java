@@ -388,7 +388,7 @@ public final class EngineBenchCommand extends LabCommand {
     }
   }
 
-  private static void checkRoom(Path directory, RoundSpec spec) throws IOException {
+  private static void checkRoom(Path directory, RoundSpec spec) {
     long valueSize = spec.valueBytes() == 0 ? LOG_VALUE_BYTES : spec.valueBytes();
     long needed = spec.rows() * (TimelineKeys.ROW_KEY_BYTES + valueSize) * DISK_PER_RAW;
     long usable = directory.toFile().getUsableSpace();

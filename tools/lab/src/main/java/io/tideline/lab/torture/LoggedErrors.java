@@ -24,6 +24,7 @@ final class LoggedErrors {
               "No space left on device",
               "Fail to init sending channel",
               "Fail to add a replicator",
+              "start the learner replicator failed",
               "Fail to check install snapshot connection",
               "Invoke send failed",
               "Rpc response send failed"));

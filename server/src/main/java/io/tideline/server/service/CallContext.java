@@ -153,6 +153,11 @@ final class CallContext {
     return permit;
   }
 
+  /** Whose share of the node the call takes; null for a node, and where nobody is asked. */
+  @Nullable String account() {
+    return account;
+  }
+
   /** Whether the caller is an end user. */
   boolean isOfAUser() {
     return permit instanceof UserPermit;

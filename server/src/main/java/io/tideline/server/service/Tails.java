@@ -2,7 +2,6 @@ package io.tideline.server.service;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SHUTTING_DOWN;
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY_TAILS;
 
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
@@ -25,8 +24,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * TimelineService.Tail: the open tails of this node.
@@ -38,12 +35,6 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Threading: safe for many threads.
  */
 public final class Tails {
-
-  /** Open tails: a stream of an HTTP/2 connection, a few objects and a timer each. */
-  static final int TAILS_MAX = 100_000;
-
-  /** Timelines in all tails together. */
-  static final int TIMELINES_MAX = 500_000;
 
   /** Heap of a tail with its stream. */
   private static final long TAIL_BYTES = 2_000;
@@ -60,7 +51,6 @@ public final class Tails {
   private static final int HEARTBEAT_MILLIS_MIN = 1_000;
   private static final int HEARTBEAT_MILLIS_MAX = 60_000;
   private static final int HEARTBEAT_MILLIS_DEFAULT = 15_000;
-  private static final long RETRY_AFTER_MILLIS = 1_000;
 
   private static final FieldPath POSITIONS = FieldPath.of("positions");
 
@@ -74,13 +64,7 @@ public final class Tails {
   private final TailRights rights;
   private final Threads threads;
   private final Set<TailStream> open = ConcurrentHashMap.newKeySet();
-  private final AtomicInteger openCount = new AtomicInteger();
-
-  /** In open tails. The watchers also have what other nodes follow here. */
-  private final AtomicInteger timelineCount = new AtomicInteger();
-
-  private final long bytesMax;
-  private final AtomicLong heldBytes = new AtomicLong();
+  private final TailRoom room;
   private volatile boolean stopping;
 
   /**
@@ -107,7 +91,7 @@ public final class Tails {
       Threads threads,
       long bytesMax) {
     this.rights = rights;
-    this.bytesMax = bytesMax;
+    this.room = new TailRoom(bytesMax);
     this.stores = stores;
     this.forwarding = forwarding;
     this.validator = validator;
@@ -120,7 +104,7 @@ public final class Tails {
 
   /** How many are open. */
   public int count() {
-    return openCount.get();
+    return room.tails();
   }
 
   /** Opens a tail. */
@@ -189,8 +173,8 @@ public final class Tails {
             + PART_BYTES * parts.size()
             + REQUEST.measure(kept, kept.length)
             + keys.stream().mapToLong(key -> TIMELINE_BYTES + key.length).sum();
-    admit(keys.size(), bytes);
-    Held held = new Held(bytes, keys.size());
+    Held held = new Held();
+    held.add(room.take(context.account(), keys.size(), bytes));
     TailStream stream =
         new TailStream(
             request,
@@ -256,18 +240,10 @@ public final class Tails {
    * What an open tail holds of this node, given back once. A tail may end while it is still being
    * opened.
    */
-  private final class Held {
-    private final long bytes;
-    private final int timelines;
-
+  private static final class Held {
     // Guarded by this.
     private final List<Runnable> ends = new ArrayList<>();
     private boolean over;
-
-    Held(long bytes, int timelines) {
-      this.bytes = bytes;
-      this.timelines = timelines;
-    }
 
     /** Has something done at the end; at once if that has come. */
     void add(Runnable end) {
@@ -290,44 +266,7 @@ public final class Tails {
         all = List.copyOf(ends);
         ends.clear();
       }
-      openCount.decrementAndGet();
-      timelineCount.addAndGet(-timelines);
-      heldBytes.addAndGet(-bytes);
       all.forEach(Runnable::run);
-    }
-  }
-
-  private void admit(int timelines, long bytes) {
-    long held = heldBytes.addAndGet(bytes);
-    if (held > bytesMax) {
-      heldBytes.addAndGet(-bytes);
-      throw Failure.of(
-              ERROR_REASON_TOO_MANY_TAILS,
-              "the tails of this node use all their memory, "
-                  + bytesMax
-                  + " bytes; tail fewer timelines, or on another node, or give the node more heap")
-          .withValue(held + " bytes")
-          .withLimit(bytesMax + " bytes")
-          .withRetryAfterMillis(RETRY_AFTER_MILLIS)
-          .toException();
-    }
-    int named = timelineCount.addAndGet(timelines);
-    if (openCount.incrementAndGet() > TAILS_MAX || named > TIMELINES_MAX) {
-      openCount.decrementAndGet();
-      timelineCount.addAndGet(-timelines);
-      heldBytes.addAndGet(-bytes);
-      boolean tails = openCount.get() >= TAILS_MAX;
-      throw Failure.of(
-              ERROR_REASON_TOO_MANY_TAILS,
-              tails
-                  ? "this node has " + TAILS_MAX + " open tails; tail on another node, or later"
-                  : "the tails of this node name "
-                      + TIMELINES_MAX
-                      + " timelines; tail on another node, or later")
-          .withValue(Integer.toString(tails ? openCount.get() : named))
-          .withLimit(Integer.toString(tails ? TAILS_MAX : TIMELINES_MAX))
-          .withRetryAfterMillis(RETRY_AFTER_MILLIS)
-          .toException();
     }
   }
 

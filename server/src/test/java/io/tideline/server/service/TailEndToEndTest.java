@@ -309,7 +309,7 @@ final class TailEndToEndTest {
                     public void onCompleted() {}
                   });
       int atOnce = 10_000;
-      for (int from = 0; from < Tails.TIMELINES_MAX; from += atOnce) {
+      for (int from = 0; from < TailRoom.TIMELINES_MAX; from += atOnce) {
         FollowRequest.Builder request = FollowRequest.newBuilder().setPartitionId(partition);
         for (int id = from; id < from + atOnce; id++) {
           request.addBeginBuilder().setId(id).setTimeline(ByteString.copyFromUtf8("t" + id));

@@ -1,5 +1,7 @@
 package io.tideline.server.cluster;
 
+import com.google.protobuf.Any;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.CallOptions;
 import io.grpc.Status;
@@ -10,6 +12,7 @@ import io.tideline.proto.internal.v1.WriteRefused;
 import io.tideline.proto.internal.v1.WriteRequest;
 import io.tideline.proto.internal.v1.WriteResponse;
 import io.tideline.proto.v1.ErrorDetail;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
 import io.tideline.server.command.CommandFormat;
@@ -22,6 +25,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Passes writes on to the node that leads their partition.
@@ -91,8 +95,12 @@ final class RemoteWrites {
     // A node without room for a request, or of another cluster, says so before it looks at it. gRPC
     // gives the same status to calls whose connection was ended for too many pings, which may have
     // been done.
-    boolean isOfNode = isOfNode(error);
-    boolean refused = REFUSALS.contains(status.getCode()) && isOfNode;
+    ErrorDetail told = toldByNode(error);
+    boolean isOfNode = told != null;
+    boolean refused =
+        told != null
+            && (REFUSALS.contains(status.getCode())
+                || told.getReason() == ErrorReason.ERROR_REASON_TOO_LARGE);
     boolean mayHaveHappened = sent && !refused;
     return new Answer(
         mayHaveHappened
@@ -103,11 +111,21 @@ final class RemoteWrites {
         isOfNode);
   }
 
-  /** Whether the other node says so itself, and not gRPC in its name. */
-  private static boolean isOfNode(Throwable error) {
+  /** Null unless the other node says so itself, readably, and not gRPC in its name. */
+  private static @Nullable ErrorDetail toldByNode(Throwable error) {
     com.google.rpc.Status told = StatusProto.fromThrowable(error);
-    return told != null
-        && told.getDetailsList().stream().anyMatch(detail -> detail.is(ErrorDetail.class));
+    if (told != null) {
+      for (Any detail : told.getDetailsList()) {
+        if (detail.is(ErrorDetail.class)) {
+          try {
+            return detail.unpack(ErrorDetail.class);
+          } catch (InvalidProtocolBufferException _) {
+            return null;
+          }
+        }
+      }
+    }
+    return null;
   }
 
   private static Answer read(WriteResponse response) {

@@ -170,15 +170,25 @@ final class FanOutWrites {
             + " each to some of the inboxes");
   }
 
-  /** Cuts a partition's targets into log entries. */
+  /** Cuts a partition's targets into log entries, each small enough to pass on to a leader. */
   private static List<Entry> entries(Content content, List<Target> group) {
-    long each = Math.max(1, CommandFormat.sizeBound(content.to(group)) / group.size());
-    int targetsMax = Math.clamp(Limits.FAN_OUT_ENTRY_BYTES / each, 1, Command.FanOut.TIMELINES_MAX);
+    long sharedBytes =
+        CommandFormat.sizeBound(content.to(group.subList(0, 1))) - group.getFirst().key().length;
     List<Entry> entries = new ArrayList<>();
-    for (int from = 0; from < group.size(); from += targetsMax) {
-      List<Target> part = group.subList(from, Math.min(group.size(), from + targetsMax));
-      entries.add(new Entry(part, content.to(part)));
+    List<Target> part = new ArrayList<>();
+    long partBytes = 0;
+    for (Target target : group) {
+      long bytes = sharedBytes + target.key().length;
+      if (part.size() == Command.FanOut.TIMELINES_MAX
+          || (!part.isEmpty() && partBytes + bytes > Limits.FAN_OUT_ENTRY_BYTES)) {
+        entries.add(new Entry(part, content.to(part)));
+        part = new ArrayList<>();
+        partBytes = 0;
+      }
+      part.add(target);
+      partBytes += bytes;
     }
+    entries.add(new Entry(part, content.to(part)));
     return entries;
   }
 

@@ -17,6 +17,7 @@ import io.tideline.proto.internal.v1.WriteRefused;
 import io.tideline.proto.internal.v1.WriteRequest;
 import io.tideline.proto.internal.v1.WriteResponse;
 import io.tideline.proto.v1.ErrorDetail;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.server.FreePorts;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.ResultFormat;
@@ -195,6 +196,19 @@ final class RoutedPartitionTest {
                 .build());
     nodes.get(1).start();
     assertThat(trim()).isEqualTo(new WriteOutcome.Applied<>(DONE, 9));
+  }
+
+  @Test
+  void whatTheNodeFindsTooLargeIsSurelyNotWritten() throws Exception {
+    ErrorDetail detail =
+        ErrorDetail.newBuilder().setReason(ErrorReason.ERROR_REASON_TOO_LARGE).build();
+    nodes.get(0).start().failure =
+        StatusProto.toStatusRuntimeException(
+            com.google.rpc.Status.newBuilder()
+                .setCode(Status.Code.INVALID_ARGUMENT.value())
+                .addDetails(Any.pack(detail))
+                .build());
+    assertThat(trim()).isInstanceOf(WriteOutcome.Refused.class);
   }
 
   @Tag("slow")

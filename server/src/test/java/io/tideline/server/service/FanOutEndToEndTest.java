@@ -4,6 +4,7 @@ import static io.tideline.server.node.TestNode.message;
 import static io.tideline.server.node.TestNode.timeline;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.lsm.testing.Seeds;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.BatchAppendResult;
 import io.tideline.proto.v1.Entry;
@@ -130,6 +131,29 @@ final class FanOutEndToEndTest {
       assertThat(again.getInboxesList()).allMatch(result -> result.getOk().getDuplicate());
       for (String inbox : List.of("u0", "u150", "u299")) {
         assertThat(texts(node, "inbox", inbox)).containsExactly(text);
+      }
+    }
+  }
+
+  /** Else a node that does not lead could not pass an entry on. Zeros are doubled in keys. */
+  @Test
+  void noLogEntryIsTooLargeThoughTheLongNamesComeTogether() throws Exception {
+    int longNames = Seeds.isFullScale() ? 3_100 : 1_200;
+    String zeros = "\0".repeat(2_030);
+    String[] inboxes =
+        IntStream.range(0, 3 * longNames)
+            .mapToObj(i -> (i < longNames ? zeros : "u") + i)
+            .toArray(String[]::new);
+    try (TestCluster cluster = TestCluster.start(directory, Seeds.isFullScale() ? 3 : 1)) {
+      cluster.node(0).createStore("inbox", StoreOptions.newBuilder().setReplicas(1).build());
+      for (TestNode node : cluster.nodes()) {
+        List<BatchAppendResult> results =
+            node.timelines().fanOut(fanOut("key-1", "hello", "", inboxes)).getInboxesList();
+
+        assertThat(results.stream().filter(BatchAppendResult::hasError).findFirst()).isEmpty();
+        assertThat(results.get(longNames - 1).getOk().getSessionToken())
+            .as("the log position of the last long name")
+            .isNotEqualTo(results.getFirst().getOk().getSessionToken());
       }
     }
   }

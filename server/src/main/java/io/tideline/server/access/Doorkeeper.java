@@ -119,7 +119,7 @@ public final class Doorkeeper {
     }
     SSLSession session = connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     String userHeader = Credentials.userHeader(headers);
-    if (session != null && userHeader != null) {
+    if (userHeader != null) {
       return admitUser(
           rule,
           userHeader,
@@ -136,9 +136,20 @@ public final class Doorkeeper {
     return permit;
   }
 
-  private Permit admitUser(MethodRule rule, String header, SSLSession session, String address) {
+  private Permit admitUser(
+      MethodRule rule, String header, @Nullable SSLSession session, String address) {
     EndUser user;
     try {
+      if (session == null) {
+        // Also while it observes: as a stranger, he would be shown everything.
+        throw new AccessRefusal(
+            ErrorReason.ERROR_REASON_UNAUTHENTICATED,
+            "the connection is not encrypted, and the token of an end user counts only over TLS;"
+                + " connect with TLS",
+            "",
+            "TLS",
+            0);
+      }
       user = users.identify(header, session, address, accounts());
     } catch (AccessRefusal refusal) {
       refused(

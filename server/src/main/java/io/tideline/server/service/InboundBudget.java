@@ -8,6 +8,7 @@ import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import io.tideline.server.access.AccessRefusal;
 import io.tideline.server.access.UserPermit;
 import io.tideline.server.metrics.NodeMetrics;
 import java.util.HashMap;
@@ -395,10 +396,23 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
       }
       if (growth > 0) {
         hold(growth);
+        chargeUser(growth);
       }
       // CallRunner stops reading by itself. The parsers of other services do not.
       if (read > 2L * Limits.REQUEST_BYTES_MAX) {
         throw ErrorMapper.toStatus(tooLarge());
+      }
+    }
+
+    /** What a request grows by; {@link UntrustedRequest} charges what has come over the wire. */
+    private void chargeUser(long bytes) {
+      UserPermit permit = user;
+      if (permit != null && !isRefused()) {
+        try {
+          permit.arrives(bytes);
+        } catch (AccessRefusal tooMuch) {
+          refuse(CallErrors.toFailure(tooMuch));
+        }
       }
     }
 

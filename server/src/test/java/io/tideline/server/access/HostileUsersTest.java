@@ -66,6 +66,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What one end user who means harm can take from a node, and from its other callers. */
 final class HostileUsersTest {
@@ -271,6 +273,18 @@ final class HostileUsersTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"identity", "gzip"})
+  void requestsThatAreNotEndedCountAsWhatTheyGrowTo(String compression) {
+    Channel user = as(compression);
+    for (int i = 0; i < 8; i++) {
+      begin(user, compression).sendMessage(scanOf("d".repeat(200_000)));
+    }
+
+    await().atMost(PATIENCE).until(() -> ends.size() >= 3);
+    assertThat(ends).allMatch(end -> end.contains("requests that have not arrived whole"));
+  }
+
   @Test
   void callsWithoutARequestDoNotPileUp() throws Exception {
     limit(UserLimits.newBuilder().setBurst(5).setTails(1));
@@ -469,11 +483,15 @@ final class HostileUsersTest {
 
   /** A call that has sent no request, and takes no reply. */
   private ClientCall<ScanRequest, ScanResponse> begin(Channel channel) {
+    return begin(channel, "identity");
+  }
+
+  private ClientCall<ScanRequest, ScanResponse> begin(Channel channel, String compression) {
     ClientCall<ScanRequest, ScanResponse> call =
         channel.newCall(
             // Or its headers would wait for the request.
             SCAN.toBuilder().setType(MethodDescriptor.MethodType.BIDI_STREAMING).build(),
-            CallOptions.DEFAULT);
+            CallOptions.DEFAULT.withCompression(compression));
     call.start(
         new ClientCall.Listener<>() {
           @Override

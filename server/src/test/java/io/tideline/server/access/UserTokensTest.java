@@ -456,6 +456,11 @@ final class UserTokensTest {
         assertRefused(
             ERROR_REASON_PERMISSION_DENIED,
             () -> scan(others.bearer(second, kept.token("d")), INBOXES));
+        Channel plain = others.plainText(second);
+        assertThat(scan(plain, INBOXES)).isZero();
+        assertRefused(
+            ERROR_REASON_UNAUTHENTICATED,
+            () -> scan(Callers.with(plain, "authorization", "Bearer " + kept.token("d")), INBOXES));
       }
     }
   }

@@ -14,6 +14,7 @@ import io.tideline.proto.v1.RecallRequest;
 import io.tideline.proto.v1.UpdateRequest;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.model.Node.Answer;
+import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.function.Consumer;
@@ -171,8 +172,23 @@ final class ModelEdits {
   }
 
   void delete(Node node, ModelStore store, ModelTimeline timeline, Random random) {
-    long id = timeline.anId(random);
-    boolean announce = random.nextInt(3) == 0;
+    delete(node, store, timeline, timeline.anId(random), random.nextInt(3) == 0, random);
+  }
+
+  /** Leaves the timeline empty, though nothing is trimmed or has expired. */
+  void deleteEach(Node node, ModelStore store, ModelTimeline timeline, Random random) {
+    for (long id : List.copyOf(timeline.entries.keySet())) {
+      delete(node, store, timeline, id, false, random);
+    }
+  }
+
+  private void delete(
+      Node node,
+      ModelStore store,
+      ModelTimeline timeline,
+      long id,
+      boolean announce,
+      Random random) {
     tell.accept("delete " + id + (announce ? ", announce" : ""));
     DeleteRequest request =
         DeleteRequest.newBuilder()

@@ -363,6 +363,10 @@ final class ModelReads {
       }
       if (newest.hasEntry()) {
         assertThat(newest.getEntry()).isEqualTo(timeline.entries.lastEntry().getValue());
+      } else if (timeline.exists && timeline.entries.isEmpty()) {
+        assertThat(newest.getCoverage().getStatus())
+            .as("what Latest and Sync say of the empty %s", timeline.name)
+            .isEqualTo(statusOfSync(node, store, timeline));
       }
       TimelineHead head = heads.get(i).getHead();
       assertThat(head.getExists()).isEqualTo(timeline.exists);
@@ -375,6 +379,18 @@ final class ModelReads {
         }
       }
     }
+  }
+
+  private static CoverageStatus statusOfSync(Node node, ModelStore store, ModelTimeline timeline) {
+    SyncRequest all =
+        SyncRequest.newBuilder()
+            .setStore(store.name())
+            .addPositions(SyncPosition.newBuilder().setTimeline(timeline.id))
+            .build();
+    return Node.whole(() -> node.timelines().sync(all).getResultsList(), SyncResult::getError)
+        .getFirst()
+        .getCoverage()
+        .getStatus();
   }
 
   /** Commits a reader's cursor, then asks for it in each way. */

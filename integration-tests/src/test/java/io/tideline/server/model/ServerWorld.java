@@ -136,8 +136,11 @@ final class ServerWorld {
       edits.repeat(node, timeline, random);
     } else if (dice < 480) {
       edits.recall(node, store, timeline, random);
-    } else if (dice < 520) {
+    } else if (dice < 510) {
       edits.delete(node, store, timeline, random);
+    } else if (dice < 520) {
+      edits.deleteEach(node, store, timeline, random);
+      reads.latestAndHeads(node, store);
     } else if (dice < 540) {
       writes.trim(node, store, timeline, random);
     } else if (dice < 545) {

@@ -290,10 +290,11 @@ final class ManyTimelineReads {
         }
       }
     }
-    CoverageStatus status =
-        fits && facts.exists() && !found
-            ? CoverageStatus.COVERAGE_STATUS_TRIMMED
-            : CoverageStatus.COVERAGE_STATUS_COMPLETE;
+    boolean trimmed =
+        fits
+            && !found
+            && facts.hasGone(TimelineReads.firstIdOf(facts.mode()), Limits.SEQUENCE_ID_ABOVE_ALL);
+    CoverageStatus status = PageReader.status(trimmed, false);
     Coverage coverage = PageReader.of(facts, status, facts.lastSequenceId() + 1, false);
     result.append(
         LatestResult.newBuilder().setCoverage(fits ? coverage : leftOut(coverage)).build());

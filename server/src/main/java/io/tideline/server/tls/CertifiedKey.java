@@ -49,7 +49,7 @@ public record CertifiedKey(List<X509Certificate> chain, PrivateKey key) {
   }
 
   /** When the first certificate of the chain ends. */
-  Instant end() {
+  public Instant end() {
     return chain.stream().map(Certificates::end).min(Comparator.naturalOrder()).orElseThrow();
   }
 
@@ -57,12 +57,12 @@ public record CertifiedKey(List<X509Certificate> chain, PrivateKey key) {
    * Refuses what has ended or not begun.
    *
    * @param folder for messages
+   * @param remedy what to do if it has ended
    */
-  void requireValid(Instant now, Path folder) throws TlsException {
+  void requireValid(Instant now, Path folder, String remedy) throws TlsException {
     Path file = folder.resolve(CERTIFICATE_FILE);
     if (now.isAfter(end())) {
-      throw new TlsException(
-          "%s expired at %s; replace it (`tideline certs renew`)".formatted(file, end()));
+      throw new TlsException("%s expired at %s; %s".formatted(file, end(), remedy));
     }
     Instant begin = certificate().getNotBefore().toInstant();
     if (now.isBefore(begin)) {

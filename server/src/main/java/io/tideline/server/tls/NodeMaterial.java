@@ -44,7 +44,7 @@ public record NodeMaterial(
           "%s names %s, but node.id is %s; use the folder of this node (`tideline certs add node %3$s`)"
               .formatted(file, named.map(Object::toString).orElse("no node"), nodeId));
     }
-    own.requireValid(now, folder);
+    own.requireValid(now, folder, "replace it (`tideline certs renew`)");
     try {
       ClusterTrust.requireUsableByNode(trusted, own.chain());
     } catch (CertificateException e) {
@@ -56,7 +56,12 @@ public record NodeMaterial(
     Optional<CertifiedKey> published = Optional.empty();
     if (publicFolder.isPresent()) {
       published = Optional.of(CertifiedKey.read(publicFolder.get()));
-      published.get().requireValid(now, publicFolder.get());
+      published
+          .get()
+          .requireValid(
+              now,
+              publicFolder.get(),
+              "get a new one from its issuer, or start without tls.public_directory");
     }
     return new NodeMaterial(node, trusted, own, published);
   }

@@ -202,6 +202,16 @@ final class NodeTlsTest {
   }
 
   @Test
+  void anExpiredPublicCertificateIsRenewedByItsIssuer() throws Exception {
+    Path published = directory.resolve("public");
+    wrong("expired", "any").write(published, List.of());
+
+    assertThatThrownBy(() -> NodeMaterial.read(own, Optional.of(published), "n1", now.get()))
+        .hasMessageContainingAll("expired at", "its issuer", "tls.public_directory")
+        .hasMessageNotContaining("certs renew");
+  }
+
+  @Test
   void timesFrom2050OnAndLongListsOfHostsAreEncoded() {
     Instant late = Instant.parse("2049-06-01T00:00:00Z");
     List<String> hosts = List.of("a".repeat(63) + ".b".repeat(90), "10.0.0.1", "c".repeat(63));

@@ -46,8 +46,12 @@ record SecurityCheck(NodeConfig config, InstantSource wallClock) implements Chec
 
   private Finding secured(NodeMaterial material, Instant now) {
     String message = "TLS as " + material.identity() + ", valid until " + material.end();
+    String remedy =
+        material.published().filter(key -> key.end().equals(material.end())).isPresent()
+            ? "Get a new certificate for tls.public_directory from its issuer."
+            : "Run 'tideline certs renew', and copy the folder here.";
     return material.end().isBefore(now.plus(NodeTls.EXPIRY_TOLD))
-        ? Finding.warn(name(), message, "Run 'tideline certs renew', and copy the folder here.")
+        ? Finding.warn(name(), message, remedy)
         : Finding.ok(name(), message);
   }
 }

@@ -261,6 +261,19 @@ class AccessCommandsTest {
     run("old", ExitCode.FAILED, asBefore);
   }
 
+  /** Anybody may have made it while the cluster was open. */
+  @Test
+  void whoClosesAClusterIsToldOfItsIssuers() {
+    admin(ExitCode.OK, "issuer create planted im_inbox:own --dir " + directory);
+    try {
+      for (String closing : List.of("access check --since 1ms", "access enforce --force")) {
+        assertThat(admin(ExitCode.OK, closing)).contains("planted", "tideline issuer list");
+      }
+    } finally {
+      admin(ExitCode.OK, "issuer drop planted");
+    }
+  }
+
   @Test
   void tailGoesOnWithTheSuppliersNextTokenAndEndsWithTheLast() throws Exception {
     try (TidelineClient admin = client("accounts/admin").build()) {

@@ -2,6 +2,7 @@ package io.tideline.tools.access;
 
 import io.tideline.client.AccessClient;
 import io.tideline.client.access.AccessReport;
+import io.tideline.client.access.Issuer;
 import io.tideline.client.access.Offence;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
@@ -43,6 +44,18 @@ public final class AccessCommands {
   private static List<Offence> recent(AccessReport report, Duration since, ToolContext context) {
     Instant from = context.wallClock().instant().minus(since);
     return report.offences().stream().filter(one -> one.lastTime().isAfter(from)).toList();
+  }
+
+  /** Their calls are no offences, so nothing else would show those that a stranger has made. */
+  private static void noteWhoHasAccess(AccessClient access, Output output) {
+    int accounts = access.accounts().size();
+    List<String> issuers = access.issuers().stream().map(Issuer::name).toList();
+    if (accounts > 0 || !issuers.isEmpty()) {
+      output.note(
+          "Accounts: %d. Issuers: %s. If the cluster was open, anybody could make or change them:"
+                  .formatted(accounts, issuers.isEmpty() ? "none" : String.join(", ", issuers))
+              + " see 'tideline account list', 'tideline token list' and 'tideline issuer list'.");
+    }
   }
 
   private static void set(AccessClient access, boolean enforce, Output output) {
@@ -144,7 +157,10 @@ public final class AccessCommands {
                         .map(node -> node.getKey() + " " + GrantText.word(node.getValue()))
                         .collect(Collectors.joining(", "))
                     + ".");
-            if (!report.silentNodeIds().isEmpty()) {
+            if (report.silentNodeIds().isEmpty()) {
+              // Only then: this needs a majority, and the report does not.
+              noteWhoHasAccess(access, output);
+            } else {
               output.warn("No answer from " + String.join(", ", report.silentNodeIds()) + ".");
             }
             if (!report.plainNodeIds().isEmpty()) {
@@ -202,6 +218,7 @@ public final class AccessCommands {
             if (!force) {
               requireNobodyLockedOut(access.check());
             }
+            noteWhoHasAccess(access, output);
             set(access, true, output);
           });
     }

@@ -89,7 +89,8 @@ final class TimelineWrites {
 
   /**
    * When a message key was first tried, for the command, by the cluster's time, whatever the
-   * caller's clock shows; 0 if that is now, or unknown.
+   * caller's clock shows; 0 if that is now, or unknown. It is too late by the time that the request
+   * was on its way, which nobody knows.
    *
    * @param firstMillis by the caller's clock, 0 if unknown
    * @param sendMillis what that clock showed as the request was sent; 0 if unknown: then it is

@@ -78,6 +78,22 @@ class LauncherIT {
   }
 
   @Test
+  void aVersionThatWasUnpackedOverAnotherIsRefused() throws IOException {
+    Path home = nodes.directory().resolve("installed");
+    Launcher installed = launcher.installedIn(home);
+    Path lib = home.resolve("lib");
+    Files.delete(lib); // A link to the jars of the build.
+    Files.createDirectory(lib);
+    Files.createFile(lib.resolve("tideline-tools-0.2.0.jar"));
+    Files.createFile(lib.resolve("tideline-tools-0.3.0.jar"));
+
+    Cli.Result result = installed.run("--version");
+
+    assertThat(result.exitCode()).isEqualTo(EX_CONFIG);
+    assertThat(result.output()).contains("0.2.0.jar", "0.3.0.jar", "unpack");
+  }
+
+  @Test
   void versionIsThatOfTheBuild() {
     Cli.Result version = launcher.run("--version");
 

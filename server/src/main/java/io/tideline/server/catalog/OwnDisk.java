@@ -1,10 +1,12 @@
 package io.tideline.server.catalog;
 
 import com.google.common.util.concurrent.RateLimiter;
+import io.tideline.manager.CatalogImage;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.NewDisk;
 import io.tideline.proto.internal.v1.NodeDisk;
+import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.WriteOutcome;
 import java.io.IOException;
@@ -70,6 +72,25 @@ final class OwnDisk {
         renewing,
         catalog.stored().on(nodeId).size());
     return true;
+  }
+
+  /** As {@link StoreCatalog#lostWithDisk}. */
+  List<PartitionDescriptor> lostWithDisk() throws IOException {
+    CatalogImage image = catalog.stored();
+    if (dataId.isEmpty()
+        || dataId.equals(image.diskOf(nodeId))
+        || catalog.members().isAlone()
+        || !partitions.stored().isEmpty()) {
+      return List.of();
+    }
+    List<PartitionDescriptor> only =
+        image.stores().stream()
+            .filter(store -> store.state() == StoreState.LIVE)
+            .flatMap(store -> store.partitions().stream())
+            .filter(partitions::isIrreplaceable)
+            .toList();
+    boolean hasRunHere = only.stream().anyMatch(one -> partitions.isInLog(one.partitionId()));
+    return hasRunHere ? List.of() : only;
   }
 
   /** A warning, if the old data has what nobody else has. */

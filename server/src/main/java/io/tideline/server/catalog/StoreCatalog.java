@@ -481,6 +481,14 @@ public final class StoreCatalog implements Catalog, SplitWatch {
   }
 
   /**
+   * The partitions of live stores whose only copy is on a disk that this member had before its new,
+   * empty one. Called when the catalog is current here; {@link #tellOfNewDisk} gives them up.
+   */
+  public List<PartitionDescriptor> lostWithDisk() throws IOException {
+    return disk.lostWithDisk();
+  }
+
+  /**
    * Tells the catalog if this node runs on another disk than before. Called when the catalog is
    * current here, before {@link #resume}.
    *

@@ -6,6 +6,7 @@ import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.manager.CatalogImage;
+import io.tideline.manager.PartitionDescriptor;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.CatalogReplica;
@@ -268,11 +269,26 @@ public final class ReplicaHost implements AutoCloseable {
    * <p>Other nodes must be able to call {@link #peerService} and {@link #snapshotService} by then:
    * a majority may need a snapshot of this node's catalog before there is one.
    *
+   * @throws OnlyCopiesException if that would give up partitions on the member's last disk
    * @throws IOException if files are damaged; {@link #close} is still to be called
    */
   public void serve() throws IOException, InterruptedException {
+    serve(false);
+  }
+
+  /**
+   * As {@link #serve()}.
+   *
+   * @param givesUpOnlyCopies whether a member on a new disk goes on without what only its last had
+   */
+  public void serve(boolean givesUpOnlyCopies) throws IOException, InterruptedException {
     upkeep.sampleDisk(logSpaceLow.get());
     awaitCatalog();
+    // Before anybody takes this data for the node's newest.
+    List<PartitionDescriptor> lost = stores.lostWithDisk();
+    if (!lost.isEmpty() && !givesUpOnlyCopies) {
+      throw new OnlyCopiesException(settings.dataDirectory(), lost, stores.image());
+    }
     clocks.takePart();
     // When all start at once, nobody could tell before.
     clocks.awaitAnswer();

@@ -189,6 +189,14 @@ final class DataDirectory implements Closeable {
     return begin(identity.withData(newDataId()).withDisks(List.of(), List.of()));
   }
 
+  /**
+   * Makes a member empty again that has only copied the catalog and does not go on here. If it runs
+   * on its last disk again, what it has promised here is old: it must not vote by that later.
+   */
+  synchronized void forgetCatalog() throws IOException {
+    new DataParts(files, path).deleteCatalog();
+  }
+
   private String begin(NodeIdentity next) throws IOException {
     identity = begin(files, path, take(next));
     return identity.dataId();
@@ -237,6 +245,8 @@ final class DataDirectory implements Closeable {
 
   private synchronized void remember(NodeIdentity now) throws IOException {
     if (!Arrays.equals(now.encode(), identity.encode())) {
+      // One of them may have to replace this file. First, so that a crash has all written again.
+      new DataParts(files, path).update(now);
       IdentityFile.write(files, path, now);
       identity = now;
     }

@@ -7,6 +7,7 @@ import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.partition.PartitionHost;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -172,8 +173,7 @@ final class DataDisks implements Closeable {
     requireOwn(identity);
     List<NodeDisk> disks = new ArrayList<>();
     for (Path path : configured) {
-      Syncs.createDirectories(files, path);
-      locks.add(files.lock(path));
+      locks.add(lock(path));
       Optional<NodeDisk> own = own(path, identity);
       NodeDisk disk = own.isPresent() ? own.get() : disk(newId(), path);
       if (own.isEmpty()) {
@@ -191,6 +191,20 @@ final class DataDisks implements Closeable {
     }
     lost.removeIf(disk -> present.contains(disk.id()));
     return identity.withDisks(disks, lost);
+  }
+
+  private Closeable lock(Path path) throws IOException, StartException {
+    try {
+      Syncs.createDirectories(files, path);
+      return files.lock(path);
+    } catch (FileSystemException e) {
+      throw new StartException(
+          ("%s of node.disks cannot be used: %s. It must be a directory that this user can write."
+                  + " The packaged service may write only where it is allowed to: add"
+                  + " ReadWritePaths=%s under [Service] with `systemctl edit tideline`")
+              .formatted(path, e, path),
+          e);
+    }
   }
 
   private static String newId() {

@@ -2,6 +2,8 @@ package io.tideline.server.node;
 
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.server.host.ReplicaHost;
+import io.tideline.server.partition.PartitionDisks;
+import io.tideline.server.partition.PartitionHost;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -47,6 +49,38 @@ final class DataParts {
       IdentityFile.write(files, data.resolve(name), identity);
     }
     files.syncDirectory(data);
+  }
+
+  /** Brings the copies of the identity up to date; a part that is not its own stays as it is. */
+  void update(NodeIdentity identity) throws IOException {
+    for (String name : NAMES) {
+      Path part = data.resolve(name);
+      try {
+        if (IdentityFile.exists(files, part)
+            && IdentityFile.read(files, part).dataId().equals(identity.dataId())) {
+          IdentityFile.write(files, part, identity);
+        }
+      } catch (StartException e) {
+        throw new IOException(e.getMessage(), e);
+      }
+    }
+  }
+
+  /** Deletes the catalog's files and then the log, of a node that has no other partition. */
+  void deleteCatalog() throws IOException {
+    Path partitions = data.resolve(ReplicaHost.PARTITIONS);
+    Path catalog = partitions.resolve(Long.toString(PartitionHost.CATALOG_PARTITION));
+    if (files.exists(catalog)) {
+      PartitionDisks.deleteTree(files, catalog);
+      files.syncDirectory(partitions);
+    }
+    Path log = data.resolve(ReplicaHost.LOG_DIRECTORY);
+    for (String name : files.list(log)) {
+      if (!NOT_DATA.contains(name) && !name.startsWith(PartitionDisks.ASIDE)) {
+        files.delete(log.resolve(name));
+      }
+    }
+    files.syncDirectory(log);
   }
 
   /**

@@ -10,7 +10,7 @@ public enum Recovery {
 
   /**
    * A node on its own goes on with what was flushed to its partitions. What was acknowledged since
-   * is lost.
+   * is lost. A member on a new disk goes on without the partitions that only its last one had.
    */
   ACCEPT_LOSS
 }

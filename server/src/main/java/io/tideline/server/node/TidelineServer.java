@@ -29,6 +29,7 @@ import io.tideline.server.config.MemoryPlan;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.config.SecurityMode;
 import io.tideline.server.host.HostSettings;
+import io.tideline.server.host.OnlyCopiesException;
 import io.tideline.server.host.RecoveryAdvice;
 import io.tideline.server.host.ReplicaHost;
 import io.tideline.server.http.HttpPort;
@@ -123,6 +124,9 @@ public final class TidelineServer implements AutoCloseable {
 
   /** Whether this start went on without a disk; of the same thread. */
   private boolean hasGivenUpDisk;
+
+  /** Whether this start was refused on a new disk; of the same thread. */
+  private boolean isDiskRefused;
 
   /** Something to close, and what to call it in the log. */
   private record Part(String name, AutoCloseable closeable) {}
@@ -257,6 +261,7 @@ public final class TidelineServer implements AutoCloseable {
     }
 
     DataDirectory directory = opened("data directory", openDirectory(transport));
+    opened("new disk", () -> forgetIfRefused(directory));
     ReadyFile ready = new ReadyFile(directory.path());
     ready.delete();
     opened("watch of open members", closing).noteStart();
@@ -292,7 +297,10 @@ public final class TidelineServer implements AutoCloseable {
     // Before the host serves: other members may need its snapshots to make a majority with it.
     Server grpc = openGrpc(grpcAddress, http, host, door, runner, inbound, health, metrics);
     try {
-      host.serve();
+      host.serve(recovery == Recovery.ACCEPT_LOSS);
+    } catch (OnlyCopiesException e) {
+      isDiskRefused = true;
+      throw new StartException(String.valueOf(e.getMessage()), e);
     } catch (CorruptionException e) {
       hasUnfitLog = host.isOfLog(e);
       throw e;
@@ -331,6 +339,13 @@ public final class TidelineServer implements AutoCloseable {
           "{} partitions COULD NOT BE OPENED and are not served: {}",
           failures.size(),
           failures.stream().map(f -> f.partitionId() + " (" + f.place() + ")").toList());
+    }
+  }
+
+  /** After the replicas are closed. */
+  private void forgetIfRefused(DataDirectory directory) throws IOException {
+    if (isDiskRefused) {
+      directory.forgetCatalog();
     }
   }
 
@@ -480,7 +495,9 @@ public final class TidelineServer implements AutoCloseable {
           "this node has no other members to rejoin; start it without --rejoin to see what is"
               + " missing and what to do");
     }
-    if (recovery == Recovery.ACCEPT_LOSS && !alone) {
+    // All that a member can give up is what only its last disk has.
+    boolean leavesLastDisk = recovery == Recovery.ACCEPT_LOSS && !alone;
+    if (leavesLastDisk && !(directory.problems().isEmpty() && lost.isEmpty())) {
       throw new StartException(
           "this node is a member of a cluster: the others have the lost data. Start it with"
               + " --rejoin instead of --accept-loss");
@@ -501,7 +518,7 @@ public final class TidelineServer implements AutoCloseable {
       hasGivenUpDisk = true;
       return opened("replicas", ReplicaHost.open(settings, resources, stamps, this::onFatal));
     }
-    if (recovery == Recovery.NONE || (alone && !directory.hasPartitions())) {
+    if (recovery == Recovery.NONE || leavesLastDisk || (alone && !directory.hasPartitions())) {
       if (!directory.problems().isEmpty()) {
         throw new StartException(incomplete(directory, settings.members()));
       }

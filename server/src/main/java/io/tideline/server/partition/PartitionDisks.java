@@ -317,7 +317,8 @@ public final class PartitionDisks {
     shared.remove(partitionId);
   }
 
-  static void deleteTree(FileSystem fileSystem, Path root) throws IOException {
+  /** Deletes a directory with all that is in it. */
+  public static void deleteTree(FileSystem fileSystem, Path root) throws IOException {
     for (String name : fileSystem.list(root)) {
       Path child = root.resolve(name);
       try {

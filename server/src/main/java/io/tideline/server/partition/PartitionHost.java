@@ -10,8 +10,6 @@ import io.tideline.lsm.fs.FileSystem;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.PartitionMembers;
 import io.tideline.manager.PartitionMerge;
-import io.tideline.manager.ReplicaMove;
-import io.tideline.proto.internal.v1.MoveStage;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.command.PartitionOptions;
@@ -209,6 +207,17 @@ public final class PartitionHost {
     return members.isOnlySelf(partition.replicas());
   }
 
+  /** Whether the copy here elects itself: it does while another one has never had a vote. */
+  private boolean isOnlyVoter(PartitionMembers placed) {
+    return members.isOnlySelf(placed.nodes())
+        && (placed.move() == null || placed.isNewCopyWithoutVote());
+  }
+
+  /** Whether nobody could give this node a partition again if it had lost it. */
+  public boolean isIrreplaceable(PartitionDescriptor partition) {
+    return isOnlyVoter(partition.members());
+  }
+
   /** Bytes of a partition's files sent to other nodes since the start. */
   public long sentBytes(long partitionId) {
     return context.transfers().sentBytes(partitionId);
@@ -340,10 +349,7 @@ public final class PartitionHost {
       long partitionId, PartitionMembers placed, PartitionOptions options, boolean isNew)
       throws IOException, InterruptedException {
     Running partition = start(partitionId, placed, options, isNew);
-    ReplicaMove move = placed.move();
-    // While another copy is only being made, the only one there is still elects itself.
-    if (!members.isOnlySelf(placed.nodes())
-        || (move != null && move.stage() != MoveStage.COPYING)) {
+    if (!isOnlyVoter(placed)) {
       return partition;
     }
     try {
@@ -390,7 +396,7 @@ public final class PartitionHost {
   }
 
   /** Whether the log here has anything of its group, be it only a vote. */
-  boolean isInLog(long partitionId) {
+  public boolean isInLog(long partitionId) {
     return context.groups().knows(partitionId);
   }
 

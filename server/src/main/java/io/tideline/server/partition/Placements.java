@@ -51,7 +51,11 @@ final class Placements {
       // The group may still count the copy that leaves. An only copy that lost its disk has to ask
       // it, and must not elect itself.
       members.byId(move.from()).ifPresent(voters::add);
-    } else if (move != null && move.stage() == MoveStage.CANCELLED && isOnly && !isComing) {
+    } else if (move != null
+        && move.stage() == MoveStage.CANCELLED
+        && isOnly
+        && !isComing
+        && !placed.isNewCopyWithoutVote()) {
       members.byId(move.to()).ifPresent(voters::add); // It may have a vote.
     }
     boolean isPair =

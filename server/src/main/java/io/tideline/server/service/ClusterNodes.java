@@ -11,6 +11,7 @@ import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.PeerAdmin;
+import io.tideline.server.partition.PartitionFailure;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.Replica;
 import io.tideline.server.service.Marshallers.Reply;
@@ -111,6 +112,26 @@ final class ClusterNodes {
       }
     }
     return 0;
+  }
+
+  /**
+   * Why the only copy of a partition could not be opened; empty if it was, if there are more, or if
+   * its node does not tell.
+   */
+  Optional<String> failureOfOnlyCopy(StoreDescriptor store, long id) throws InterruptedException {
+    List<Member> holders =
+        store.partition(id).map(found -> catalog.members().of(found.replicas())).orElse(List.of());
+    if (holders.size() != 1) {
+      return Optional.empty();
+    }
+    if (holders.getFirst().equals(catalog.members().self())) {
+      return catalog.failure(id).map(PartitionFailure::message);
+    }
+    return answer(peers.replicas(holders.getFirst(), store.name())).orElse(List.of()).stream()
+        .filter(status -> status.getPartition().getPartitionId() == id)
+        .filter(status -> status.getRole().equals("FAILED"))
+        .map(PartitionStatus::getFailure)
+        .findFirst();
   }
 
   /** What a node answered; empty if it did not. The calls have deadlines of their own. */

@@ -64,6 +64,7 @@ final class MoveCalls {
                                 + " does not answer; start it, or name another one"));
     requireRoom(id, described);
     requireMade(id);
+    requireSource(id);
     StoreDescriptor store =
         StoreCalls.change(
             catalog.moveReplica(
@@ -86,6 +87,21 @@ final class MoveCalls {
                   .formatted(id))
           .withField("partition_id")
           .withRetryAfterMillis(MADE_RETRY_MILLIS)
+          .toException();
+    }
+  }
+
+  /** Nobody would lead such a move, or take it back. */
+  private void requireSource(long id) throws InterruptedException {
+    Optional<StoreDescriptor> store = catalog.storeOf(id);
+    Optional<String> failure =
+        store.isPresent() ? cluster.failureOfOnlyCopy(store.get(), id) : Optional.empty();
+    if (failure.isPresent()) {
+      throw Failure.of(
+              ERROR_REASON_OUT_OF_RANGE,
+              "partition %d cannot be moved while its only copy is FAILED: %s"
+                  .formatted(id, failure.get()))
+          .withField("partition_id")
           .toException();
     }
   }

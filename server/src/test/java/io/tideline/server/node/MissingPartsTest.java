@@ -278,50 +278,6 @@ final class MissingPartsTest {
     }
   }
 
-  /** The other members know the store; nobody knows what was in it. */
-  @Test
-  void anOnlyCopyThatIsLostWithItsDiskDoesNotBeginAgain() throws Exception {
-    List<String> timelines = List.of("a", "h", "p");
-    try (TestCluster cluster = TestCluster.start(directory, 3)) {
-      cluster
-          .node(0)
-          .createStore(
-              "chat",
-              StoreOptions.newBuilder()
-                  .setSequenceMode(SequenceMode.SEQUENCE_MODE_DENSE)
-                  .setReplicas(1)
-                  .build(),
-              "h",
-              "p");
-      for (String timeline : timelines) {
-        assertThat(cluster.node(0).append("chat", timeline, "first")).isEqualTo(1);
-      }
-      cluster.stop(2);
-      delete(directory.resolve("n3"));
-      for (int start = 1; start <= 2; start++) {
-        TestNode third = cluster.beginStart(2).get();
-        int lost = 0;
-        for (String timeline : timelines) {
-          try {
-            assertThat(third.append("chat", timeline, "next")).isEqualTo(1 + start);
-          } catch (StatusRuntimeException refusal) {
-            assertThat(refusal).hasMessageContaining("its files and its log are gone");
-            // The first node may not have noticed yet that this one is back.
-            Awaitility.await()
-                .untilAsserted(
-                    () ->
-                        assertThatThrownBy(
-                                () -> cluster.node(0).append("chat", timeline, "from elsewhere"))
-                            .hasMessageContaining("its files and its log are gone"));
-            lost++;
-          }
-        }
-        assertThat(lost).isEqualTo(1);
-        cluster.stop(2);
-      }
-    }
-  }
-
   private static void write(Path data, boolean flushed) throws Exception {
     try (TestNode node = TestNode.start(data)) {
       node.createStore("chat", SequenceMode.SEQUENCE_MODE_DENSE, "m");
@@ -360,7 +316,7 @@ final class MissingPartsTest {
     }
   }
 
-  private static void delete(Path root) throws IOException {
+  static void delete(Path root) throws IOException {
     if (!Files.exists(root)) {
       return;
     }

@@ -147,6 +147,30 @@ final class NodeDisksTest {
     }
   }
 
+  @Test
+  void theCopyOfADamagedIdentityKnowsDisksThatWereAddedLater() throws Exception {
+    TestNode.start(data).close();
+    write();
+    Path identity = data.resolve("IDENTITY");
+    Files.writeString(identity, Files.readString(identity).replace("cluster ", "clutter "));
+    assertThatThrownBy(() -> start("hdd=" + hdd).close())
+        .hasMessageContaining("can take the file of log/");
+    Files.write(identity, Files.readAllBytes(data.resolve("log").resolve("IDENTITY")));
+    try (TestNode node = start("hdd=" + hdd)) {
+      assertThat(node.append("library", "a", "two")).isEqualTo(2);
+    }
+  }
+
+  /** The packaged unit makes all but the data directory read-only. */
+  @Test
+  void aDiskThatCannotBeWrittenIsNamedWithWhatSystemdNeeds() throws Exception {
+    Path unusable = Files.createFile(hdd).resolve("below-a-file");
+    assertThatThrownBy(() -> start("hdd=" + unusable).close())
+        .isInstanceOf(StartException.class)
+        .hasMessageStartingWith(unusable + " of node.disks")
+        .hasMessageContaining("ReadWritePaths=" + unusable);
+  }
+
   private void assertRefused(String disks, String why) throws Exception {
     assertThatThrownBy(() -> start(disks).close())
         .isInstanceOf(StartException.class)

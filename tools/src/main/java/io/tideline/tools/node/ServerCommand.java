@@ -42,6 +42,9 @@ import picocli.CommandLine.Option;
       "--accept-loss continues from the last flush. ALL LATER WRITES ARE LOST: mount the log's",
       "disk if possible. Both options refuse a data directory that no node has used.",
       "",
+      "A member refuses an empty disk while its last one has the only copy of a partition. After",
+      "that refusal, --accept-loss gives those partitions up.",
+      "",
       "Examples:",
       "  tideline server --data /var/lib/tideline",
       "  tideline server --config conf/tideline.yaml --set grpc.port=7430",
@@ -93,7 +96,7 @@ public final class ServerCommand implements Callable<Integer> {
 
   @Option(
       names = "--accept-loss",
-      description = "If the log of a node on its own is lost, continue from the last flush.")
+      description = "Go on without lost data that no other node has; see below.")
   private boolean acceptLoss;
 
   @Option(

@@ -95,7 +95,8 @@ raft:
   # takes a free one.
   port: 7421
   # How long a follower waits for its leader before it stands for election. Shorter replaces a dead leader
-  # sooner; longer tolerates pauses of JVM and disk.
+  # sooner; longer tolerates pauses of JVM and disk. With lease_reads it must be the same on every node:
+  # stop all of them to change either, or LEASE reads may be stale meanwhile.
   election_timeout_ms: 5s
   # Whether leaders may answer reads of consistency LEASE by their clock, without asking the others: true or
   # false, the same on every node. Such a read may be stale if the clocks of two nodes differ by more than a
@@ -134,7 +135,7 @@ memory:
   # tails may hold twice as much beside it. 0 = automatic: an eighth of -Xmx.
   call_bytes: 0
   # Heap for writes on their way through the log; when full, writes are refused. 0 = automatic: an eighth
-  # of -Xmx.
+  # of -Xmx. Acknowledged ones that wait for this node's slower disk may hold as much beside it.
   write_bytes: 0
   # Heap of the HTTP port: half for connections, half for their calls and tails (docs/http.md#limits). 0 =
   # automatic: an eighth of -Xmx.

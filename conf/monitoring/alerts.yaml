@@ -80,8 +80,8 @@ groups:
           severity: critical
         annotations:
           summary: >-
-            {{ $labels.instance }} refuses writes. 'tideline cluster health' says what is full: a disk, the log or
-            memory.
+            {{ $labels.instance }} refuses writes. 'tideline cluster health' says why: a disk, the log or memory is
+            full, or the disk of the log hangs.
 
       # Also a disk that cannot be asked: both are 0 then.
       - alert: TidelineDiskLow

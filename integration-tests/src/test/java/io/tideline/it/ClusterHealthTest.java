@@ -1,9 +1,13 @@
 package io.tideline.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.RealFileSystem;
+import io.tideline.lsm.fs.StorageFile;
+import io.tideline.lsm.testing.DelegatingFileSystem;
 import io.tideline.lsm.testing.FaultFileSystem;
 import io.tideline.lsm.testing.FaultRule;
 import io.tideline.lsm.testing.FaultRule.Fault;
@@ -20,6 +24,7 @@ import io.tideline.server.node.TestNode;
 import io.tideline.tools.Main;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolContext;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintWriter;
@@ -30,6 +35,7 @@ import java.time.InstantSource;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -144,16 +150,172 @@ class ClusterHealthTest {
     }
   }
 
+  @Test
+  void aLeaderWhoseDiskHangsHandsOverAndSaysSo() throws Exception {
+    SlowDisk disk = new SlowDisk();
+    try (TestCluster cluster = start(3, disk);
+        SlowDisk _ = disk) {
+      TestNode well = cluster.node(0);
+      TestNode ill = cluster.node(2);
+      well.createStore(STORE, THREE_COPIES, "b");
+      await().atMost(PATIENCE).ignoreExceptions().until(() -> leadsAll(ill));
+      awaitHealthy(cluster);
+
+      disk.forceMillis = SlowDisk.HANGS;
+
+      // More than JRaft queues for the disk.
+      for (int i = 0; i < 300; i++) {
+        appendPatiently(well, "a");
+      }
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () ->
+                  assertThat(health(cluster, ExitCode.FAILED))
+                      .contains("DEGRADED: 3 of 3", "n3: refuses writes: the disk of the log"));
+      await("also the catalog and the idle partition").atMost(PATIENCE).until(() -> led(ill) == 0);
+      // It cannot save the new terms, and still answers and passes calls on.
+      appendPatiently(ill, "a");
+      appendPatiently(ill, "b");
+      assertThat(ill.metrics()).containsPattern("tideline_writes_stopped\\S* 1");
+
+      disk.forceMillis = 0;
+      awaitHealthy(cluster);
+    }
+  }
+
+  @Test
+  void aLoneNodeWhoseDiskHangsSaysSoAndGoesOnAfterwards() throws Exception {
+    SlowDisk disk = new SlowDisk();
+    try (TestCluster cluster = start(1, disk, "raft.election_timeout_ms=5s");
+        SlowDisk _ = disk) {
+      TestNode node = cluster.node(0);
+      node.createStore(STORE, SequenceMode.SEQUENCE_MODE_DENSE);
+      appendPatiently(node, "a");
+
+      disk.forceMillis = SlowDisk.HANGS;
+      CompletableFuture<Long> held =
+          CompletableFuture.supplyAsync(() -> node.append(STORE, "a", "held"));
+
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () ->
+                  assertThat(health(cluster, ExitCode.FAILED))
+                      .contains("n1: refuses writes: the disk of the log"));
+      assertThatThrownBy(() -> node.append(STORE, "a", "x")).hasMessageContaining("the disk");
+      assertThat(node.scanned(STORE, "a")).isEqualTo(1);
+
+      disk.forceMillis = 0;
+      assertThat(held.get()).isEqualTo(2);
+      awaitHealthy(cluster);
+      appendPatiently(node, "a");
+    }
+  }
+
+  @Test
+  void aLeaderWhoseDiskIsSlowKeepsLittleInMemoryAndHandsOver() throws Exception {
+    SlowDisk disk = new SlowDisk();
+    try (TestCluster cluster = start(3, disk, "memory.write_bytes=8MiB");
+        SlowDisk _ = disk) {
+      TestNode ill = cluster.node(2);
+      ill.createStore(STORE, THREE_COPIES, "1", "2", "3", "4", "5", "6", "7");
+      await().atMost(PATIENCE).ignoreExceptions().until(() -> leadsAll(ill));
+      String mebibyte = "x".repeat(1_000_000);
+
+      disk.forceMillis = 3_000;
+
+      assertThatThrownBy(
+              () -> {
+                for (int i = 0; i < 24; i++) {
+                  var _ = ill.append(STORE, Integer.toString(i % 8), mebibyte);
+                }
+              })
+          .hasMessageContaining("wait for the disk of the log");
+      await()
+          .atMost(PATIENCE)
+          .ignoreExceptions()
+          .until(() -> led(ill) == 0 || ill.append(STORE, "0", mebibyte) < 0);
+    }
+  }
+
+  /** Its forces take longer; closing ends that, so that its node can stop. */
+  private static final class SlowDisk extends DelegatingFileSystem implements AutoCloseable {
+    static final long HANGS = Long.MAX_VALUE;
+
+    private final FileSystem disk = new RealFileSystem();
+    volatile long forceMillis;
+
+    @Override
+    protected FileSystem delegate() {
+      return disk;
+    }
+
+    @Override
+    public StorageFile open(Path path, Mode mode) throws IOException {
+      return new DelegatingFile(disk.open(path, mode)) {
+        @Override
+        public void force() throws IOException {
+          for (long waited = 0; waited < forceMillis; waited += 10) {
+            LockSupport.parkNanos(Duration.ofMillis(10).toNanos());
+          }
+          super.force();
+        }
+      };
+    }
+
+    @Override
+    public void close() {
+      forceMillis = 0;
+    }
+  }
+
+  /** The last node has the disk. */
+  private TestCluster start(int size, FileSystem disk, String... settings) throws Exception {
+    return TestCluster.start(
+        directory,
+        size,
+        i ->
+            new TestCluster.Machine(
+                InstantSource.system(),
+                ClusterClock.MONOTONIC_MILLIS,
+                i == size - 1 ? disk : new RealFileSystem()),
+        settings);
+  }
+
+  private static void appendPatiently(TestNode node, String conversation) {
+    await("a write is taken")
+        .atMost(PATIENCE)
+        .pollDelay(Duration.ZERO)
+        .ignoreExceptions()
+        .until(() -> node.append(STORE, conversation, "x") > 0);
+  }
+
+  private static long led(TestNode node) {
+    return node.partitions("").stream().filter(copy -> copy.getRole().equals("LEADER")).count();
+  }
+
+  /** Asks for that where it does not. */
+  private static boolean leadsAll(TestNode node) {
+    return node.partitions("").stream().allMatch(copy -> leads(node, copy));
+  }
+
   /** Asks for that if it does not. */
   private static boolean leadsCatalog(TestNode node) {
-    PartitionStatus catalog = node.partitions("").getFirst();
-    if (catalog.getRole().equals("LEADER")) {
+    return leads(node, node.partitions("").getFirst());
+  }
+
+  private static boolean leads(TestNode node, PartitionStatus copy) {
+    if (copy.getRole().equals("LEADER")) {
       return true;
     }
     var _ =
         node.admin()
             .transferLeader(
-                TransferLeaderRequest.newBuilder().setTargetNodeId(catalog.getNodeId()).build());
+                TransferLeaderRequest.newBuilder()
+                    .setPartitionId(copy.getPartition().getPartitionId())
+                    .setTargetNodeId(copy.getNodeId())
+                    .build());
     return false;
   }
 

@@ -52,6 +52,10 @@ final class HostWarnings {
       warnings.add("was removed from the cluster; stop it and delete its data directory");
     }
     warnings.addAll(refusals());
+    Refusal slow = admission.logTrouble();
+    if (slow != null && admission.nodeRefusal() == null) {
+      warnings.add("does not keep up: " + slow.detail());
+    }
     if (log.stats().logBytes() > logBytesMax / LOG_TOLD_PART * (LOG_TOLD_PART - 1)) {
       log.longestHolder().ifPresent(holder -> warnings.add(heldBack(holder)));
     }

@@ -141,6 +141,7 @@ public final class ReplicaHost implements AutoCloseable {
   private final NodeListInquiry inquiry;
   private final ReplicaRepair repair;
   private final HostWarnings warnings;
+  private final LogWatch logWatch;
 
   /** Whether it was told to get over a loss, and has found none so far. */
   private volatile boolean isLossExpected;
@@ -185,6 +186,7 @@ public final class ReplicaHost implements AutoCloseable {
       this.groups =
           JRaftGroups.start(
               log,
+              admission.unstored(),
               settings.members().clusterId(),
               settings.members().self().nodeId(),
               id -> settings.members().byId(id).map(Member::raftAddress),
@@ -246,6 +248,7 @@ public final class ReplicaHost implements AutoCloseable {
                 handOver,
                 new DamageLog(settings.dataDirectory()));
         follower.onFollowed(() -> upkeep.handOverToFirsts(partitions.replicas()));
+        this.logWatch = new LogWatch(admission, groups::logHungMillis, upkeep::handOverIfRoomLacks);
         this.inquiry = new NodeListInquiry(settings.members(), stores::image, answers);
         this.warnings =
             new HostWarnings(
@@ -282,6 +285,7 @@ public final class ReplicaHost implements AutoCloseable {
    * @param givesUpOnlyCopies whether a member on a new disk goes on without what only its last had
    */
   public void serve(boolean givesUpOnlyCopies) throws IOException, InterruptedException {
+    logWatch.start();
     upkeep.sampleDisk(logSpaceLow.get());
     awaitCatalog();
     // Before anybody takes this data for the node's newest.
@@ -698,6 +702,7 @@ public final class ReplicaHost implements AutoCloseable {
     if (!closed.compareAndSet(false, true)) {
       return;
     }
+    logWatch.close();
     partitions.stopOpening();
     stores.stopChanges();
     repair.close();

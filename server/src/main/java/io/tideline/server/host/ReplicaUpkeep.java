@@ -134,6 +134,16 @@ final class ReplicaUpkeep {
     return isDue;
   }
 
+  /** Begins to hand over all that this node leads and has no room for; touches no file. */
+  void handOverIfRoomLacks() {
+    catalogReplica
+        .replica()
+        .ifPresent(replica -> handOver.ifRoomLacks(replica, () -> settings.members().others()));
+    for (PartitionReplica replica : partitions.replicas()) {
+      handOver.ifRoomLacks(replica, () -> partitions.otherHolders(replica.partitionId()));
+    }
+  }
+
   /** As {@link ReplicaHost#handOver}. */
   void handOverAll() throws InterruptedException {
     List<Replica> led = new ArrayList<>();

@@ -69,6 +69,8 @@ public final class GroupLog implements Closeable {
    */
   private static final long KEPT_ENTRIES_MAX = Runtime.getRuntime().maxMemory() / 16 / 24;
 
+  private static final long NOT_BUSY = Long.MAX_VALUE;
+
   private final Path directory;
   private final int batchBytes;
   private final long idleNanos;
@@ -86,6 +88,9 @@ public final class GroupLog implements Closeable {
   private final Thread thread;
   private volatile boolean closed;
   private volatile boolean diskShort;
+
+  /** When the writer thread took up what it is at now. */
+  private volatile long busySinceMillis = NOT_BUSY;
 
   /** Writer thread only: when the collector was last told to report groups again. */
   private long reportedMillis = MonotonicClock.MILLIS.getAsLong();
@@ -302,6 +307,15 @@ public final class GroupLog implements Closeable {
         || segments.liveEntries() > KEPT_ENTRIES_MAX;
   }
 
+  /**
+   * For how long the writer has been at one batch, 0 while it waits for requests. It grows without
+   * end while the disk hangs; after a pause of the process it is large for a moment. Cheap.
+   */
+  public long busyMillis() {
+    long since = busySinceMillis;
+    return since == NOT_BUSY ? 0 : MonotonicClock.MILLIS.getAsLong() - since;
+  }
+
   public GroupLogStats stats() {
     return counters.toStats(segments, groups().size(), allocator.isSpaceLow());
   }
@@ -410,6 +424,7 @@ public final class GroupLog implements Closeable {
         if (batch == null) {
           break;
         }
+        busySinceMillis = MonotonicClock.MILLIS.getAsLong();
         for (LogRequest request : batch) {
           writer.stage(request);
         }
@@ -422,10 +437,12 @@ public final class GroupLog implements Closeable {
           reportedMillis = MonotonicClock.MILLIS.getAsLong();
         }
         collector.collect();
+        busySinceMillis = NOT_BUSY;
       }
       writer.idle();
     } catch (Throwable t) {
       fail(t, batch == null ? List.of() : batch);
+      busySinceMillis = NOT_BUSY;
     }
   }
 

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Requests on their way to the writer thread, bounded in bytes: who submits to a full queue waits.
+ * Not with a term and vote: they are small, and he holds the lock of his group.
  *
  * <p>Threading: many submit, one takes; {@code lock} guards everything.
  */
@@ -32,7 +33,7 @@ final class RequestQueue {
     Throwable refusal;
     lock.lock();
     try {
-      while (bytes > bytesMax && !closed) {
+      while (bytes > bytesMax && !closed && !(request instanceof LogRequest.SaveMeta)) {
         drained.awaitUninterruptibly();
       }
       refusal = refusal();

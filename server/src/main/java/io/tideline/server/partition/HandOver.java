@@ -188,7 +188,7 @@ public final class HandOver {
     return begin(replica) && toAnyOf(others, replica, why);
   }
 
-  private boolean begin(Replica replica) {
+  private synchronized boolean begin(Replica replica) {
     Deadline pause = notBefore.get(replica.partitionId());
     if (pause != null && !pause.isExpired()) {
       return false;

@@ -8,6 +8,9 @@ import io.tideline.server.log.GroupMeta;
 import io.tideline.server.log.LogFullException;
 import io.tideline.server.log.LogGroup;
 import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -15,7 +18,9 @@ import java.util.function.Consumer;
  *
  * <p>If the disk has no room for them, a setter returns false and the replica goes on: JRaft gives
  * no vote then, but it does go on in the new term. So no entry of that term may be taken until
- * {@link #isSaved} says so. Nothing waits for room here, for JRaft holds the node's lock.
+ * {@link #isSaved} says so. Nothing waits for room here, for JRaft holds the node's lock. For the
+ * same reason a setter gives up if the disk hangs: whoever asks who leads would hang, too. What it
+ * gave up on may still become durable; that promises nothing, and nothing is saved before it is.
  *
  * <p>While the member {@link Rejoin rejoins} its group, the vote on disk begins with {@link
  * #REJOINING}; JRaft does not see it.
@@ -30,7 +35,11 @@ final class GroupMetaStorage implements RaftMetaStorage {
   /** Instead of a vote: the member may have been in the group, and has not asked the others yet. */
   static final String UNASKED = "unasked ";
 
+  /** How often a write that takes long asks whether the disk hangs. */
+  private static final long PATIENCE_MILLIS = 100;
+
   private final LogGroup group;
+  private final BooleanSupplier isDiskHung;
   private final Consumer<Throwable> failed;
 
   /** Whether what is saved gets the mark. Guarded by this. */
@@ -39,11 +48,16 @@ final class GroupMetaStorage implements RaftMetaStorage {
   /** The term JRaft is in, newer than the one on disk if there was no room for it. */
   private long term;
 
+  /** Completes when the last write has ended, well or not. Guarded by this. */
+  private CompletableFuture<Boolean> lastWrite = CompletableFuture.completedFuture(true);
+
   /**
+   * @param isDiskHung whether the log has waited too long for its disk
    * @param failed told of an error that ends the replica
    */
-  GroupMetaStorage(LogGroup group, Consumer<Throwable> failed) {
+  GroupMetaStorage(LogGroup group, BooleanSupplier isDiskHung, Consumer<Throwable> failed) {
     this.group = group;
+    this.isDiskHung = isDiskHung;
     this.failed = failed;
     this.rejoining = group.meta().vote().startsWith(REJOINING);
   }
@@ -82,6 +96,7 @@ final class GroupMetaStorage implements RaftMetaStorage {
 
   /** Takes the mark away. */
   synchronized void endRejoining() throws IOException {
+    var _ = lastWrite.join();
     GroupLog.await(group.saveMeta(new GroupMeta(group.meta().term(), vote())));
     rejoining = false;
   }
@@ -102,8 +117,9 @@ final class GroupMetaStorage implements RaftMetaStorage {
   }
 
   @Override
-  public void shutdown() {
-    // The log belongs to the node.
+  public synchronized void shutdown() {
+    // The log belongs to the node. Whoever comes next must find in it all that was written here.
+    var _ = lastWrite.join();
   }
 
   /** Whether a term is durable; tries again to save the one JRaft is in. */
@@ -144,12 +160,25 @@ final class GroupMetaStorage implements RaftMetaStorage {
 
   private boolean save(long newTerm, String vote) {
     term = newTerm;
+    if (!lastWrite.isDone()) {
+      return false;
+    }
     GroupMeta meta = new GroupMeta(newTerm, rejoining ? REJOINING + vote : vote);
     if (meta.equals(group.meta())) {
       return true;
     }
+    CompletableFuture<Void> write = group.saveMeta(meta);
+    lastWrite = write.handle((saved, error) -> true);
+    while (!lastWrite
+        .copy()
+        .completeOnTimeout(false, PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
+        .join()) {
+      if (isDiskHung.getAsBoolean()) {
+        return false; // If it fails after all, the log tells the node.
+      }
+    }
     try {
-      GroupLog.await(group.saveMeta(meta));
+      GroupLog.await(write);
       return true;
     } catch (LogFullException e) {
       return false; // JRaft tells of it.

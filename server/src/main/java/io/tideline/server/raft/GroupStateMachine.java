@@ -16,6 +16,7 @@ import io.tideline.server.command.FormatException;
 import io.tideline.server.replica.GroupFailedException;
 import io.tideline.server.replica.Proposal;
 import io.tideline.server.replica.ReplicatedState;
+import io.tideline.server.replica.UnstoredEntries;
 import io.tideline.server.transfer.UnusableSnapshotException;
 import java.io.IOException;
 import java.util.Optional;
@@ -42,6 +43,7 @@ final class GroupStateMachine extends StateMachineAdapter {
   private final ReplicatedState state;
   private final LongFunction<@Nullable ConfigurationEntry> membershipAt;
   private final LogCut logCut;
+  private final UnstoredEntries.Group unstored;
   private final AtomicReference<@Nullable Closure> flushing = new AtomicReference<>();
   private volatile boolean ending;
 
@@ -55,11 +57,13 @@ final class GroupStateMachine extends StateMachineAdapter {
       long partitionId,
       ReplicatedState state,
       LongFunction<@Nullable ConfigurationEntry> membershipAt,
-      LogCut logCut) {
+      LogCut logCut,
+      UnstoredEntries.Group unstored) {
     this.partitionId = partitionId;
     this.state = state;
     this.membershipAt = membershipAt;
     this.logCut = logCut;
+    this.unstored = unstored;
     this.membershipIndex = state.durableState().position().index();
   }
 
@@ -106,12 +110,19 @@ final class GroupStateMachine extends StateMachineAdapter {
             ? Membership.of(membership).encode()
             : null;
     Proposal proposal = entries.done() instanceof ProposalClosure c ? c.proposal() : null;
+    // Before the writer is answered, and sends more.
+    unstored.applied(index, entries.getData().remaining());
     state.apply(
         new LogPosition(index, entries.getTerm()),
         GroupLogStorage.bytes(entries.getData()),
         changed,
         proposal);
     membershipIndex = index;
+  }
+
+  @Override
+  public void onShutdown() {
+    unstored.leave();
   }
 
   @Override

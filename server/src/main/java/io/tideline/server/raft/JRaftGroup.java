@@ -33,6 +33,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -88,6 +89,7 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
   private final SupervisedState state;
   private final Maker maker;
   private final GroupSupervisor supervisor;
+  private final BooleanSupplier isLogHung;
   private final Rejoin rejoin;
   private final Predicate<PeerId> runs;
   private final Rejoin.Question question;
@@ -107,6 +109,7 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
   /**
    * Starts the first node, and has it supervised until {@link #close}.
    *
+   * @param isLogHung whether the log has waited too long for its disk; no new node would mend that
    * @param runs asks another member whether it runs the group; may block
    * @param question asks another member how far its log reaches
    * @param ended runs when the last node has ended
@@ -118,6 +121,7 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
       SupervisedState state,
       Maker maker,
       GroupSupervisor supervisor,
+      BooleanSupplier isLogHung,
       Rejoin rejoin,
       Predicate<PeerId> runs,
       Rejoin.Question question,
@@ -129,6 +133,7 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
     this.state = state;
     this.maker = maker;
     this.supervisor = supervisor;
+    this.isLogHung = isLogHung;
     this.rejoin = rejoin;
     this.runs = runs;
     this.question = question;
@@ -779,7 +784,7 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
       return new GroupWatch.Facts(
           false,
           true,
-          now.logStorage().waitsForSpace(),
+          now.logStorage().waitsForSpace() || isLogHung.getAsBoolean(),
           node.getLastLogIndex(),
           committed,
           since == 0 ? 0 : now.client().silentMillis(node.listPeers(), self, since));

@@ -38,6 +38,7 @@ import io.tideline.server.replica.GroupMembers;
 import io.tideline.server.replica.RaftGroup;
 import io.tideline.server.replica.RaftGroups;
 import io.tideline.server.replica.ReplicatedState;
+import io.tideline.server.replica.UnstoredEntries;
 import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -105,6 +106,9 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
   /** How long another member may take for an answer from memory. */
   static final int QUESTION_MILLIS = 1_000;
 
+  /** However short the election timeout: a busy disk that is well may take seconds for a sync. */
+  private static final long HUNG_MILLIS_MIN = 5_000;
+
   // Together two seconds; it takes milliseconds.
   private static final int PORT_RELEASE_ATTEMPTS = 400;
 
@@ -112,6 +116,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(JRaftGroups.class);
 
   private final GroupLog log;
+  private final UnstoredEntries unstored;
   private final GroupNames names;
   private final PeerId self;
   private final InetSocketAddress address;
@@ -131,6 +136,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
 
   private JRaftGroups(
       GroupLog log,
+      UnstoredEntries unstored,
       GroupNames names,
       PeerId self,
       InetSocketAddress address,
@@ -146,6 +152,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
     this.links = links;
     client.use(links);
     this.log = log;
+    this.unstored = unstored;
     this.names = names;
     this.self = self;
     this.address = address;
@@ -159,6 +166,8 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
   /**
    * Listens for other members.
    *
+   * @param unstored counts what is applied here before the log has it; while it is full, no entries
+   *     are taken from leaders
    * @param clusterId whose groups these are: members of other clusters are strangers
    * @param nodeId this node's, which names it in its groups
    * @param addresses asked for where the node of an id can be reached now, {@code host:port}
@@ -169,6 +178,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
    */
   public static JRaftGroups start(
       GroupLog log,
+      UnstoredEntries unstored,
       String clusterId,
       String nodeId,
       Function<String, Optional<String>> addresses,
@@ -200,6 +210,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
     JRaftGroups groups =
         new JRaftGroups(
             log,
+            unstored,
             names,
             self,
             address,
@@ -268,7 +279,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
     SupervisedState supervised = new SupervisedState(state, MonotonicClock.MILLIS);
     LogGroup logGroup = log.group(partitionId);
     LogCut logCut = new LogCut(log, logGroup);
-    GroupMetaStorage meta = new GroupMetaStorage(logGroup, supervised::failed);
+    GroupMetaStorage meta = new GroupMetaStorage(logGroup, this::isLogHung, supervised::failed);
     requireFitting(logGroup, state);
     boolean isEmpty = logGroup.lastIndex() == 0 && state.durableState().position().index() == 0;
     Rejoin rejoin =
@@ -301,6 +312,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
                       rejoin,
                       hasPast.getAndSet(true)),
               supervisor,
+              this::isLogHung,
               rejoin,
               other -> runs(groupId, other),
               (other, index) -> ask(groupId, other, index),
@@ -358,6 +370,19 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
     if (open.remove(groupId, rejoin)) {
       append.forget(groupId);
     }
+  }
+
+  /**
+   * For how long the log has waited for its disk, if that is more than an election timeout and more
+   * than five seconds; else 0. As {@link GroupLog#busyMillis}.
+   */
+  public long logHungMillis() {
+    long busy = log.busyMillis();
+    return busy > Math.max(HUNG_MILLIS_MIN, electionTimeout.toMillis()) ? busy : 0;
+  }
+
+  private boolean isLogHung() {
+    return logHungMillis() > 0;
   }
 
   /** What is asked of the groups here. */
@@ -479,11 +504,15 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
             },
             () -> state.durableState().position(),
             meta::isSaved,
-            () -> logStorage.waitsForSpace() || !state.hasRoom(),
+            () -> logStorage.waitsForSpace() || !state.hasRoom() || unstored.isFull(),
             backlog);
     GroupStateMachine stateMachine =
         new GroupStateMachine(
-            partitionId, state, index -> NodeFacts.membershipAt(node, index), logCut);
+            partitionId,
+            state,
+            index -> NodeFacts.membershipAt(node, index),
+            logCut,
+            unstored.join(logGroup::lastIndex));
     options.setFsm(stateMachine);
     if (!node.init(options)) {
       node.shutdown();

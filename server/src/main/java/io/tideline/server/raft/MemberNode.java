@@ -142,7 +142,8 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
    * @param termOf the term of an entry of the log, 0 if it is not there
    * @param durable up to where the state is durable
    * @param isTermSaved as {@link GroupMetaStorage#isSaved}
-   * @param waitsForSpace whether there is no disk space for more entries of other members
+   * @param waitsForSpace whether the disk has no space for more entries of other members, or is too
+   *     far behind
    * @param backlog of all groups of this process
    */
   MemberNode(
@@ -242,7 +243,7 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
     // not to listen to older leaders, and forget that in a restart. A leader sends none before it
     // was answered in its term.
     if (request.getEntriesCount() > 0 && !isTermSaved.test(request.getTerm())) {
-      return busy("there is no room to save term " + request.getTerm());
+      return busy("the disk is full or hangs, and has not saved term " + request.getTerm());
     }
     if (removesFromPairTooEarly(request, getServerId(), this::membership)) {
       return busy("the removal of this member is not committed yet");
@@ -250,7 +251,7 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
     // The leader sends them again and again. JRaft queues each time, and a full queue would hold up
     // the flush that makes room.
     if (request.getEntriesCount() > 0 && waitsForSpace.getAsBoolean()) {
-      return busy("entries wait for disk space");
+      return busy("entries wait for the disk");
     }
     if (request.getEntriesCount() > 0
         && !backlog.take(

@@ -27,6 +27,21 @@ public final class Admission {
    */
   static final int LASTING_SAMPLES = 5;
 
+  /**
+   * So many samples in a row the log hangs before that counts: the first may be of a process that
+   * was paused, and whose log has not run since.
+   */
+  private static final int HUNG_SAMPLES = 2;
+
+  /** Another member takes over within a second. */
+  private static final long HUNG_RETRY_AFTER_MILLIS = 500;
+
+  /**
+   * Entries that wait for the log's disk may have this part of what writes in flight may. Those it
+   * has taken are freed in batches, so there may be as many again.
+   */
+  private static final int UNSTORED_PART = 2;
+
   private final long inFlightBytesMax;
   private final long diskReserveBytes;
   private final long logBacklogBytesMax;
@@ -43,6 +58,15 @@ public final class Admission {
 
   private volatile @Nullable Refusal lastingRefusal;
 
+  private final UnstoredEntries unstored;
+
+  // Samples in a row of a log that hangs, or does not keep up; the sampling thread's.
+  private int hungLogSamples;
+  private int slowLogSamples;
+
+  private volatile @Nullable Refusal hungLog;
+  private volatile @Nullable Refusal slowLog;
+
   /**
    * @param inFlightBytesMax bytes of writes between admission and answer
    * @param diskReserveBytes free space below which writes are refused
@@ -52,6 +76,12 @@ public final class Admission {
     this.inFlightBytesMax = inFlightBytesMax;
     this.diskReserveBytes = diskReserveBytes;
     this.logBacklogBytesMax = logBacklogBytesMax;
+    this.unstored = new UnstoredEntries(inFlightBytesMax / UNSTORED_PART);
+  }
+
+  /** For the groups to count in; while it is full, writes are refused. */
+  public UnstoredEntries unstored() {
+    return unstored;
   }
 
   /**
@@ -84,14 +114,42 @@ public final class Admission {
     }
   }
 
-  /** Why client writes are refused whatever their size, null while they are not. */
-  public @Nullable Refusal nodeRefusal() {
-    return nodeRefusal;
+  /**
+   * Takes a new sample of how the log gets on; a second after the last, by one thread.
+   *
+   * @param hungMillis for how long it has waited for its disk, if that is too long; else 0
+   */
+  public void sampledLog(long hungMillis) {
+    hungLogSamples = hungMillis > 0 ? hungLogSamples + 1 : 0;
+    hungLog =
+        hungLogSamples < HUNG_SAMPLES
+            ? null
+            : Refusal.of(
+                Refusal.Reason.LOG_BACKLOG,
+                "the disk of the log has not finished a write for "
+                    + hungMillis / 1_000
+                    + " s: see whether it is frozen, detached or failing",
+                HUNG_RETRY_AFTER_MILLIS);
+    slowLogSamples = unstored.sample() ? slowLogSamples + 1 : 0;
+    slowLog = slowLogSamples < LASTING_SAMPLES ? null : tooManyUnstored();
   }
 
-  /** As {@link #nodeRefusal}, if it is not over in a moment: then others should lead. */
+  /** Why client writes are refused whatever their size, null while they are not. */
+  public @Nullable Refusal nodeRefusal() {
+    Refusal full = nodeRefusal;
+    return full != null ? full : hungLog;
+  }
+
+  /** Why the log does not get on, null while it does: it hangs, or is too slow. */
+  public @Nullable Refusal logTrouble() {
+    Refusal hung = hungLog;
+    return hung != null ? hung : slowLog;
+  }
+
+  /** Why writes are refused, if it is not over in a moment: then others should lead. */
   @Nullable Refusal lastingRefusal() {
-    return lastingRefusal;
+    Refusal full = lastingRefusal;
+    return full != null ? full : logTrouble();
   }
 
   /**
@@ -100,9 +158,12 @@ public final class Admission {
    * @return null if admitted: the caller owes a {@link #release} of the same bytes; else why not
    */
   @Nullable Refusal tryAcquire(long bytes) {
-    Refusal refusal = nodeRefusal;
+    Refusal refusal = nodeRefusal();
     if (refusal != null) {
       return refusal;
+    }
+    if (unstored.isFull()) {
+      return tooManyUnstored();
     }
     long usable = usableBytes - DISK_BYTES_PER_BYTE * (bytesSinceSample.get() + bytes);
     if (usable < diskReserveBytes) {
@@ -121,6 +182,17 @@ public final class Admission {
         "writes of " + (used - bytes) + " bytes are in flight on this node",
         used - bytes,
         inFlightBytesMax,
+        RETRY_AFTER_MILLIS);
+  }
+
+  private Refusal tooManyUnstored() {
+    return new Refusal(
+        Refusal.Reason.LOG_BACKLOG,
+        "entries that other nodes have stored wait for the disk of the log here, and may have "
+            + unstored.bytesMax()
+            + " bytes (half of memory.write_bytes): if it lasts, see why that disk is slower",
+        unstored.bytes(),
+        unstored.bytesMax(),
         RETRY_AFTER_MILLIS);
   }
 

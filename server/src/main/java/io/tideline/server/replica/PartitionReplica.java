@@ -645,7 +645,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   private String unfit(PartitionStatus status) {
     String incomplete = incomplete(status);
     return incomplete.isEmpty()
-        ? lacksRoom().map(why -> "is full: " + why.detail()).orElse("")
+        ? lacksRoom().map(why -> "takes no writes: " + why.detail()).orElse("")
         : incomplete;
   }
 

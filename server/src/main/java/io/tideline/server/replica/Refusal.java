@@ -22,7 +22,7 @@ public record Refusal(Reason reason, String detail, long used, long limit, long 
     MEMTABLE_MEMORY,
     /** Too many runs wait for compaction. */
     COMPACTION_BACKLOG,
-    /** Too much log is not flushed yet. */
+    /** Too much log is not flushed yet, or the disk of the log is too slow or hangs. */
     LOG_BACKLOG,
     /** Too many writes wait to be indexed. */
     INDEX_LAG,

@@ -1,6 +1,7 @@
 package io.tideline.server.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.tideline.lsm.testing.CrashFileSystem;
@@ -9,10 +10,15 @@ import io.tideline.server.log.GroupLog;
 import io.tideline.server.log.GroupLogListener;
 import io.tideline.server.log.GroupLogOptions;
 import io.tideline.server.log.GroupMeta;
+import io.tideline.server.log.LogGroup;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class GroupMetaStorageTest {
 
@@ -31,7 +37,7 @@ class GroupMetaStorageTest {
             GroupLogOptions.DEFAULT.withSegmentBytes(64 << 10).withSpareSegment(false),
             GroupLogListener.NONE)) {
       disk.setCapacityBytes(disk.usedBytes());
-      GroupMetaStorage meta = new GroupMetaStorage(log.group(1), failures::add);
+      GroupMetaStorage meta = new GroupMetaStorage(log.group(1), () -> false, failures::add);
       assertThat(meta.init(null)).isTrue();
       long term = 1;
       while (meta.setTermAndVotedFor(term, PeerId.emptyPeer())) {
@@ -47,6 +53,31 @@ class GroupMetaStorageTest {
       assertThat(log.group(1).meta()).isEqualTo(new GroupMeta(term, ""));
       assertThat(meta.setVotedFor(OTHER)).isTrue();
       assertThat(log.group(1).meta()).isEqualTo(new GroupMeta(term, OTHER.toString()));
+    }
+    assertThat(failures).isEmpty();
+  }
+
+  @Test
+  void aVoteIsNotGivenWhileTheDiskHangsAndLandsBeforeAnyOther(@TempDir Path directory)
+      throws Exception {
+    List<Throwable> failures = new ArrayList<>();
+    try (RaftHosts hosts = new RaftHosts(directory, 1, 0, Duration.ofSeconds(1))) {
+      RaftHosts.Host host = hosts.hosts.getFirst();
+      LogGroup group = host.log.group(1);
+      GroupMetaStorage meta =
+          new GroupMetaStorage(
+              group, () -> !host.hang.isDone() && host.log.busyMillis() > 0, failures::add);
+      assertThat(meta.setTermAndVotedFor(1, PeerId.emptyPeer())).isTrue();
+
+      host.hang = new CompletableFuture<Boolean>().completeOnTimeout(true, 20, TimeUnit.SECONDS);
+      assertThat(meta.setVotedFor(OTHER)).isFalse();
+      assertThat(meta.setVotedFor(PeerId.emptyPeer())).as("on disk, but not for long").isFalse();
+      assertThat(meta.setTermAndVotedFor(2, PeerId.emptyPeer())).isFalse();
+      assertThat(meta.isSaved(2)).isFalse();
+
+      host.hang.complete(true);
+      await().until(() -> meta.isSaved(2));
+      assertThat(group.meta()).isEqualTo(new GroupMeta(2, ""));
     }
     assertThat(failures).isEmpty();
   }

@@ -23,6 +23,7 @@ import io.tideline.server.replica.PartitionStatus.Role;
 import io.tideline.server.replica.Proposal;
 import io.tideline.server.replica.RaftGroup;
 import io.tideline.server.replica.Refusal;
+import io.tideline.server.replica.UnstoredEntries;
 import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -89,6 +90,7 @@ final class JRaftGroupsTest {
   private JRaftGroups startGroups() throws Exception {
     return JRaftGroups.start(
         log,
+        new UnstoredEntries(Long.MAX_VALUE),
         "cluster",
         RaftHosts.name(address),
         RaftHosts::address,
@@ -301,7 +303,11 @@ final class JRaftGroupsTest {
     FakeState ending = new FakeState(new EngineState(new LogPosition(1, 1), new byte[0], 0, 0));
     GroupStateMachine machine =
         new GroupStateMachine(
-            PARTITION, ending, index -> null, new LogCut(log, log.group(PARTITION)));
+            PARTITION,
+            ending,
+            index -> null,
+            new LogCut(log, log.group(PARTITION)),
+            new UnstoredEntries(0).join(() -> 0));
     List<Status> ended = new ArrayList<>();
 
     machine.abandonFlush();

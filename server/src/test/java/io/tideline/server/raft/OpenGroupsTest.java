@@ -93,6 +93,7 @@ final class OpenGroupsTest {
         group,
         new GroupMetaStorage(
             group,
+            () -> false,
             e -> {
               throw new AssertionError(e);
             }),

@@ -19,6 +19,7 @@ import io.tideline.server.replica.PartitionStatus.Role;
 import io.tideline.server.replica.Proposal;
 import io.tideline.server.replica.RaftGroup;
 import io.tideline.server.replica.Refusal;
+import io.tideline.server.replica.UnstoredEntries;
 import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -38,18 +39,25 @@ import java.util.concurrent.locks.LockSupport;
 /** Several hosts of the same groups in this JVM, on loopback, each with a log of its own. */
 final class RaftHosts implements AutoCloseable {
 
+  /** Of each host. */
+  static final int UNSTORED_BYTES_MAX = 4 << 20;
+
   /** One host; closed by its owner or with all. */
   static final class Host {
     final InetSocketAddress address;
     final Path directory;
     final Map<Long, RaftGroup> groups = new HashMap<>();
     final Map<Long, FakeState> states = new HashMap<>();
+    final UnstoredEntries unstored = new UnstoredEntries(UNSTORED_BYTES_MAX);
     final GroupLog log;
     final JRaftGroups transport;
     private boolean closed;
 
     /** How much longer this host's disk takes for each force. */
     volatile int forceMillis;
+
+    /** Each force waits for it; closing completes it. */
+    volatile CompletableFuture<Boolean> hang = CompletableFuture.completedFuture(true);
 
     Host(InetSocketAddress address, Path directory, Duration electionTimeout) throws Exception {
       this(address, directory, electionTimeout, false);
@@ -68,6 +76,7 @@ final class RaftHosts implements AutoCloseable {
       this.transport =
           JRaftGroups.start(
               log,
+              unstored,
               "cluster",
               RaftHosts.name(address),
               RaftHosts::address,
@@ -98,6 +107,7 @@ final class RaftHosts implements AutoCloseable {
         return;
       }
       closed = true;
+      hang.complete(true);
       groups.values().parallelStream().forEach(RaftGroup::close);
       transport.close();
       log.close();
@@ -116,6 +126,7 @@ final class RaftHosts implements AutoCloseable {
         return new DelegatingFile(disk.open(path, mode)) {
           @Override
           public void force() throws IOException {
+            hang.join();
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(forceMillis));
             super.force();
           }

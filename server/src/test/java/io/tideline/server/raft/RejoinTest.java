@@ -65,6 +65,7 @@ class RejoinTest {
     meta =
         new GroupMetaStorage(
             group,
+            () -> false,
             e -> {
               throw new AssertionError(e);
             });

@@ -17,6 +17,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
 import com.alipay.sofa.jraft.rpc.RpcResponseClosure;
 import io.grpc.Deadline;
 import io.tideline.server.FreePorts;
+import io.tideline.server.log.LogGroup;
 import io.tideline.server.raft.RaftHosts.Host;
 import io.tideline.server.replica.PartitionStatus.Role;
 import io.tideline.server.replica.RaftGroup;
@@ -167,6 +168,40 @@ final class ReplicatedGroupsTest {
     leader.forceMillis = 0;
     assertThat(Membership.decode(leader.states.get(1L).membership).learners())
         .containsExactly(Membership.first("port-1"));
+  }
+
+  /** Each group alone is far from any limit. */
+  @Test
+  void whatALeaderAppliesAheadOfItsDiskIsCountedOverAllGroupsAndThenItTakesNoEntries()
+      throws Exception {
+    int groups = 5;
+    start(groups);
+    Host ill = cluster.leader(1, SOON);
+    Host other = cluster.hosts.get(ill == cluster.hosts.getFirst() ? 1 : 0);
+    for (long group = 1; group <= groups; group++) {
+      Host wanted = group < groups ? ill : other;
+      Host leader = cluster.leader(group, SOON);
+      if (leader != wanted) {
+        leader.groups.get(group).transferLeader(Optional.of(wanted.name())).get();
+      }
+      long written = cluster.write(group, "before", SOON);
+      LogGroup log = ill.log.group(group);
+      await().atMost(SOON).pollDelay(Duration.ZERO).until(() -> log.lastIndex() >= written);
+    }
+    ill.hang = new CompletableFuture<>();
+    String large = "x".repeat(RaftHosts.UNSTORED_BYTES_MAX / (groups - 1) + 1);
+    for (long group = 1; group < groups; group++) {
+      assertThat(ill.unstored.isFull()).isFalse();
+      cluster.write(group, large, SOON);
+    }
+    assertThat(ill.unstored.isFull()).isTrue();
+
+    cluster.write(groups, "sent", SOON);
+    long last = cluster.write(groups, "sent later", SOON);
+    assertThat(node(ill, groups).getLastLogIndex()).isLessThan(last - 1);
+
+    ill.hang.complete(true);
+    await().atMost(SOON).until(() -> !ill.unstored.isFull());
   }
 
   @Test

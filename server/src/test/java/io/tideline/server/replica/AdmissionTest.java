@@ -2,6 +2,7 @@ package io.tideline.server.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 final class AdmissionTest {
@@ -21,6 +22,44 @@ final class AdmissionTest {
     assertThat(admission.tryAcquire(400)).isNull();
     admission.release(600);
     assertThat(admission.inFlightBytes()).isEqualTo(400);
+  }
+
+  @Test
+  void aLogThatHangsRefusesWritesButAPauseOfTheProcessDoesNot() {
+    Admission admission = new Admission(NO_LIMIT, 0, NO_LIMIT);
+    for (long hungMillis : new long[] {60_000, 0, 60_000}) {
+      admission.sampledLog(hungMillis);
+      assertThat(admission.nodeRefusal()).isNull();
+      assertThat(admission.lastingRefusal()).isNull();
+    }
+    admission.sampledLog(61_000);
+    Refusal refusal = admission.tryAcquire(1);
+    assertThat(refusal).isNotNull().isEqualTo(admission.lastingRefusal());
+    assertThat(refusal.detail()).contains("61 s");
+    admission.sampledLog(0);
+    assertThat(admission.tryAcquire(1)).isNull();
+    assertThat(admission.lastingRefusal()).isNull();
+  }
+
+  @Test
+  void aLogThatFallsBehindAgainAndAgainLastsThoughNoSampleFindsItSo() {
+    Admission admission = new Admission(1_000, 0, NO_LIMIT);
+    AtomicLong stored = new AtomicLong();
+    UnstoredEntries.Group group = admission.unstored().join(stored::get);
+    for (int index = 1; index <= Admission.LASTING_SAMPLES; index++) {
+      assertThat(admission.lastingRefusal()).isNull();
+      group.applied(index, 501);
+      assertThat(admission.tryAcquire(1)).isNotNull();
+      stored.set(index);
+      assertThat(admission.tryAcquire(1)).isNull();
+      admission.sampledLog(0);
+    }
+    assertThat(admission.lastingRefusal()).isNotNull();
+
+    group.applied(stored.get() + 1, 501);
+    group.leave();
+    admission.sampledLog(0);
+    assertThat(admission.lastingRefusal()).isNull();
   }
 
   @Test

@@ -188,6 +188,8 @@ public final class Im {
   public void leave(String conversation, String user) {
     Optional<Members.Member> member = members.member(conversation, user);
     if (member.isEmpty()) {
+      // A join may have failed after it let him read, and before senders knew of him.
+      members.endIfOpen(conversation, user, head(conversation).lastSequenceId());
       return;
     }
     // He gets it as the last one.

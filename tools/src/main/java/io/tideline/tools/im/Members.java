@@ -187,6 +187,16 @@ final class Members {
     return client.meta().delete(ImStores.member(conversation, user));
   }
 
+  /** As {@link #end}, if he would see what is still to come. */
+  void endIfOpen(String conversation, String user, long through) {
+    client
+        .meta()
+        .get(ImStores.membership(user, conversation))
+        .map(meta -> membershipOf(meta.fields()).ranges().getLast())
+        .filter(range -> range.through() == Long.MAX_VALUE)
+        .ifPresent(range -> end(conversation, user, Math.max(range.after(), through)));
+  }
+
   /** The user sees nothing beyond this id. */
   void end(String conversation, String user, long through) {
     client

@@ -147,7 +147,35 @@ class ImTest {
         round++;
       } while (relay.hasCut());
       assertThat(failures).isPositive();
+      assertThatWhoLeavesAfterACutJoinReadsNoMore(open, relay, cut);
     }
+  }
+
+  private static void assertThatWhoLeavesAfterACutJoinReadsNoMore(
+      ImNode open, Relay relay, Im cut) {
+    String group = open.im.group("half", List.of("host"));
+    int round = 0;
+    int failures = 0;
+    do {
+      String user = "half" + round;
+      relay.cut(round / 2, round % 2 == 1);
+      try {
+        cut.join(group, user);
+      } catch (TidelineException told) {
+        failures++;
+      }
+      open.im.leave(group, user);
+      open.im.send(group, "host", "secret", Im.newKey());
+      assertThat(history(open, user, group)).as(user).doesNotContain("secret");
+
+      open.im.join(group, user);
+      assertThat(history(open, user, group))
+          .as(user)
+          .contains(user + " joined")
+          .doesNotContain("secret");
+      round++;
+    } while (relay.hasCut());
+    assertThat(failures).isPositive();
   }
 
   @Test

@@ -127,6 +127,19 @@ class RealNodeTest {
     run(ExitCode.OK, "meta", "put", "threads", "7,a\\,b", "--field", "name=x");
     assertThat(run(ExitCode.OK, "meta", "list", "threads", "--prefix", "7", "-o", "json"))
         .contains("\"timeline\":\"7,a\\\\,b\"", "\"fields\":{\"name\":\"x\"}");
+    run(ExitCode.OK, "meta", "put", "threads", "8,it's", "--field", "name=y");
+    String[] fanOut = {"timeline", "fan-out", "threads", "8,it's", "--key", "k", "--field", "n=1"};
+    run(ExitCode.OK, fanOut);
+    for (String listed : List.of("meta", "timeline")) {
+      Result cut = run(listed, "list", "threads", "--limit", "1", "-o", "json");
+      assertThat(cut.out().lines()).hasSize(1);
+      assertThat(cut.err()).contains("There are more", "--start='8,it'\\''s'");
+      Result rest = run(listed, "list", "threads", "--limit", "1", "--start=8,it's");
+      assertThat(rest.out()).contains("8,it's");
+      assertThat(rest.err()).isEmpty();
+    }
+    fanOut[fanOut.length - 1] = "n=2";
+    assertThat(run(fanOut).err()).contains("1 of 1", "belongs to another message", "own --key");
     run(ExitCode.USAGE, "timeline", "get", "threads", "7", "1");
     run(ExitCode.OK, "store", "alter", "threads", "--ttl", "7d");
     run(ExitCode.USAGE, "store", "drop", "threads");

@@ -37,7 +37,7 @@ public final class ClientErrors {
     };
   }
 
-  private static String nextStep(TidelineException refused) {
+  static String nextStep(TidelineException refused) {
     if (refused.isOutcomeUnknown() && refused.code() != ErrorCode.UNAVAILABLE) {
       return "It may or may not have been written: read the timeline, or repeat with the same"
           + " --key.";
@@ -89,7 +89,10 @@ public final class ClientErrors {
       case FEATURE_NOT_ACTIVE -> "'tideline access check' shows the mode of each node.";
       case INVALID_TOKEN -> "Repeat the command that gave the token, with nothing else changed.";
       case DISK_FULL -> "Free space on the node's disk; it accepts writes again by itself.";
-      case NOT_IMPLEMENTED -> "This version of the node cannot do it yet.";
+      case NOT_IMPLEMENTED ->
+          "Does --endpoint name the gRPC port of a Tideline node? If so, its version cannot do this yet.";
+      case MESSAGE_KEY_REUSED ->
+          "Give every message its own --key; repeat a key only with the same content.";
       case CORRUPTION, INTERNAL, REPLICA_FAILED ->
           "See the node's log; 'tideline inspect' verifies the files of a stopped node.";
       default -> "See 'tideline help' and the limits in the documentation.";

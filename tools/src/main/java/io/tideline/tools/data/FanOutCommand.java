@@ -6,6 +6,7 @@ import io.tideline.client.AppendResult;
 import io.tideline.client.FanOut;
 import io.tideline.client.FanOutResult;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
@@ -88,7 +89,25 @@ public final class FanOutCommand implements Callable<Integer> {
               Stream.concat(result.conversation().stream(), result.inboxes().stream())
                   .map(FanOutCommand::row),
               "");
+      explainFailures(result);
       return ExitCode.okIf(result.isComplete());
+    }
+  }
+
+  /** A table cuts what is long, and has no room for what to do. */
+  private void explainFailures(FanOutResult result) {
+    List<AppendOutcome> all =
+        Stream.concat(result.conversation().stream(), result.inboxes().stream()).toList();
+    List<TidelineException> errors =
+        all.stream().flatMap(outcome -> Stream.ofNullable(outcome.error())).toList();
+    if (!errors.isEmpty()) {
+      TidelineException first = errors.getFirst();
+      inboxes
+          .output(context)
+          .warn(
+              "It failed for %d of %d timelines. The first: %s%n%s"
+                  .formatted(
+                      errors.size(), all.size(), first.getMessage(), ClientErrors.nextStep(first)));
     }
   }
 

@@ -5,11 +5,10 @@ import io.tideline.client.TimelineHead;
 import io.tideline.client.TimelineListSpec;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.ToolContext;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -64,14 +63,15 @@ public final class ListTimelinesCommand implements Callable<Integer> {
       throw target.wrong("--limit must be 0 or more, got " + limit);
     }
     try (TidelineClient client = target.connect()) {
-      Stream<TimelineHead> heads =
-          StreamSupport.stream(client.timelines(request(client)).spliterator(), false);
-      target
-          .output(context)
-          .list(
-              COLUMNS,
-              (limit == 0 ? heads : heads.limit(limit)).map(EntryJson::write),
-              "This store has no timeline there.");
+      Output output = target.output(context);
+      Listings.printFirst(
+          client.timelines(request(client)),
+          limit,
+          TimelineHead::timeline,
+          output,
+          heads ->
+              output.list(
+                  COLUMNS, heads.map(EntryJson::write), "This store has no timeline there."));
     }
     return ExitCode.OK;
   }

@@ -10,12 +10,12 @@ import io.tideline.client.TimelineKey;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
+import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -237,14 +237,17 @@ public final class MetaCommands {
         throw target.wrong("--limit must be 0 or more, got " + limit);
       }
       try (TidelineClient client = target.connect()) {
-        Iterable<Meta> found = client.meta().list(request(client));
-        Stream<Meta> metas = StreamSupport.stream(found.spliterator(), false);
-        target
-            .output(context)
-            .list(
-                COLUMNS,
-                (limit == 0 ? metas : metas.limit(limit)).map(MetaCommands::write),
-                "No timeline of this store has meta there.");
+        Output output = target.output(context);
+        Listings.printFirst(
+            client.meta().list(request(client)),
+            limit,
+            Meta::timeline,
+            output,
+            metas ->
+                output.list(
+                    COLUMNS,
+                    metas.map(MetaCommands::write),
+                    "No timeline of this store has meta there."));
       }
       return ExitCode.OK;
     }

@@ -70,7 +70,10 @@ final class BatchCall {
     for (int i = 0; i < items.size(); i++) {
       BatchAppendResult result = results.get(i);
       String store = items.get(i).timeline().store();
-      settings.saw(result.getOk().getSessionToken());
+      settings.saw(
+          result.hasOk()
+              ? result.getOk().getSessionToken()
+              : result.getError().getDetail().getSessionToken());
       out.add(
           result.hasOk()
               ? new ItemReply(WireEntries.fromWire(result.getOk()), null)

@@ -58,6 +58,12 @@ record CallSettings(
         token);
   }
 
+  /** Still in its session, if it has one. */
+  CallSettings linearizable() {
+    return new CallSettings(
+        deadlineNanos, retryPolicy, ReadConsistency.LINEARIZABLE, session, patienceNanos, token);
+  }
+
   CallSettings withSession(Session newSession) {
     return new CallSettings(
         deadlineNanos, retryPolicy, ReadConsistency.SESSION, newSession, patienceNanos, token);

@@ -156,6 +156,7 @@ public final class CursorClient {
                 timeline.store(),
                 settings),
             false);
+    settings.saw(response.getSessionToken());
     List<Cursor> cursors = new ArrayList<>();
     response.getCursorsList().forEach(cursor -> cursors.add(cursor(timeline, cursor)));
     return new PageIterator.ListingPage<>(cursors, response.getNextPageToken());

@@ -1,6 +1,7 @@
 package io.tideline.client;
 
 import com.google.protobuf.Any;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
 import io.grpc.Metadata;
@@ -9,6 +10,8 @@ import io.tideline.proto.v1.ErrorDetail;
 import io.tideline.proto.v1.ItemError;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,22 +28,52 @@ final class ErrorDecoder {
   /** Number of {@code repeated google.protobuf.Any details} in google.rpc.Status. */
   private static final int DETAILS_FIELD = 3;
 
+  /** How gRPC begins to tell of an answer that is HTTP, but not gRPC. */
+  private static final Pattern NOT_GRPC = Pattern.compile("HTTP status code (\\d+)");
+
   private ErrorDecoder() {}
+
+  /** What a refusal has shown its session; empty for nothing. */
+  static ByteString sessionToken(Metadata trailers) {
+    return detail(trailers).map(ErrorDetail::getSessionToken).orElse(ByteString.EMPTY);
+  }
 
   /** A failed call. The verdict is still to be given. */
   static Failure ofCall(Status status, @Nullable Metadata trailers, String store) {
     String message = onOneLine(status.getDescription() == null ? "" : status.getDescription());
     return detail(trailers)
         .map(detail -> withDetail(detail, status.getCode(), message, store))
-        .orElseGet(() -> withoutDetail(status.getCode(), message, store));
+        .orElseGet(() -> withoutDetail(status.getCode(), plain(message), store));
   }
 
   /** A failed item of a call about several. The verdict is still to be given. */
   static Failure ofItem(ItemError error, String store) {
     Status.Code status = Status.fromCodeValue(error.getCode()).getCode();
     return error.hasDetail()
-        ? withDetail(error.getDetail(), status, "", store)
+        ? withDetail(error.getDetail(), status, meaning(error.getDetail()), store)
         : withoutDetail(status, "", store);
+  }
+
+  private static String plain(String message) {
+    Matcher http = NOT_GRPC.matcher(message);
+    return http.lookingAt()
+        ? "what listens there is no Tideline node, or a proxy that does not reach one: it answered with HTTP "
+            + http.group(1)
+            + ", not in gRPC"
+        : message;
+  }
+
+  /** Items come without a message; these have a value that does not speak for itself. */
+  private static String meaning(ErrorDetail detail) {
+    return switch (detail.getReason()) {
+      case ERROR_REASON_MESSAGE_KEY_REUSED ->
+          "the key belongs to another message, which has id " + detail.getValue();
+      case ERROR_REASON_CONDITION_FAILED ->
+          "the value is what was found, the limit what was expected";
+      case ERROR_REASON_DEDUP_WINDOW_EXPIRED ->
+          "the first attempt is too long ago to know whether it was written";
+      default -> "";
+    };
   }
 
   private static Failure withDetail(

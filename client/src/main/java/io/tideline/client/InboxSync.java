@@ -70,7 +70,7 @@ public final class InboxSync {
   InboxSync(TidelineClient client, LastingDamage damage, InboxSyncSpec spec, InboxState state) {
     this.client = client;
     this.damage = damage;
-    this.conversations = client.withReadConsistency(ReadConsistency.LINEARIZABLE);
+    this.conversations = client.linearizable();
     this.spec = spec;
     this.state = state;
   }

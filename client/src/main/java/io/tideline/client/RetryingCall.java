@@ -216,6 +216,13 @@ final class RetryingCall<Q, R> implements UnaryAttempt.Outcome<R>, Caller.Call {
     if (!sent && caller.isClosed()) {
       return Caller.closedFailure();
     }
+    if (settings.session() != null) {
+      try {
+        settings.saw(ErrorDecoder.sessionToken(trailers));
+      } catch (TidelineException invalid) {
+        return invalid.failure();
+      }
+    }
     Failure failure = ErrorDecoder.ofCall(status, trailers, store);
     return !sent && status.getCode() == Status.Code.DEADLINE_EXCEEDED
         ? failure.asUnreachable(caller.authority())

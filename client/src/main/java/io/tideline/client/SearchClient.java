@@ -9,7 +9,11 @@ import io.tideline.client.search.MetaHit;
 import io.tideline.client.search.SearchResult;
 import io.tideline.client.search.SearchScope;
 import io.tideline.client.search.SearchSpec;
+import io.tideline.proto.v1.PartitionAnswer;
+import io.tideline.proto.v1.PartitionCoverage;
+import io.tideline.proto.v1.SearchCoverage;
 import io.tideline.proto.v1.SearchServiceGrpc;
+import io.tideline.proto.v1.SessionToken;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -51,7 +55,10 @@ public final class SearchClient {
             WireSearches.toMessagesRequest(spec),
             spec.store(),
             spec.scope()),
-        response -> WireSearches.fromWire(spec.store(), response));
+        response -> {
+          saw(response.getCoverage());
+          return WireSearches.fromWire(spec.store(), response);
+        });
   }
 
   /**
@@ -83,7 +90,10 @@ public final class SearchClient {
             WireSearches.toMetaRequest(spec),
             spec.store(),
             spec.scope()),
-        response -> WireSearches.fromWire(spec.store(), response));
+        response -> {
+          saw(response.getCoverage());
+          return WireSearches.fromWire(spec.store(), response);
+        });
   }
 
   /** As {@link #allMessages}, of meta. */
@@ -107,7 +117,21 @@ public final class SearchClient {
             WireSearches.toRequest(spec),
             spec.store(),
             spec.scope()),
-        WireSearches::fromWire);
+        response -> {
+          saw(response.getCoverage());
+          return WireSearches.fromWire(response);
+        });
+  }
+
+  /** A search has no session token, but its coverage says the same. */
+  private void saw(SearchCoverage coverage) {
+    SessionToken.Builder seen = SessionToken.newBuilder();
+    for (PartitionCoverage partition : coverage.getPartitionsList()) {
+      if (partition.getAnswer() == PartitionAnswer.PARTITION_ANSWER_COMPLETE) {
+        seen.addSeen(partition.getPartitionId()).addSeen(partition.getPosition());
+      }
+    }
+    settings.saw(seen.build().toByteString());
   }
 
   /** A search of one timeline goes to its leader, if that is known: it has a replica. */

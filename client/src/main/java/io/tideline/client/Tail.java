@@ -381,6 +381,7 @@ public final class Tail implements AutoCloseable {
       return;
     }
     from.heardNanoTime = caller.clock().nanoTime();
+    settings.saw(message.getSessionToken());
     from.hasSpoken = true;
     failedAttempts = 0;
     switch (message.getEventCase()) {

@@ -107,6 +107,11 @@ public final class TidelineClient implements AutoCloseable {
     return new TidelineClient(core, settings.withConsistency(consistency));
   }
 
+  /** Reads as LINEARIZABLE, and tells this object's session what it sees. */
+  TidelineClient linearizable() {
+    return new TidelineClient(core, settings.linearizable());
+  }
+
   /**
    * The same connection, going on with a session that was begun elsewhere, for example in another
    * process: reads have consistency SESSION.

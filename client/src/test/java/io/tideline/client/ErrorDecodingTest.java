@@ -56,6 +56,16 @@ class ErrorDecodingTest {
   }
 
   @Test
+  void aWebServerIsToldFromANode() {
+    Status told =
+        Status.UNIMPLEMENTED.withDescription(
+            "HTTP status code 404\nmissing content-type in response headers\ntrailers: Metadata()");
+    assertThat(ErrorDecoder.ofCall(told, null, "").describe())
+        .contains("no Tideline node", "HTTP 404")
+        .doesNotContain("Metadata");
+  }
+
+  @Test
   void everyFieldOfTheDetailIsThere() {
     ErrorDetail detail =
         ErrorDetail.newBuilder()

@@ -154,7 +154,8 @@ final class BatchWrites {
       } else {
         TimelineId timeline = Identifiers.decode(group.commands.get(i).timeline());
         reply.failed(
-            TimelineWrites.toFailure(result, Batch.ITEMS.index(place), store, timeline),
+            TimelineWrites.toFailure(result, Batch.ITEMS.index(place), store, timeline)
+                .withSessionToken(TimelineWrites.token(write.partition(), applied.position())),
             List.of(place));
       }
     }

@@ -102,6 +102,11 @@ final class CallContext {
   /** Null unless it is to {@link #staySmall}. Set before another thread knows of it. */
   private @Nullable AtomicLong smallBytesLeft;
 
+  /** Where it {@link #writesTo}, and up to which index it has seen that one's log; 0 for none. */
+  private volatile long writtenPartitionId;
+
+  private volatile long seenIndex;
+
   private volatile boolean isHeavy;
   private volatile boolean isLong;
   private volatile boolean isEnded;
@@ -414,7 +419,23 @@ final class CallContext {
   /** Notes where the call is about to write, for {@link #trailers}; returns it. */
   Partition writesTo(Partition partition) {
     passedOn.writesTo(partition);
+    writtenPartitionId = partition.partitionId();
+    seenIndex = 0;
     return partition;
+  }
+
+  /** Notes a view that the call has got: a write may be refused for what it shows. */
+  void saw(long partitionId, long appliedIndex) {
+    if (partitionId == writtenPartitionId) {
+      seenIndex = appliedIndex;
+    }
+  }
+
+  /** A refusal of a write to one partition, with the token of the state that has decided it. */
+  Failure withWhatWasSeen(Failure failure) {
+    return seenIndex == 0
+        ? failure
+        : failure.withSessionToken(SessionToken.of(writtenPartitionId, seenIndex));
   }
 
   /** Of the reply: whether other nodes decided something of what the call wrote. */
@@ -496,7 +517,10 @@ final class CallContext {
   <R> WriteOutcome.Applied<R> awaitApplied(CompletableFuture<WriteOutcome<R>> future)
       throws InterruptedException, ExecutionException {
     return switch (awaitWrite(future)) {
-      case WriteOutcome.Applied<R> applied -> applied;
+      case WriteOutcome.Applied<R> applied -> {
+        seenIndex = applied.position();
+        yield applied;
+      }
       case WriteOutcome.Refused<R> refused ->
           throw Outcomes.toFailure(refused.refusal()).toException();
       case WriteOutcome.Unknown<R> unknown -> throw Outcomes.unknown(unknown.why()).toException();

@@ -382,7 +382,8 @@ public final class CallRunner {
       } catch (MemoryOnly.Miss wouldWait) {
         return false;
       } catch (Exception e) {
-        Failure failure = UserReplies.told(CallErrors.toFailure(e), context.permit());
+        Failure failure =
+            UserReplies.told(context.withWhatWasSeen(CallErrors.toFailure(e)), context.permit());
         context.permit().answered(ErrorMapper.code(failure.reason()).name(), 0);
         if (served.manner() == Manner.REFUSED_LATE && LateRefusals.isCallersFault(failure)) {
           refuseLate(failure, requestSize);

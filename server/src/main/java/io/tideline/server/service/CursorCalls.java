@@ -414,6 +414,7 @@ final class CursorCalls {
     }
     ListCursorsResponse.Builder reply = ListCursorsResponse.newBuilder();
     try (ReadView view = new Reads(ReadOptions.getDefaultInstance(), context).view(partition)) {
+      reply.setSessionToken(Reads.tokenOf(partition, view));
       Optional<TimelineHead> head = view.head(key);
       if (head.isPresent()) {
         list(request.getTimeline(), key, from, limit, head.get().epoch(), view, reply, context);

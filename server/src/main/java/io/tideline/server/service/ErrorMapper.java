@@ -161,7 +161,8 @@ public final class ErrorMapper {
         detail.getValue(),
         detail.getLimit(),
         detail.getRetryAfterMs(),
-        detail.hasPartition() ? detail.getPartition() : null);
+        detail.hasPartition() ? detail.getPartition() : null,
+        detail.getSessionToken());
   }
 
   /** The failure of one item of a call about several. */
@@ -197,6 +198,7 @@ public final class ErrorMapper {
             .setField(Texts.shorten(failure.field(), Limits.ERROR_MESSAGE_CHARS_MAX))
             .setValue(Texts.shorten(failure.value(), Limits.ERROR_VALUE_CHARS_MAX))
             .setLimit(failure.limit())
+            .setSessionToken(failure.sessionToken())
             .setRetryAfterMs(failure.retryAfterMillis());
     if (failure.timeline() != null) {
       detail.setTimeline(failure.timeline());

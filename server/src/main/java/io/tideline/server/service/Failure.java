@@ -1,5 +1,6 @@
 package io.tideline.server.service;
 
+import com.google.protobuf.ByteString;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.PartitionDescriptor;
 import io.tideline.proto.v1.TimelineId;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param limit what it must respect, empty if nothing
  * @param retryAfterMillis 0 if no hint
  * @param partition with NOT_LEADER and STALE_EPOCH, else null
+ * @param sessionToken of the state that it tells of; empty if it tells of none
  */
 public record Failure(
     ErrorReason reason,
@@ -28,7 +30,8 @@ public record Failure(
     String value,
     String limit,
     long retryAfterMillis,
-    @Nullable PartitionDescriptor partition) {
+    @Nullable PartitionDescriptor partition,
+    ByteString sessionToken) {
 
   /** Callers log their errors, so a token that was mistaken for a name is not sent back. */
   public Failure {
@@ -38,41 +41,101 @@ public record Failure(
   }
 
   public static Failure of(ErrorReason reason, String message) {
-    return new Failure(reason, message, "", null, "", "", "", 0, null);
+    return new Failure(reason, message, "", null, "", "", "", 0, null, ByteString.EMPTY);
   }
 
   public Failure withStore(String newStore) {
     return new Failure(
-        reason, message, newStore, timeline, field, value, limit, retryAfterMillis, partition);
+        reason,
+        message,
+        newStore,
+        timeline,
+        field,
+        value,
+        limit,
+        retryAfterMillis,
+        partition,
+        sessionToken);
   }
 
   public Failure withTimeline(TimelineId newTimeline) {
     return new Failure(
-        reason, message, store, newTimeline, field, value, limit, retryAfterMillis, partition);
+        reason,
+        message,
+        store,
+        newTimeline,
+        field,
+        value,
+        limit,
+        retryAfterMillis,
+        partition,
+        sessionToken);
   }
 
   public Failure withField(String newField) {
     return new Failure(
-        reason, message, store, timeline, newField, value, limit, retryAfterMillis, partition);
+        reason,
+        message,
+        store,
+        timeline,
+        newField,
+        value,
+        limit,
+        retryAfterMillis,
+        partition,
+        sessionToken);
   }
 
   public Failure withValue(String newValue) {
     return new Failure(
-        reason, message, store, timeline, field, newValue, limit, retryAfterMillis, partition);
+        reason,
+        message,
+        store,
+        timeline,
+        field,
+        newValue,
+        limit,
+        retryAfterMillis,
+        partition,
+        sessionToken);
   }
 
   public Failure withLimit(String newLimit) {
     return new Failure(
-        reason, message, store, timeline, field, value, newLimit, retryAfterMillis, partition);
+        reason,
+        message,
+        store,
+        timeline,
+        field,
+        value,
+        newLimit,
+        retryAfterMillis,
+        partition,
+        sessionToken);
   }
 
   public Failure withRetryAfterMillis(long millis) {
-    return new Failure(reason, message, store, timeline, field, value, limit, millis, partition);
+    return new Failure(
+        reason, message, store, timeline, field, value, limit, millis, partition, sessionToken);
   }
 
   public Failure withPartition(PartitionDescriptor descriptor) {
     return new Failure(
-        reason, message, store, timeline, field, value, limit, retryAfterMillis, descriptor);
+        reason,
+        message,
+        store,
+        timeline,
+        field,
+        value,
+        limit,
+        retryAfterMillis,
+        descriptor,
+        sessionToken);
+  }
+
+  public Failure withSessionToken(ByteString token) {
+    return new Failure(
+        reason, message, store, timeline, field, value, limit, retryAfterMillis, partition, token);
   }
 
   public FailureException toException() {

@@ -280,7 +280,8 @@ final class FanOutWrites {
               .setError(
                   ErrorMapper.toItemError(
                       TimelineWrites.toFailure(
-                          refused, FieldPath.ROOT, target.store(), target.timeline())))
+                              refused, FieldPath.ROOT, target.store(), target.timeline())
+                          .withSessionToken(token)))
               .build();
     };
   }

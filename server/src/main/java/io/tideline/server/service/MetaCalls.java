@@ -286,7 +286,12 @@ final class MetaCalls {
     Reads reads = new Reads(request.getRead(), context);
     try (ReadView view = reads.view(partition)) {
       MetaRecord present =
-          read(view, key).orElseThrow(() -> notFound(store, request.getTimeline()).toException());
+          read(view, key)
+              .orElseThrow(
+                  () ->
+                      notFound(store, request.getTimeline())
+                          .withSessionToken(Reads.tokenOf(partition, view))
+                          .toException());
       ReplyBuffer meta = new ReplyBuffer(context);
       if (Projector.isAll(request.getProjection())) {
         meta.encoded(Meta.FIELDS_FIELD_NUMBER, present.value());

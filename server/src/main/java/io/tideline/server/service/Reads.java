@@ -42,6 +42,7 @@ final class Reads {
       return switch (context.awaitRead(future)) {
         case ReadOutcome.Ready(ReadView view) -> {
           note(partition.partitionId(), view.state().position().index());
+          context.saw(partition.partitionId(), view.state().position().index());
           yield view;
         }
         case ReadOutcome.Refused refused ->
@@ -51,6 +52,11 @@ final class Reads {
       closeWhenReady(future);
       throw e;
     }
+  }
+
+  /** What a refusal tells its session of a view; without the rest, which may not fit a header. */
+  static ByteString tokenOf(Partition partition, ReadView view) {
+    return SessionToken.of(partition.partitionId(), view.state().position().index());
   }
 
   /** Adds what another node's answer has shown. */

@@ -47,6 +47,12 @@ record SessionToken(SortedMap<Long, Long> seen, boolean incomplete) {
     return token.build().toByteString();
   }
 
+  /** The encoded token of one of its partitions; empty if it has not seen that one. */
+  ByteString encodeOnly(long partitionId) {
+    Long index = seen.get(partitionId);
+    return index == null ? ByteString.EMPTY : of(partitionId, index);
+  }
+
   static SessionToken decode(FieldPath path, ByteString encoded) {
     if (encoded.size() > BYTES_MAX) {
       throw invalid(

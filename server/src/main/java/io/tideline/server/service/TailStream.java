@@ -196,6 +196,10 @@ final class TailStream implements TimelineWatchers.Watcher {
     private final BitSet leftOut = new BitSet();
 
     private ByteString session = ByteString.EMPTY;
+
+    /** Of the last read, even if only some of its timelines could be read. */
+    private ByteString shown = ByteString.EMPTY;
+
     private boolean running;
 
     /** Whether the partition could not be read the last time. */
@@ -287,6 +291,9 @@ final class TailStream implements TimelineWatchers.Watcher {
     private void take(List<Integer> places, SyncResponse response) {
       Failure why = null;
       synchronized (TailStream.this) {
+        if (!response.getSessionToken().isEmpty()) {
+          shown = response.getSessionToken();
+        }
         for (int i = 0; i < places.size() && !closed; i++) {
           SyncResult result = response.getResults(i);
           if (!result.hasError()) {
@@ -368,7 +375,11 @@ final class TailStream implements TimelineWatchers.Watcher {
         coverage.getStatus() == CoverageStatus.COVERAGE_STATUS_TRIMMED && !isLeftOut;
     if (result.getEntriesCount() > 0 || tellsOfLoss) {
       out.requireRoom(result.getSerializedSize());
-      send(TailResponse.newBuilder().setEntries(result).build());
+      send(
+          TailResponse.newBuilder()
+              .setEntries(result)
+              .setSessionToken(laneOf[place].shown)
+              .build());
     }
     after[place] = coverage.getNextSequenceId() - 1;
     existing.set(place, coverage.getTimelineExists());
@@ -409,7 +420,8 @@ final class TailStream implements TimelineWatchers.Watcher {
     for (int place = 0; place < after.length; place++) {
       heartbeat.addCoverages(coverage(place, status(place)));
     }
-    send(TailResponse.newBuilder().setHeartbeat(heartbeat).build());
+    ByteString shown = ByteString.copyFrom(lanes.stream().map(lane -> lane.shown).toList());
+    send(TailResponse.newBuilder().setHeartbeat(heartbeat).setSessionToken(shown).build());
   }
 
   private CoverageStatus status(int place) {

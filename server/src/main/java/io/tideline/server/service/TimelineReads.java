@@ -61,7 +61,9 @@ final class TimelineReads {
       try (Pace pace = new Pace(context);
           RowCursor rows = view.scan(key, id, id + 1, Direction.FORWARD)) {
         if (!rows.next()) {
-          throw missing(store.name(), request.getTimeline(), id, facts).toException();
+          throw missing(store.name(), request.getTimeline(), id, facts)
+              .withSessionToken(Reads.tokenOf(partition, view))
+              .toException();
         }
         Entry entry =
             Projector.apply(request.getProjection(), new RowDecoder(context).decode(rows, pace));

@@ -175,10 +175,12 @@ final class UserCursors {
     String sub = UserGate.permit(context).sub();
     List<Cursor> found = new ArrayList<>();
     ByteString from = request.getPageToken();
+    ByteString seen = ByteString.EMPTY;
     if (from.isEmpty()) {
-      page(request.toBuilder().setPageToken(CursorCalls.token(sub)).setLimit(1), context)
-          .getCursorsList()
-          .stream()
+      ListCursorsResponse first =
+          page(request.toBuilder().setPageToken(CursorCalls.token(sub)).setLimit(1), context);
+      seen = first.getSessionToken();
+      first.getCursorsList().stream()
           .filter(cursor -> cursor.getReader().equals(sub))
           .forEach(found::add);
       from = CursorCalls.token(sub + "/");
@@ -191,6 +193,7 @@ final class UserCursors {
     // A user with the longest name has no devices.
     if (Utf8.encodedLength(sub) < Limits.READER_BYTES_MAX) {
       ListCursorsResponse page = page(request.toBuilder().setPageToken(from), context);
+      seen = page.getSessionToken();
       page.getCursorsList().stream()
           .filter(cursor -> isHis(cursor.getReader(), context))
           .forEach(found::add);
@@ -199,7 +202,11 @@ final class UserCursors {
     if (found.size() > (request.hasLimit() ? request.getLimit() : Limits.PAGE_ENTRIES_DEFAULT)) {
       next = CursorCalls.token(found.removeLast().getReader());
     }
-    return ListCursorsResponse.newBuilder().addAllCursors(found).setNextPageToken(next).build();
+    return ListCursorsResponse.newBuilder()
+        .addAllCursors(found)
+        .setNextPageToken(next)
+        .setSessionToken(seen)
+        .build();
   }
 
   private ListCursorsResponse page(ListCursorsRequest.Builder ask, CallContext context)

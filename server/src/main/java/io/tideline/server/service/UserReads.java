@@ -75,7 +75,7 @@ final class UserReads {
     SequenceMode mode = gate.store(request.getStore(), context).options().getSequenceMode();
     TimelineValidator.validateEntryId(SEQUENCE_ID, id, mode);
     if (!sight.has(id)) {
-      throw missing(request, id <= sight.top());
+      throw missing(request, id <= sight.top(), ByteString.EMPTY);
     }
     GetResponse whole;
     try {
@@ -85,17 +85,23 @@ final class UserReads {
       // Their texts tell which ids the timeline has.
       ErrorReason reason = e.failure().reason();
       boolean isGone = reason == ERROR_REASON_NOT_RETAINED;
-      throw isGone || reason == ERROR_REASON_ENTRY_NOT_FOUND ? missing(request, isGone) : e;
+      throw isGone || reason == ERROR_REASON_ENTRY_NOT_FOUND
+          ? missing(request, isGone, e.failure().sessionToken())
+          : e;
     }
     if (!sight.shows(whole.getEntry())) {
-      throw missing(request, false);
+      // With the token that a deleted entry would have: he must not tell them apart.
+      StoreDescriptor store = gate.store(request.getStore(), context);
+      byte[] key = Identifiers.encode(TIMELINE, true, request.getTimeline(), store.schema());
+      SessionToken seen = SessionToken.decode(TIMELINE, whole.getSessionToken());
+      throw missing(request, false, seen.encodeOnly(store.partitionOf(key).partitionId()));
     }
     Coverage.Builder coverage = sight.cut(whole.getCoverage());
     coverage.setHasMore(id < coverage.getLastSequenceId());
     return Reply.of(whole.toBuilder().setCoverage(coverage).build(), context);
   }
 
-  private static FailureException missing(GetRequest request, boolean isGone) {
+  private static FailureException missing(GetRequest request, boolean isGone, ByteString token) {
     long id = request.getSequenceId();
     return Failure.of(
             isGone ? ERROR_REASON_NOT_RETAINED : ERROR_REASON_ENTRY_NOT_FOUND,
@@ -105,6 +111,7 @@ final class UserReads {
         .withTimeline(request.getTimeline())
         .withField("sequence_id")
         .withValue(Long.toString(id))
+        .withSessionToken(token)
         .toException();
   }
 

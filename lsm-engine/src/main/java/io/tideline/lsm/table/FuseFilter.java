@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A key is in the filter if the exclusive or of three cells is its fingerprint. The cells lie in
  * three neighbouring segments, which lets nearly all cells be used. Building peels: a cell that
  * only one key touches can be set last, so the key is set aside, and so on until none is left; if
- * that gets stuck, another seed is tried.
+ * that gets stuck, another seed is tried, and after some seeds more cells.
  *
  * <p>Section: {@code [kind 1][0 3][segments 4][segment length 4][0 4][seed 8][cell 1]*}, with
  * {@code segments + 2} times the segment length cells.
@@ -29,7 +29,14 @@ final class FuseFilter {
   /** Larger segments gain nothing and spoil locality (section 4 of the paper). */
   private static final int SEGMENT_LENGTH_MAX = 1 << 18;
 
-  /** One try in ten fails for small sets; a hundred in a row mean equal hashes. */
+  /**
+   * Most shapes fail one try in ten. But just after the segment length has doubled, the paper's
+   * formulas give some that fail 99 of 100, such as that of 11,521 keys. One more segment mends
+   * those, and is added after so many tries.
+   */
+  private static final int TRIES_PER_SHAPE = 4;
+
+  /** With 24 more segments, distinct hashes do not fail. */
   private static final int TRIES_MAX = 100;
 
   /** Equal hashes fail each try. They hardly ever occur, and finding them costs as much as one. */
@@ -105,7 +112,7 @@ final class FuseFilter {
       if (attempt == TRIES_WITH_EQUAL_MAX + 1) {
         keys = distinct(keys);
       }
-      Shape shape = Shape.of(keys.length);
+      Shape shape = Shape.of(keys.length).plus((attempt - 1) / TRIES_PER_SHAPE);
       byte[] section = new byte[PREFIX_BYTES + shape.cells()];
       long seed = attempt * SEED_STEP;
       if (new Builder(shape, seed, keys.length).build(keys, section)) {
@@ -131,7 +138,7 @@ final class FuseFilter {
   }
 
   /** How many segments of which length hold a number of keys; the formulas are the paper's. */
-  private record Shape(int segments, int length) {
+  record Shape(int segments, int length) {
     static Shape of(int keys) {
       double n = Math.max(2, keys);
       int exponent = (int) Math.floor(Math.log(n) / Math.log(3.33) + 2.25);
@@ -140,6 +147,10 @@ final class FuseFilter {
       long capacity = Math.round(n * factor);
       long segments = Math.max(1, (capacity + length - 1) / length - 2);
       return new Shape(Math.toIntExact(segments), length);
+    }
+
+    Shape plus(int moreSegments) {
+      return new Shape(segments + moreSegments, length);
     }
 
     int cells() {

@@ -20,6 +20,7 @@ import io.tideline.lsm.testing.CrashFileSystem.Order;
 import io.tideline.lsm.testing.Golden;
 import io.tideline.lsm.testing.Seeds;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -236,6 +237,27 @@ class TableTest {
         .isLessThan(hashes.length * 10L);
     long[] equal = {5, 5, 5, 6};
     assertThat(TableFilter.build(equal, equal.length, 0)).isNotEmpty();
+  }
+
+  /** Some shapes are too tight for the most keys that the paper's formulas put into them. */
+  @Test
+  void aFuseFilterIsBuiltOfTheMostKeysOfEachShape() throws IOException {
+    SplittableRandom random = new SplittableRandom(Seeds.seedOr(1));
+    int keysMax = Seeds.isFullScale() ? 140_000 : 13_000;
+    for (int keys = 1; keys <= keysMax; keys++) {
+      boolean isMost = !FuseFilter.Shape.of(keys).equals(FuseFilter.Shape.of(keys + 1));
+      for (int set = 0; isMost && set < 10; set++) {
+        long[] hashes = random.longs(keys).toArray();
+        MemorySegment section = MemorySegment.ofArray(FuseFilter.build(hashes, keys));
+        assertThat(FuseFilter.isSound(section)).isTrue();
+        FuseFilter filter = new FuseFilter(section, null);
+        int found = 0;
+        for (long hash : hashes) {
+          found += filter.mayContain(hash) ? 1 : 0;
+        }
+        assertThat(found).isEqualTo(keys);
+      }
+    }
   }
 
   private void checkFilter(TableStyle style, int keys, int wrongMax) throws IOException {

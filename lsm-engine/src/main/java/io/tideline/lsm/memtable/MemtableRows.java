@@ -215,10 +215,17 @@ final class MemtableRows implements RowSource {
     if (element == 0 || index == 0 || timestampMillis() >= timestampMillis) {
       return element != 0;
     }
-    if (NodeReader.hasFlag(arena, node, Layout.FLAG_TIMES_UNORDERED)) {
+    if (areTimesUnordered()) {
       return true;
     }
-    return settleForward(RowIndex.seekTime(arena, index, timestampMillis));
+    int found = RowIndex.seekTime(arena, index, timestampMillis);
+    // The search also meets rows beyond the limit. One that is out of order was linked after the
+    // flag was set, and was acquired: so the flag shows now.
+    return areTimesUnordered() || settleForward(found);
+  }
+
+  private boolean areTimesUnordered() {
+    return NodeReader.hasFlag(arena, node, Layout.FLAG_TIMES_UNORDERED);
   }
 
   @Override

@@ -20,6 +20,11 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -131,6 +136,40 @@ class MemtableTest {
     assertThat(rows.seekGE(1)).isTrue();
     assertThat(rows.skipOlder(4_321)).isTrue();
     assertThat(rows.sequenceId()).isEqualTo(4_321);
+  }
+
+  /** A tombstone has no time, so the search must not take it for an expired row. */
+  @Test
+  void noLiveRowIsSkippedWhileTheFirstDeletionOfItsTimelineIsApplied() throws Exception {
+    try (ExecutorService reader = Executors.newSingleThreadExecutor()) {
+      for (int trial = 0; trial < 200; trial++) {
+        byte[] timeline = {(byte) trial};
+        WriteBatch appends = batch();
+        for (int id = 1; id <= 100; id++) {
+          appends.append(timeline, id, id, 0, new byte[0]);
+        }
+        apply(appends);
+        long hash = KeyHash.of(InternalKey.TIMELINES, timeline, HASH_SEED);
+        RowSource rows = memtable.rows(hash, InternalKey.TIMELINES, timeline, memtable.limit());
+        assertThat(rows).isNotNull();
+        CountDownLatch reading = new CountDownLatch(1);
+        AtomicBoolean isDeleted = new AtomicBoolean();
+        Future<Long> farthest =
+            reader.submit(
+                () -> {
+                  long id = 0;
+                  reading.countDown();
+                  while (!isDeleted.get() && rows.seekGE(1) && rows.skipOlder(90)) {
+                    id = Math.max(id, rows.sequenceId());
+                  }
+                  return id;
+                });
+        reading.await();
+        apply(batch().delete(timeline, 90));
+        isDeleted.set(true);
+        assertThat(farthest.get()).isLessThanOrEqualTo(90);
+      }
+    }
   }
 
   /** In a list without heights this takes many minutes. */

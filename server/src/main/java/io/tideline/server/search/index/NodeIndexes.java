@@ -243,6 +243,14 @@ public final class NodeIndexes implements AutoCloseable {
     }
   }
 
+  /**
+   * Whether each turn must write out its own buffer. Those that were asked to wait behind all turns
+   * that are queued, each of which may add many times what it takes from the feed.
+   */
+  boolean areBuffersOverrun() {
+    return bufferBytes.get() > budget.bufferBytes() * 5 / 4;
+  }
+
   /** Heap of changes that wait to be indexed. */
   public long feedBytes() {
     return feedBytes.get();

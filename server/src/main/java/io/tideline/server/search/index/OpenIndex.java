@@ -324,9 +324,9 @@ final class OpenIndex implements AutoCloseable {
     }
   }
 
-  /** Whether no other thread works for it. */
+  /** Whether no other thread works for it, or has left a failure that closing would forget. */
   boolean isIdle() {
-    return merges.isIdle() && !verifying.get();
+    return merges.isIdle() && !verifying.get() && failure == null;
   }
 
   /** Has it given up at the next turn. Any thread. */

@@ -274,6 +274,9 @@ final class PartitionIndex {
       try {
         work(!gates.isEmpty(), mayBuild);
         publish();
+        if (bufferBytes > 0 && node.areBuffersOverrun()) {
+          writeOut();
+        }
       } catch (Throwable e) {
         // Also errors: a damaged mapped file throws one, and the partition must go on.
         fail(e);

@@ -41,6 +41,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -563,6 +564,34 @@ final class PartitionIndexTest {
     assertThat(partitions.getFirst().verify()).isEqualTo(1_000);
   }
 
+  /** A request to write out waits behind all turns that are queued. */
+  @Test
+  void aBurstIntoManyIndexesTakesLittleMoreThanTheBudget() throws Exception {
+    node =
+        closing(
+            new NodeIndexes(
+                new NodeIndexes.Budget(32 << 20, 1 << 20, 0, IDLE_MILLIS, PATIENT_MILLIS),
+                now::get));
+    ThreadPoolExecutor indexers = (ThreadPoolExecutor) node.indexers();
+    indexers.setCorePoolSize(1);
+    indexers.setMaximumPoolSize(1);
+    await().until(() -> indexers.getPoolSize() <= 1);
+    List<IndexedEngine> partitions = new ArrayList<>();
+    for (int id = 1; id <= 16; id++) {
+      partitions.add(partition(id));
+    }
+
+    AutoCloseable stalled = stallIndexers();
+    for (IndexedEngine partition : partitions) {
+      partition.append(1, 1_000, 1, "a");
+    }
+    Future<Long> peak = indexers.submit(node::bufferBytes);
+    stalled.close();
+
+    assertThat(peak.get()).isLessThanOrEqualTo(3 << 19);
+    assertThat(partitions.getLast().verify()).isEqualTo(1_000);
+  }
+
   @Test
   void anIdleIndexHoldsNothingAndOpensAgain() throws Exception {
     IndexedEngine partition = partition(1);
@@ -629,6 +658,10 @@ final class PartitionIndexTest {
     assertThat(partition.verify()).isEqualTo(500);
     CompletableFuture.runAsync(() -> {}, node.verifier()).get(); // The check at the opening.
     damage(partition, ".cfs");
+    // The check ends before the turn that began it, which would then close the idle index.
+    ThreadPoolExecutor verifier = (ThreadPoolExecutor) node.verifier();
+    verifier.setRejectedExecutionHandler((check, _) -> check.run());
+    verifier.shutdown();
     now.addAndGet(Duration.ofDays(7).toMillis());
     node.tick();
 

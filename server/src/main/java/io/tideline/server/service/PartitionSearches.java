@@ -26,6 +26,7 @@ import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.Replica;
 import io.tideline.server.search.index.IndexStatus;
 import io.tideline.server.search.index.IndexUnavailableException;
+import io.tideline.server.search.index.IndexView;
 import io.tideline.server.search.index.PartitionIndexes;
 import io.tideline.server.search.query.CompiledSearch;
 import io.tideline.server.search.query.SearchLimits;
@@ -147,15 +148,17 @@ final class PartitionSearches {
     // Before the view: if the replica is opened again in between, these are closed and say so.
     PartitionIndexes indexes = indexes(store, id).orElseThrow(() -> gone(id));
     ReadView rows = new Reads(ReadOptions.getDefaultInstance(), context).view(readable);
+    CompletableFuture<IndexView> view =
+        indexes.view(search.plan().getKind(), search.fields(), rows, timelines);
+    CompletableFuture<Boolean> left = new CompletableFuture<>();
     CompletableFuture<byte[]> result =
-        indexes
-            .view(search.plan().getKind(), search.fields(), rows, timelines)
-            .thenCompose(
-                index ->
-                    threads.run(
-                        index,
-                        isOver -> search.run(index, timelines, before, isOver).toByteArray(),
-                        context));
+        view.thenCompose(
+            index ->
+                threads.run(
+                    index,
+                    isOver -> search.run(index, timelines, before, isOver).toByteArray(),
+                    context,
+                    left));
     try {
       return await(result, context);
     } catch (TimeoutException e) {
@@ -167,6 +170,9 @@ final class PartitionSearches {
         case FailureException failure -> failure;
         case null, default -> e;
       };
+    } finally {
+      view.cancel(false);
+      left.complete(true);
     }
   }
 

@@ -34,10 +34,31 @@ final class SearchLane implements AutoCloseable {
   }
 
   /**
-   * @param refusal runs instead, now or later, if too many wait and most are of this connection
+   * @param refusal runs instead, now or later, if too many wait and most are of this connection, or
+   *     if the search is withdrawn
+   * @return withdraws the search if it still waits
    */
-  void execute(CallContext context, Runnable search, Runnable refusal) {
-    add(new Waiting(context, search, refusal)).ifPresent(refused -> refused.refusal().run());
+  Runnable execute(CallContext context, Runnable search, Runnable refusal) {
+    Waiting waiting = new Waiting(context, search, refusal);
+    add(waiting).ifPresent(refused -> refused.refusal().run());
+    return () -> {
+      if (remove(waiting)) {
+        refusal.run();
+      }
+    };
+  }
+
+  private synchronized boolean remove(Waiting search) {
+    Deque<Waiting> own = turns.get(search.context().connection());
+    if (own == null || !own.remove(search)) {
+      return false;
+    }
+    if (own.isEmpty()) {
+      turns.remove(search.context().connection());
+    }
+    // All tasks are alike. If threads have just taken them all, one finds nothing to do.
+    var _ = threads.getQueue().poll();
+    return true;
   }
 
   /** Returns the one for which there is no room. */
@@ -61,6 +82,9 @@ final class SearchLane implements AutoCloseable {
 
   private synchronized Runnable next() {
     Map.Entry<Object, Deque<Waiting>> turn = turns.pollFirstEntry();
+    if (turn == null) {
+      return () -> {};
+    }
     Waiting first = turn.getValue().remove();
     if (!turn.getValue().isEmpty()) {
       turns.putLast(turn.getKey(), turn.getValue());

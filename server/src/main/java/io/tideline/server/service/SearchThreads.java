@@ -8,6 +8,7 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
@@ -60,13 +61,17 @@ final class SearchThreads implements AutoCloseable {
   /**
    * Runs a search of an index, and closes that in any case.
    *
+   * @param left completes when the caller waits no longer. A search that waits is dropped then:
+   *     nobody counts its memory any more
    * @return fails with SEARCH_BUSY, or with what the search throws
    */
-  <T> CompletableFuture<T> run(IndexView index, Search<T> search, CallContext context) {
+  <T> CompletableFuture<T> run(
+      IndexView index, Search<T> search, CallContext context, CompletionStage<?> left) {
     CompletableFuture<T> result = new CompletableFuture<>();
     execute(
         quick,
         context,
+        left,
         result,
         () -> {
           BooleanSupplier isLong = isLong();
@@ -80,6 +85,7 @@ final class SearchThreads implements AutoCloseable {
             execute(
                 slow,
                 context,
+                left,
                 result,
                 () -> result.complete(search.run(givingWay(context, () -> true))));
           }
@@ -108,21 +114,27 @@ final class SearchThreads implements AutoCloseable {
   }
 
   private static void execute(
-      SearchLane lane, CallContext context, CompletableFuture<?> result, Callable<?> task) {
-    lane.execute(
-        context,
-        () -> {
-          try {
-            task.call();
-          } catch (Throwable e) {
-            result.completeExceptionally(e);
-          }
-        },
-        () ->
-            result.completeExceptionally(
-                busy(WAITING_MAX + " searches of partitions wait on this node")
-                    .withLimit(Integer.toString(WAITING_MAX))
-                    .toException()));
+      SearchLane lane,
+      CallContext context,
+      CompletionStage<?> left,
+      CompletableFuture<?> result,
+      Callable<?> task) {
+    Runnable withdrawal =
+        lane.execute(
+            context,
+            () -> {
+              try {
+                task.call();
+              } catch (Throwable e) {
+                result.completeExceptionally(e);
+              }
+            },
+            () ->
+                result.completeExceptionally(
+                    busy(WAITING_MAX + " searches of partitions wait on this node")
+                        .withLimit(Integer.toString(WAITING_MAX))
+                        .toException()));
+    var _ = left.thenRun(withdrawal);
   }
 
   /** Refuses a search whose time is nearly up if it waits for a thread: the node is at fault. */

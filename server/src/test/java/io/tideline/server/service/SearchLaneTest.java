@@ -18,6 +18,33 @@ final class SearchLaneTest {
   }
 
   @Test
+  void aSearchThatIsWithdrawnLeavesItsRoomToAnother() throws InterruptedException {
+    List<String> done = new CopyOnWriteArrayList<>();
+    CountDownLatch begun = new CountDownLatch(1);
+    CountDownLatch free = new CountDownLatch(1);
+    try (SearchLane lane = new SearchLane("test-", 1, 1)) {
+      Runnable tooLate =
+          lane.execute(
+              call(1),
+              () -> {
+                begun.countDown();
+                Uninterruptibles.awaitUninterruptibly(free);
+              },
+              () -> done.add("not the first"));
+      begun.await();
+      try {
+        lane.execute(call(1), () -> done.add("a"), () -> done.add("not a")).run();
+        lane.execute(call(1), () -> done.add("b"), () -> done.add("not b"));
+        tooLate.run();
+      } finally {
+        free.countDown();
+      }
+    }
+
+    assertThat(done).containsExactly("not a", "b");
+  }
+
+  @Test
   void connectionsTakeTurnsAndTheOneWithTheMostSearchesIsRefused() throws InterruptedException {
     List<String> done = new CopyOnWriteArrayList<>();
     CountDownLatch begun = new CountDownLatch(1);

@@ -466,6 +466,8 @@ final class SearchScenariosTest {
                 () -> SearchServiceGrpc.newFutureStub(node.channel()).searchMessages(slow.build()))
             .limit(Math.max(4, Runtime.getRuntime().availableProcessors()))
             .toList();
+    int slowThreads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+    int waiting = running.size() - slowThreads;
     await().until(() -> metric(node, "tideline_search_waiting") > 0);
 
     assertThat(store.names(match("quick"))).containsExactly("b1");
@@ -473,6 +475,9 @@ final class SearchScenariosTest {
     Refusals.assertRefused(
         ERROR_REASON_SEARCH_BUSY,
         () -> node.search().withDeadlineAfter(2, TimeUnit.SECONDS).searchMessages(slow.build()));
+    assertThat(metric(node, "tideline_search_waiting"))
+        .as("the refused one has left, with its memory")
+        .isLessThanOrEqualTo(waiting);
     running.forEach(search -> search.cancel(true));
     await().until(() -> metric(node, "tideline_search_waiting") == 0);
   }

@@ -111,6 +111,12 @@ final class OpenIndex implements AutoCloseable {
     this.merges = new PooledMerges(node, this::failed);
     this.files =
         new NRTCachingDirectory(IndexFiles.open(directory), CACHED_MEBIBYTES, CACHED_MEBIBYTES) {
+          /** Not for merges: {@code writeOut} cannot move a file that another thread writes. */
+          @Override
+          protected boolean doCacheWrite(String name, IOContext context) {
+            return context.mergeInfo() == null && super.doCacheWrite(name, context);
+          }
+
           /** Only the index of a merged partition is copied from: gigabytes, while writes wait. */
           @Override
           public void copyFrom(Directory from, String source, String target, IOContext context)

@@ -178,10 +178,16 @@ final class PartitionIndex {
           IndexUnavailableException.rebuilding(status.progress()));
     }
     Waiter waiter = new Waiter(fields, new CompletableFuture<>());
+    forgetCancelled();
     if (!request(newWaiters, waiter)) {
       waiter.view().completeExceptionally(IndexUnavailableException.closed());
     }
     return waiter.view();
+  }
+
+  /** No turn takes them while the indexers wait for a disk. */
+  private synchronized void forgetCancelled() {
+    newWaiters.removeIf(waiter -> waiter.view().isCancelled());
   }
 
   private static boolean has(OpenIndex index, Set<IndexField> fields) {

@@ -564,6 +564,22 @@ final class PartitionIndexTest {
     assertThat(partitions.getFirst().verify()).isEqualTo(1_000);
   }
 
+  /** Each turn writes a segment, and small merges are under way meanwhile. */
+  @Test
+  void buffersAreWrittenOutBesideMerges() throws Exception {
+    node =
+        closing(
+            new NodeIndexes(
+                new NodeIndexes.Budget(32 << 20, 1, 0, IDLE_MILLIS, PATIENT_MILLIS), now::get));
+    IndexedEngine partition = partition(1);
+    for (int i = 0; i < 3 * SEGMENTS_THAT_ARE_MERGED; i++) {
+      partition.append(1, 100, 1, "a");
+      partition.verify(MESSAGES, List.of());
+    }
+
+    assertThat(node.counted(Event.FAILURE)).isZero();
+  }
+
   /** A request to write out waits behind all turns that are queued. */
   @Test
   void aBurstIntoManyIndexesTakesLittleMoreThanTheBudget() throws Exception {

@@ -6,7 +6,7 @@ import io.tideline.proto.internal.v1.IssuerRecord;
 import io.tideline.proto.internal.v1.RevocationRecord;
 import io.tideline.proto.v1.Issuer;
 import io.tideline.proto.v1.IssuerKey;
-import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -97,29 +97,26 @@ final class IssuerChanges {
     return ofIssuer(asked.getIssuer(), image -> revoke(image, asked.getUser()));
   }
 
-  /** Also forgets the revocations whose tokens have ended anyway. */
+  /**
+   * Forgets the oldest revocation if there is no room, and only then. Its time then holds for all
+   * users, so one that a wrong clock has put into the future must be the last to go.
+   */
   private AccessOutcome.Builder revoke(IssuerImage image, String user) {
-    long endedMillis = timeMillis - image.issuer().getTtlMaxMs() - IssuerImage.SKEW_MILLIS;
-    long forgottenMillis = image.stored().getForgottenTimeMs();
-    List<String> forgotten = new ArrayList<>();
-    int kept = 1;
-    for (Map.Entry<String, Long> other : image.revocations().entrySet()) {
-      if (other.getKey().equals(user)) {
-        continue;
+    IssuerRecord.Builder stored = image.stored().toBuilder();
+    List<String> forgotten = List.of();
+    int count = image.revocations().size() + (image.revocations().containsKey(user) ? 0 : 1);
+    if (count > IssuerImage.REVOCATIONS_MAX) {
+      Map.Entry<String, Long> oldest =
+          Collections.min(image.revocations().entrySet(), Map.Entry.comparingByValue());
+      long endedMillis = timeMillis - image.issuer().getTtlMaxMs() - IssuerImage.SKEW_MILLIS;
+      if (oldest.getValue() >= endedMillis) {
+        return outcome().setTooManyRevocations(IssuerImage.REVOCATIONS_MAX);
       }
-      if (other.getValue() < endedMillis) {
-        forgotten.add(other.getKey());
-        forgottenMillis = Math.max(forgottenMillis, other.getValue());
-      } else {
-        kept++;
-      }
-    }
-    if (kept > IssuerImage.REVOCATIONS_MAX) {
-      return outcome().setTooManyRevocations(IssuerImage.REVOCATIONS_MAX);
+      forgotten = List.of(oldest.getKey());
+      stored.setForgottenTimeMs(Math.max(stored.getForgottenTimeMs(), oldest.getValue()));
     }
     String name = image.issuer().getName();
-    IssuerRecord.Builder stored = image.stored().toBuilder().setForgottenTimeMs(forgottenMillis);
-    stored.getIssuerBuilder().setRevokedUsers(kept);
+    stored.getIssuerBuilder().setRevokedUsers(count - forgotten.size());
     // The issuer's clock may be ahead by so much. Ours may have gone back: what was revoked stays
     // so.
     long throughMillis =

@@ -107,21 +107,26 @@ final class AccessChangesTest {
   }
 
   @Test
-  void revocationIsForgottenWhenItsTokensHaveEndedAndTheyStayRefused() throws Exception {
+  void oldestRevocationMakesRoomWhenItsTokensHaveEndedAndTheyStayRefused() throws Exception {
     apply("create_issuer { name: 'app' ttl_max_ms: 60000 }");
     String revoke = "revoke_user { issuer: 'app' user: '%s' }";
-    apply(revoke.formatted("ana"), 10_000);
-    apply(revoke.formatted("bob"), 130_000);
-    assertThat(issuer().issuer().getRevokedUsers()).isEqualTo(2);
+    apply(revoke.formatted("zoe"), 10_000);
+    for (int i = 1; i < IssuerImage.REVOCATIONS_MAX; i++) {
+      apply(revoke.formatted("u" + i), 20_000);
+    }
+    assertThat(apply(revoke.formatted("bob"), 130_000).hasTooManyRevocations()).isTrue();
+    assertThat(apply(revoke.formatted("u1"), 900_000).hasRevoked()).isTrue();
     assertThat(issuer().isRevoked("cy", 40_000)).isFalse();
 
-    apply(revoke.formatted("bob"), 130_001);
+    apply(revoke.formatted("bob"), 900_000);
     apply("alter_issuer { name: 'app' ttl_max_ms: 9000000 }");
 
-    assertThat(issuer().revocations()).containsOnlyKeys("bob");
-    assertThat(issuer().isRevoked("ana", 40_000)).isTrue();
-    assertThat(issuer().isRevoked("ana", 40_001)).isFalse();
-    assertThat(issuer().isRevoked("bob", 160_001)).isTrue();
+    assertThat(issuer().issuer().getRevokedUsers()).isEqualTo(IssuerImage.REVOCATIONS_MAX);
+    assertThat(issuer().revocations().size()).isEqualTo(IssuerImage.REVOCATIONS_MAX);
+    assertThat(issuer().revocations().get("zoe")).isNull();
+    assertThat(issuer().isRevoked("zoe", 40_000)).isTrue();
+    assertThat(issuer().isRevoked("zoe", 40_001)).isFalse();
+    assertThat(issuer().isRevoked("bob", 930_000)).isTrue();
   }
 
   @Test

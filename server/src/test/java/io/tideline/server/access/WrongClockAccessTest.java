@@ -14,6 +14,7 @@ import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,6 +57,25 @@ final class WrongClockAccessTest {
                   ERROR_REASON_CREDENTIAL_EXPIRED,
                   () -> scan(callers.bearer(node, ofAnHour), INBOXES)),
           () -> assertThat(scan(callers.bearer(node, app.token("c")), INBOXES)).isZero());
+    }
+  }
+
+  @Test
+  void revocationsByAClockThatWasAheadLockNobodyElseOut(@TempDir Path directory) throws Exception {
+    try (Callers callers = new Callers(directory);
+        TestNode node = callers.start(directory.resolve("data"), clock)) {
+      node.createStore(INBOXES, SequenceMode.SEQUENCE_MODE_DENSE);
+      TestIssuer app = TestIssuer.create(node, "app", clock, TestIssuer.own(INBOXES));
+      String stolen = app.token("a");
+      for (String user : List.of("a", "b")) {
+        ahead.addAndGet(MONTH_MILLIS);
+        var _ = access(node.channel()).revokeUser(app.revoking(user));
+      }
+      ahead.set(0);
+
+      assertThat(scan(callers.bearer(node, app.token("c")), INBOXES)).isZero();
+      assertRefused(
+          ERROR_REASON_UNAUTHENTICATED, () -> scan(callers.bearer(node, stolen), INBOXES));
     }
   }
 }

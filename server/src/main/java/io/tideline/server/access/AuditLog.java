@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +37,9 @@ public final class AuditLog implements AutoCloseable {
   public static final String DIRECTORY = "audit";
 
   private static final long SYNC_MILLIS = 1_000;
+
+  /** A disk that has not answered for so long counts as failed. A busy one takes seconds. */
+  static final long HUNG_MILLIS = 10_000;
 
   /** Lines of a second: some 20,000 usual ones, and as much for calls under way. */
   static final long CONTENT_CHARS_MAX = 8 << 20;
@@ -78,6 +82,7 @@ public final class AuditLog implements AutoCloseable {
   private final AuditFiles files;
   private final InstantSource clock;
   private final InstantSource passed;
+  private final LongSupplier monotonicMillis;
   private final ScheduledExecutorService writer =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("audit").factory());
@@ -93,10 +98,15 @@ public final class AuditLog implements AutoCloseable {
   /** Why the last lines could not be written; null if they could. */
   private volatile @Nullable String failure;
 
-  AuditLog(AuditFiles files, InstantSource clock, InstantSource passed) {
+  /** When the writer began to wait for the disk, by the monotonic clock; null while it does not. */
+  private volatile @Nullable Long busySinceMillis;
+
+  AuditLog(
+      AuditFiles files, InstantSource clock, InstantSource passed, LongSupplier monotonicMillis) {
     this.files = files;
     this.clock = clock;
     this.passed = passed;
+    this.monotonicMillis = monotonicMillis;
   }
 
   /**
@@ -107,8 +117,12 @@ public final class AuditLog implements AutoCloseable {
    * @param passed by which they are deleted: the time that has surely passed
    */
   public static AuditLog open(
-      Path directory, Duration keep, InstantSource clock, InstantSource passed) {
-    AuditLog log = new AuditLog(new AuditFiles(directory, keep), clock, passed);
+      Path directory,
+      Duration keep,
+      InstantSource clock,
+      InstantSource passed,
+      LongSupplier monotonicMillis) {
+    AuditLog log = new AuditLog(new AuditFiles(directory, keep), clock, passed, monotonicMillis);
     var _ = log.writer.scheduleAtFixedRate(log::sync, 0, SYNC_MILLIS, TimeUnit.MILLISECONDS);
     var _ =
         log.writer.scheduleAtFixedRate(
@@ -120,7 +134,7 @@ public final class AuditLog implements AutoCloseable {
   Begun begin(AuditLine line, Room room) {
     Begun begun = new Begun(line, room, line.charsMax());
     synchronized (this) {
-      boolean isFailing = failure != null;
+      boolean isFailing = failureOrHang() != null;
       if (isFull(room) || (isFailing && (room == Room.CONTENT || room == Room.USERS))) {
         throw new AccessRefusal(
             ERROR_REASON_IN_FLIGHT_BYTES,
@@ -207,10 +221,13 @@ public final class AuditLog implements AutoCloseable {
           });
       refusals.clear();
     }
+    busySinceMillis = monotonicMillis.getAsLong();
     try {
       files.deleteOld(passed.instant());
     } catch (IOException e) {
       LOG.warn("old files of the audit log in {} cannot be deleted: {}", files, e.toString());
+    } finally {
+      busySinceMillis = null;
     }
   }
 
@@ -220,6 +237,7 @@ public final class AuditLog implements AutoCloseable {
     synchronized (this) {
       lines = List.copyOf(waiting);
     }
+    busySinceMillis = monotonicMillis.getAsLong();
     try {
       if (lines.isEmpty()) {
         files.createDirectory();
@@ -232,6 +250,8 @@ public final class AuditLog implements AutoCloseable {
       }
       failure = e.toString();
       return;
+    } finally {
+      busySinceMillis = null;
     }
     failure = null;
     synchronized (this) {
@@ -240,13 +260,22 @@ public final class AuditLog implements AutoCloseable {
     }
   }
 
+  /** Why lines cannot be written; null if they can. */
+  private @Nullable String failureOrHang() {
+    Long since = busySinceMillis;
+    long waitedMillis = since == null ? 0 : monotonicMillis.getAsLong() - since;
+    return waitedMillis < HUNG_MILLIS
+        ? failure
+        : "its disk has not answered for " + TimeUnit.MILLISECONDS.toSeconds(waitedMillis) + " s";
+  }
+
   synchronized long lostLines() {
     return lostLines;
   }
 
   /** What an operator should see to. */
   Optional<String> problem() {
-    return Optional.ofNullable(failure)
+    return Optional.ofNullable(failureOrHang())
         .map(
             why ->
                 "its audit log in "

@@ -38,7 +38,8 @@ final class AccessSetup {
             config.dataDirectory().resolve(AuditLog.DIRECTORY),
             Duration.ofMillis(config.number(ConfigKey.AUDIT_KEEP)),
             clock,
-            clock::passed);
+            clock::passed,
+            ClusterClock.MONOTONIC_MILLIS);
     return new Doorkeeper(
         mode == SecurityMode.OBSERVE
             ? AccessMode.ACCESS_MODE_OBSERVE

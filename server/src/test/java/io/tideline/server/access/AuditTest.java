@@ -14,6 +14,7 @@ import static io.tideline.server.access.Callers.timelines;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -46,6 +47,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -158,7 +161,7 @@ final class AuditTest {
   @Test
   void whileItCannotBeWrittenPeopleAreRefusedAndNoLineIsLost() throws IOException {
     Path folder = Files.createFile(directory.resolve("audit"));
-    try (AuditLog log = new AuditLog(new AuditFiles(folder, Duration.ZERO), NOON, NOON)) {
+    try (AuditLog log = new AuditLog(new AuditFiles(folder, Duration.ZERO), NOON, NOON, () -> 0)) {
       log.write(begin(log, Room.CONTENT));
       log.sync();
       assertThatThrownBy(() -> begin(log, Room.CONTENT)).hasMessageContaining("cannot be written");
@@ -174,8 +177,47 @@ final class AuditTest {
   }
 
   @Test
+  void diskThatHangsCountsAsFailedUntilItAnswers() throws Exception {
+    AtomicLong millis = new AtomicLong();
+    Semaphore disk = new Semaphore(1);
+    // The writer asks for the time on its way to the file, so it can be held there.
+    InstantSource held =
+        () -> {
+          disk.acquireUninterruptibly();
+          disk.release();
+          return NOON.instant();
+        };
+    try (AuditLog log =
+        new AuditLog(new AuditFiles(directory, Duration.ZERO), held, held, millis::get)) {
+      for (Runnable work : List.<Runnable>of(log::sync, log::endMinute)) {
+        log.write(begin(log, Room.CONTENT));
+        disk.acquire();
+        Thread writer = Thread.ofPlatform().name("audit").start(work);
+        try {
+          await().until(disk::hasQueuedThreads);
+          millis.addAndGet(AuditLog.HUNG_MILLIS - 1);
+          log.forget(begin(log, Room.CONTENT));
+
+          millis.incrementAndGet();
+
+          assertThatThrownBy(() -> begin(log, Room.CONTENT))
+              .hasMessageContaining("cannot be written");
+          assertThat(log.problem().orElseThrow()).contains("has not answered for 10 s");
+          log.forget(begin(log, Room.OPERATE));
+        } finally {
+          disk.release();
+          writer.join();
+        }
+        assertThat(log.problem()).isEmpty();
+      }
+    }
+    assertThat(lines(directory)).hasSize(2);
+  }
+
+  @Test
   void callsUnderWayKeepRoomForTheirLinesAndLeaveOtherRightsTheirs() throws IOException {
-    try (AuditLog log = new AuditLog(new AuditFiles(directory, Duration.ZERO), NOON, NOON)) {
+    try (AuditLog log =
+        new AuditLog(new AuditFiles(directory, Duration.ZERO), NOON, NOON, () -> 0)) {
       Begun early = begin(log, Room.CONTENT);
       AuditLine large = new AuditLine("ana", "", "x".repeat((int) AuditLog.CONTENT_CHARS_MAX));
       Begun filling = log.begin(large, Room.CONTENT);
@@ -303,7 +345,8 @@ final class AuditTest {
 
   @Test
   void strangersOfAThousandAddressesGetAHundredLinesAndAreAllCounted() throws IOException {
-    try (AuditLog log = new AuditLog(new AuditFiles(directory, Duration.ZERO), NOON, NOON)) {
+    try (AuditLog log =
+        new AuditLog(new AuditFiles(directory, Duration.ZERO), NOON, NOON, () -> 0)) {
       for (int i = 0; i < 1_000; i++) {
         Offences.Kind kind = new Offences.Kind("anonymous", "host" + i, "credentials", "");
         log.refused(new AuditLog.Refusal(kind, "A/B", ERROR_REASON_UNAUTHENTICATED));

@@ -86,19 +86,27 @@ final class UserReads {
       ErrorReason reason = e.failure().reason();
       boolean isGone = reason == ERROR_REASON_NOT_RETAINED;
       throw isGone || reason == ERROR_REASON_ENTRY_NOT_FOUND
-          ? missing(request, isGone, e.failure().sessionToken())
+          ? missing(request, isGone, tokenOfRefusal(request, e.failure().sessionToken(), context))
           : e;
     }
     if (!sight.shows(whole.getEntry())) {
-      // With the token that a deleted entry would have: he must not tell them apart.
-      StoreDescriptor store = gate.store(request.getStore(), context);
-      byte[] key = Identifiers.encode(TIMELINE, true, request.getTimeline(), store.schema());
-      SessionToken seen = SessionToken.decode(TIMELINE, whole.getSessionToken());
-      throw missing(request, false, seen.encodeOnly(store.partitionOf(key).partitionId()));
+      throw missing(request, false, tokenOfRefusal(request, whole.getSessionToken(), context));
     }
     Coverage.Builder coverage = sight.cut(whole.getCoverage());
     coverage.setHasMore(id < coverage.getLastSequenceId());
     return Reply.of(whole.toBuilder().setCoverage(coverage).build(), context);
+  }
+
+  /**
+   * The same for a hidden entry and a deleted one, which he must not tell apart. The reply to the
+   * first has the token that he sent merged in, and the refusal of the second has not.
+   */
+  private ByteString tokenOfRefusal(GetRequest request, ByteString seen, CallContext context) {
+    StoreDescriptor store = gate.store(request.getStore(), context);
+    byte[] key = Identifiers.encode(TIMELINE, true, request.getTimeline(), store.schema());
+    return SessionToken.decode(TIMELINE, request.getRead().getSessionToken())
+        .and(SessionToken.decode(TIMELINE, seen))
+        .encodeOnly(store.partitionOf(key).partitionId());
   }
 
   private static FailureException missing(GetRequest request, boolean isGone, ByteString token) {

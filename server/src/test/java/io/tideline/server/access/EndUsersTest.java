@@ -1,6 +1,7 @@
 package io.tideline.server.access;
 
 import static io.tideline.proto.v1.CoverageStatus.COVERAGE_STATUS_TRIMMED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ENTRY_NOT_FOUND;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_TOKEN;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PERMISSION_DENIED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_QUOTA_EXCEEDED;
@@ -28,6 +29,7 @@ import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.Cursor;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.DeleteMetaRequest;
+import io.tideline.proto.v1.DeleteRequest;
 import io.tideline.proto.v1.DescribeCallerRequest;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.DescribeStoreResponse;
@@ -54,6 +56,7 @@ import io.tideline.proto.v1.RouteHint;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.SessionToken;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.SyncPosition;
@@ -79,6 +82,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
+import java.util.function.LongFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -601,6 +605,36 @@ final class EndUsersTest {
     assertThat(
             timelines(ana).latest(latest.addTimelines(timeline("small")).build()).getResultsList())
         .allMatch(result -> result.getEntry().getMessage().equals(TestNode.message("words")));
+  }
+
+  @Test
+  void hiddenChangeIsRefusedLikeADeletedEntryWhateverTokenSheSends() throws Exception {
+    say("changed", 2);
+    DeleteRequest.Builder delete =
+        DeleteRequest.newBuilder().setStore(TALKS).setTimeline(timeline("changed"));
+    var admin = timelines(node.channel());
+    long change =
+        admin.delete(delete.setSequenceId(1).setAnnounce(true).build()).getChangeSequenceId();
+    ByteString real =
+        admin.delete(delete.setSequenceId(2).setAnnounce(false).build()).getSessionToken();
+    join(node, "ana", "changed", 1, null);
+    SessionToken ahead = SessionToken.parseFrom(real).toBuilder().setSeen(1, 1L << 40).build();
+    // Of too many partitions, a token forgets those with the smallest ids.
+    SessionToken.Builder crowded = SessionToken.newBuilder();
+    IntStream.range(1 << 20, (1 << 20) + 1_000).forEach(id -> crowded.addSeen(id).addSeen(1));
+
+    for (SessionToken sent : List.of(ahead, crowded.build())) {
+      GetRequest.Builder get =
+          GetRequest.newBuilder().setStore(TALKS).setTimeline(timeline("changed"));
+      get.getReadBuilder().setSessionToken(sent.toByteString());
+      LongFunction<ByteString> told =
+          id ->
+              assertRefused(
+                      ERROR_REASON_ENTRY_NOT_FOUND,
+                      () -> timelines(ana).get(get.setSequenceId(id).build()))
+                  .getSessionToken();
+      assertThat(told.apply(change)).isEqualTo(told.apply(2));
+    }
   }
 
   @Test

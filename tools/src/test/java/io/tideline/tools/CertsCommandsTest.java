@@ -33,7 +33,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code tideline certs}, and commands and the Java client against a node with what it makes. */
 class CertsCommandsTest {
@@ -219,6 +222,65 @@ class CertsCommandsTest {
           .isInstanceOf(TidelineException.class)
           .hasMessageContaining("No subject alternative names matching IP address 127.0.0.1");
     }
+  }
+
+  /** Follows "After a key was stolen" in docs/security.md. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void thiefOfTheCasKeyKeepsNothing(boolean keyIsGone) throws Exception {
+    certs(ExitCode.OK, "create node-1=localhost");
+    CertificateFolder stolen = CertificateFolder.open(certs);
+    Path loot = Files.createDirectory(directory.resolve("loot"));
+    stolen
+        .authority()
+        .issue(stolen.account("admin"), List.of(), Instant.now(), Duration.ofDays(1))
+        .write(loot, stolen.trusted());
+    TidelineServer server =
+        TidelineServer.start(config(0).with("tls.directory=" + certs.resolve("nodes/node-1")));
+    try {
+      String thief = " --certs " + loot + at(server);
+      run(ExitCode.OK, "account create backup admin" + thief);
+      run(ExitCode.OK, "token create backup --out " + loot.resolve("account") + thief);
+      run(ExitCode.OK, "issuer create app inbox:own --dir " + loot + thief);
+      String sign = "token sign ana --issuer-key " + loot.resolve("app.1.pem") + thief;
+      Files.writeString(loot.resolve("user"), run(ExitCode.OK, sign));
+
+      if (keyIsGone) {
+        Files.move(certs, directory.resolve("old"));
+        certs(
+            ExitCode.OK, "create node-1=localhost --cluster-id " + stolen.authority().clusterId());
+      } else {
+        certs(ExitCode.OK, "renew --new-ca");
+        certs(ExitCode.OK, "renew");
+        certs(ExitCode.OK, "renew --drop-old-ca");
+      }
+      server.stop();
+      server =
+          TidelineServer.start(config(0).with("tls.directory=" + certs.resolve("nodes/node-1")));
+      String whoami = "access whoami --ca " + certs.resolve("ca.crt") + at(server);
+      assertThat(run(null, whoami + " --timeout 1s --certs " + loot)).doesNotContain("admin");
+      List<String> tokens =
+          List.of(
+              whoami + " --token-file " + loot.resolve("account"),
+              whoami + " --token-file " + loot.resolve("user"));
+      // A new CA alone is not enough.
+      tokens.forEach(line -> run(ExitCode.OK, line));
+
+      String ours = " --certs " + admin + at(server);
+      run(ExitCode.OK, "account drop backup" + ours);
+      run(ExitCode.OK, "issuer drop app" + ours);
+      run(ExitCode.OK, "account create backup reader:inbox" + ours);
+      run(ExitCode.OK, "issuer create app inbox:own --dir " + directory + ours);
+
+      tokens.forEach(line -> run(ExitCode.FAILED, line));
+    } finally {
+      server.stop();
+    }
+  }
+
+  private static String at(TidelineServer server) {
+    return " -e " + server.info().address().grpcAddress();
   }
 
   @Test

@@ -104,6 +104,25 @@ class CertsCommandsTest {
     assertThat(hoursLeft()).containsExactly(730 * 24L);
   }
 
+  @Test
+  void aCaThatHasEndedSignsNothingAndIsReplacedAsAdvised() throws Exception {
+    Instant longAgo = Instant.now().minus(CertificateAuthority.CA_LIFE).minus(Duration.ofDays(1));
+    CertificateFolder folder =
+        CertificateFolder.create(certs, UUID.randomUUID().toString(), longAgo);
+    Path own = folder.issue(folder.node("a"), List.of("h"), longAgo, Duration.ofDays(90)).folder();
+    String key = Files.readString(own.resolve("tls.key"));
+
+    for (String line : List.of("renew", "add account billing")) {
+      assertThat(certs(ExitCode.CONFIG, line)).contains("expired at", "--new-ca");
+    }
+    assertThat(own.resolve("tls.key")).hasContent(key);
+
+    certs(ExitCode.OK, "renew --new-ca");
+    certs(ExitCode.OK, "renew");
+    certs(ExitCode.OK, "renew --drop-old-ca");
+    certs(ExitCode.OK, "show");
+  }
+
   /** Of each certificate, rounded. */
   private List<Long> hoursLeft() throws Exception {
     Instant from = Instant.now().minus(Duration.ofMinutes(30));
@@ -191,39 +210,6 @@ class CertsCommandsTest {
     }
   }
 
-  @Test
-  void s7BrokenKeyLeavesTheOldOneInUseAndTheClusterDegraded() throws Exception {
-    certs(ExitCode.OK, "create node-1=localhost");
-    Path own = certs.resolve("nodes/node-1");
-    try (TidelineServer server =
-        TidelineServer.start(config(0).with("tls.directory=" + own, "tls.reload_ms=200ms"))) {
-      String health =
-          "cluster health --certs " + admin + " -e " + server.info().address().grpcAddress();
-
-      Files.writeString(own.resolve("tls.key"), "");
-
-      await()
-          .atMost(Duration.ofSeconds(30))
-          .untilAsserted(() -> assertThat(run(null, health)).contains("DEGRADED", "has no key"));
-    }
-  }
-
-  @Test
-  void aNodeMustHaveACertificateForTheHostThatIsCalled() throws Exception {
-    Instant now = Instant.now();
-    Duration life = CertificateAuthority.CERTIFICATE_LIFE;
-    CertificateFolder folder = CertificateFolder.create(certs, UUID.randomUUID().toString(), now);
-    folder.issue(folder.account("admin"), List.of(), now, life);
-    Path own = folder.issue(folder.node("node-1"), List.of("db1.test"), now, life).folder();
-    try (TidelineServer server = TidelineServer.start(config(0).with("tls.directory=" + own));
-        TidelineClient client =
-            client(server.info().address().grpcAddress()).deadline(Duration.ofSeconds(2)).build()) {
-      assertThatThrownBy(() -> client.admin().nodeStatus())
-          .isInstanceOf(TidelineException.class)
-          .hasMessageContaining("No subject alternative names matching IP address 127.0.0.1");
-    }
-  }
-
   /** Follows "After a key was stolen" in docs/security.md. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
@@ -281,6 +267,39 @@ class CertsCommandsTest {
 
   private static String at(TidelineServer server) {
     return " -e " + server.info().address().grpcAddress();
+  }
+
+  @Test
+  void s7BrokenKeyLeavesTheOldOneInUseAndTheClusterDegraded() throws Exception {
+    certs(ExitCode.OK, "create node-1=localhost");
+    Path own = certs.resolve("nodes/node-1");
+    try (TidelineServer server =
+        TidelineServer.start(config(0).with("tls.directory=" + own, "tls.reload_ms=200ms"))) {
+      String health =
+          "cluster health --certs " + admin + " -e " + server.info().address().grpcAddress();
+
+      Files.writeString(own.resolve("tls.key"), "");
+
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .untilAsserted(() -> assertThat(run(null, health)).contains("DEGRADED", "has no key"));
+    }
+  }
+
+  @Test
+  void aNodeMustHaveACertificateForTheHostThatIsCalled() throws Exception {
+    Instant now = Instant.now();
+    Duration life = CertificateAuthority.CERTIFICATE_LIFE;
+    CertificateFolder folder = CertificateFolder.create(certs, UUID.randomUUID().toString(), now);
+    folder.issue(folder.account("admin"), List.of(), now, life);
+    Path own = folder.issue(folder.node("node-1"), List.of("db1.test"), now, life).folder();
+    try (TidelineServer server = TidelineServer.start(config(0).with("tls.directory=" + own));
+        TidelineClient client =
+            client(server.info().address().grpcAddress()).deadline(Duration.ofSeconds(2)).build()) {
+      assertThatThrownBy(() -> client.admin().nodeStatus())
+          .isInstanceOf(TidelineException.class)
+          .hasMessageContaining("No subject alternative names matching IP address 127.0.0.1");
+    }
   }
 
   @Test

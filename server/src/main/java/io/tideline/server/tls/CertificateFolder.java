@@ -149,6 +149,21 @@ public final class CertificateFolder {
     return root.resolve(ACCOUNTS).resolve(ADMIN);
   }
 
+  /**
+   * Refuses a CA that has ended: what it signs would have ended, too.
+   *
+   * @throws TlsException if it has
+   */
+  public void requireValidCa(Instant now) throws TlsException {
+    Instant end = Certificates.end(signing.certificate());
+    if (!now.isBefore(end)) {
+      throw new TlsException(
+          ("the CA in %s expired at %s; run `tideline certs renew` with --new-ca, then without an"
+                  + " option, then with --drop-old-ca, and copy the folders after that")
+              .formatted(root, end));
+    }
+  }
+
   /** Makes a new key and certificate, as {@link CertificateAuthority#issue}, in place of any. */
   public Issued issue(CertificateIdentity holder, List<String> hosts, Instant now, Duration life)
       throws IOException {

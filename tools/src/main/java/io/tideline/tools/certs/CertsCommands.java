@@ -194,7 +194,9 @@ public final class CertsCommands {
                 .formatted(folder.folderOf(holder), name));
       }
       List<String> hosts = isNode ? Issuing.hosts(options.hostsBeside(List.of())) : List.of();
-      return folder.issue(holder, hosts, context.wallClock().instant(), options.life());
+      Instant now = context.wallClock().instant();
+      folder.requireValidCa(now);
+      return folder.issue(holder, hosts, now, options.life());
     }
   }
 
@@ -258,6 +260,7 @@ public final class CertsCommands {
         }
         return folder.issued();
       }
+      folder.requireValidCa(now);
       List<Issued> renewed = new ArrayList<>();
       for (Issued old : chosen(folder.issued())) {
         List<String> hosts =

@@ -13,6 +13,7 @@ import io.tideline.server.node.TidelineServer;
 import io.tideline.server.tls.CertificateAuthority;
 import io.tideline.server.tls.CertificateFolder;
 import io.tideline.server.tls.Certificates;
+import io.tideline.server.tls.CertifiedKey;
 import io.tideline.tools.certs.Issuing;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolContext;
@@ -121,6 +122,18 @@ class CertsCommandsTest {
     certs(ExitCode.OK, "renew");
     certs(ExitCode.OK, "renew --drop-old-ca");
     certs(ExitCode.OK, "show");
+  }
+
+  @Test
+  void adviceForAMissingFileFitsTheFile() throws Exception {
+    certs(ExitCode.OK, "create a=h");
+    Path own = certs.resolve("nodes/a");
+    Files.delete(own.resolve("tls.crt"));
+    assertThatThrownBy(() -> CertifiedKey.read(own)).hasMessageContaining("copy the whole folder");
+    assertThat(certs(ExitCode.CONFIG, "renew")).contains("delete " + own, "certs add");
+
+    Files.delete(certs.resolve("ca.key"));
+    assertThat(certs(ExitCode.CONFIG, "renew")).contains("ca.key does not exist", "put it back");
   }
 
   /** Of each certificate, rounded. */

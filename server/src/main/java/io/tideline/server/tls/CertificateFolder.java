@@ -76,6 +76,12 @@ public final class CertificateFolder {
     Path file = root.resolve(CertifiedKey.CA_FILE);
     Path keyFile = root.resolve(CA_KEY_FILE);
     List<X509Certificate> trusted = Pem.certificates(file);
+    if (Files.notExists(keyFile)) {
+      throw new TlsException(
+          keyFile
+              + " does not exist; name the folder that `tideline certs create` made, or put it back"
+              + " there. If it is lost, see \"Replacing the CA\" in docs/security.md");
+    }
     PrivateKey key = Pem.key(keyFile);
     X509Certificate own =
         trusted.stream()
@@ -196,6 +202,11 @@ public final class CertificateFolder {
     List<Issued> all = new ArrayList<>();
     for (Path folder : holderFolders(root)) {
       Path file = folder.resolve(CertifiedKey.CERTIFICATE_FILE);
+      if (Files.notExists(file)) {
+        throw new TlsException(
+            "%s does not exist; delete %s, and make it again with `tideline certs add`"
+                .formatted(file, folder));
+      }
       X509Certificate certificate = Pem.certificates(file).getFirst();
       CertificateIdentity holder =
           CertificateIdentity.of(certificate)

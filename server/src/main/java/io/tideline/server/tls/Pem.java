@@ -101,7 +101,11 @@ final class Pem {
       }
       return bytes;
     } catch (NoSuchFileException e) {
-      throw new TlsException(file + " does not exist; `tideline certs create` makes it", e);
+      throw new TlsException(
+          file
+              + " does not exist; check the path, or copy the whole folder from where it was made."
+              + " `tideline certs create` is for a cluster that has no certificates yet",
+          e);
     } catch (AccessDeniedException e) {
       throw new TlsException(
           file + " may not be read by user " + System.getProperty("user.name") + "; chown it", e);

@@ -55,6 +55,9 @@ public final class InboxSync {
   private static final Comparator<InboxEvent.Delivered> BY_TIME =
       Comparator.comparing(delivered -> delivered.entry().appendTime());
 
+  /** At most, beside each identifier of a request: its position, tags and lengths. */
+  private static final int POSITION_BYTES = 24;
+
   private final TidelineClient client;
   private final LastingDamage damage;
 
@@ -267,15 +270,20 @@ public final class InboxSync {
   private static Map<Identifier, Long> unread(
       FallBack fallBack, Positions positions, Map<Identifier, Membership> memberships) {
     Map<Identifier, Long> unread = new LinkedHashMap<>();
-    memberships.forEach(
-        (conversation, membership) -> {
-          long after = positions.seek(conversation, membership);
-          if (after != Membership.NONE
-              && !fallBack.isRead(conversation)
-              && unread.size() < Limits.ITEMS_MAX) {
-            unread.put(conversation, after);
-          }
-        });
+    int bytes = 0;
+    for (Map.Entry<Identifier, Membership> membership : memberships.entrySet()) {
+      Identifier conversation = membership.getKey();
+      long after = positions.seek(conversation, membership.getValue());
+      if (after == Membership.NONE || fallBack.isRead(conversation)) {
+        continue;
+      }
+      bytes += WireValues.toWire(conversation).getSerializedSize() + POSITION_BYTES;
+      if (unread.size() == Limits.ITEMS_MAX
+          || (bytes > Limits.READ_TIMELINES_BYTES_MAX && !unread.isEmpty())) {
+        break;
+      }
+      unread.put(conversation, after);
+    }
     return unread;
   }
 }

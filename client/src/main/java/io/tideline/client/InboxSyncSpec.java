@@ -96,7 +96,9 @@ public final class InboxSyncSpec {
      * came back has a range for each time. Required. Asked when the conversations are to be read
      * and with each pull that does, when an entry stands for a conversation that the device does
      * not know yet, and when ids are missing: so a user must be in here before an inbox gets what
-     * was written for him.
+     * was written for him. Read them LINEARIZABLE, and not from a cache that may lack one: a
+     * conversation that is not in here begins for the device with the first entry that reaches it,
+     * and what came before is never delivered.
      */
     public Builder conversations(Supplier<Map<Identifier, Membership>> conversations) {
       this.conversations = conversations;

@@ -496,6 +496,20 @@ class InboxSyncTest {
   }
 
   @Test
+  void conversationsWithLongNamesAreReadInRequestsThatAUserMaySend() {
+    String name = "m".repeat(900);
+    for (int i = 0; i < 1_000; i++) {
+      world.memberships.put(conversation(name + i), Membership.all());
+    }
+    world.append(name + 999, "last");
+    device.readConversations();
+
+    assertThat(pullAll()).contains(name + "9991=last*");
+    assertThat(syncsOf("conversations"))
+        .allSatisfy(sync -> assertThat(sync.getSerializedSize()).isLessThan(256 << 10));
+  }
+
+  @Test
   void whatIsDamagedInAConversationKeepsNothingElseFromTheDevice() {
     world.send("a", "one");
     world.append("a", "its sender died");

@@ -8,6 +8,7 @@ import io.tideline.client.Meta;
 import io.tideline.client.MetaListSpec;
 import io.tideline.client.MetaUpdate;
 import io.tideline.client.Projection;
+import io.tideline.client.ReadConsistency;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
 import java.util.ArrayList;
@@ -41,7 +42,8 @@ final class Members {
   private final TidelineClient client;
 
   Members(TidelineClient client) {
-    this.client = client;
+    // A device that reads a stale list would begin a new conversation too late.
+    this.client = client.withReadConsistency(ReadConsistency.LINEARIZABLE);
   }
 
   /** Who gets what is sent now. */

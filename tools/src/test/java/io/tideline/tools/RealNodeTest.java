@@ -440,6 +440,21 @@ class RealNodeTest {
 
   @Tag("slow")
   @Test
+  void anImportThatStopsNamesWhatItHasSkipped() throws Exception {
+    Path log = chatLog(5);
+    List<String> lines = new ArrayList<>(Files.readAllLines(log));
+    lines.set(1, lines.get(1).replaceFirst("\"text\":\"", "$0" + "x".repeat(MESSAGE_BYTES_MAX)));
+    lines.set(3, "{broken");
+    Files.write(log, lines);
+
+    Result stopped = run("import", log.toString(), "--skip-bad", "1");
+
+    assertThat(stopped.exitCode()).isEqualTo(ExitCode.DATA);
+    assertThat(stopped.err()).contains("skipped line 2", "line 4");
+  }
+
+  @Tag("slow")
+  @Test
   void anImportGoesOnAfterTheNodeHasForgottenItsKeys() throws Exception {
     server.stop();
     data = directory.resolve("friday");

@@ -20,7 +20,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +71,7 @@ public final class ImportCommand implements Callable<Integer> {
       "Remove the cause and run the same command again: it continues where it stopped.";
 
   private final ToolContext context;
+  private final Set<String> skipped = new LinkedHashSet<>();
   @Mixin private ConnectionOptions connection;
   @Mixin private OutputOptions outputOptions;
   @Spec private CommandSpec spec;
@@ -157,8 +160,13 @@ public final class ImportCommand implements Callable<Integer> {
       if (index) {
         ChatStores.index(client.withDeadline(retryFor), conversations);
       }
-      ImportSummary summary = run(client, options, node.messageBytesMax(), reader, start, output);
-      summary.badLines().forEach(bad -> context.err().println("skipped " + bad));
+      ImportSummary summary;
+      try {
+        summary = run(client, options, node.messageBytesMax(), reader, start, output);
+      } finally {
+        // Also if it stops: the next run does not know which lines were too large.
+        skipped.forEach(bad -> context.err().println("skipped " + bad));
+      }
       output.done(summary.sentence(), summary.toJson());
       return ExitCode.OK;
     }
@@ -341,12 +349,16 @@ public final class ImportCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     ClientSink sink = new ClientSink(client, options.retryFor());
     try (Progress progress = new Progress(context, "import", "messages")) {
-      ImportSummary summary =
+      ImportJob job =
           new ImportJob(
-                  context, options, messageBytesMax, reader, through.apply(sink), start, progress)
-              .run();
-      sink.close();
-      return summary;
+              context, options, messageBytesMax, reader, through.apply(sink), start, progress);
+      try {
+        ImportSummary summary = job.run();
+        sink.close();
+        return summary;
+      } finally {
+        skipped.addAll(job.badLines());
+      }
     } finally {
       sink.abandon();
     }

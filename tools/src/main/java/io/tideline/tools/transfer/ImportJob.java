@@ -148,10 +148,14 @@ final class ImportJob {
         resumed.line(),
         described.size(),
         writer.counts(),
-        List.copyOf(badLines),
         badLineCount,
         Duration.ofNanos(elapsed),
         writer.latencyMicros());
+  }
+
+  /** The first lines that were skipped, each with the reason; also after a run that failed. */
+  List<String> badLines() {
+    return List.copyOf(badLines);
   }
 
   private ChatWriter.Position position() {

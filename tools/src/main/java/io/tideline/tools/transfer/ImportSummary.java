@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Json;
 import java.time.Duration;
-import java.util.List;
 import org.HdrHistogram.Histogram;
 
 /**
@@ -14,9 +13,7 @@ import org.HdrHistogram.Histogram;
  * @param resumedFromLine line after which it began, because an earlier run had done those
  * @param conversations conversations in the file
  * @param counts what was written
- * @param badLines lines that were skipped because they are malformed, with the reason; the first
- *     ones
- * @param badLineCount how many there were
+ * @param badLineCount lines that were skipped because they are malformed
  * @param elapsed time it took
  * @param latencyMicros from submission to acknowledgement of a message in its conversation
  */
@@ -25,7 +22,6 @@ record ImportSummary(
     long resumedFromLine,
     long conversations,
     ChatWriter.Counts counts,
-    List<String> badLines,
     long badLineCount,
     Duration elapsed,
     Histogram latencyMicros) {

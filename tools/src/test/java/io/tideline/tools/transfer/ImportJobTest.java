@@ -36,6 +36,7 @@ class ImportJobTest {
   private final FakeNode node = new FakeNode();
   private final TestSurroundings surroundings = new TestSurroundings();
   private long skipBad;
+  private ImportJob job;
   private int messageBytesMax;
 
   @Test
@@ -240,7 +241,7 @@ class ImportJobTest {
     ImportSummary summary = run(log);
 
     assertThat(summary.badLineCount()).isEqualTo(2);
-    assertThat(summary.badLines())
+    assertThat(job.badLines())
         .satisfiesExactly(
             first -> assertThat(first).startsWith("line 1: not JSON"),
             second -> assertThat(second).isEqualTo("line 3: not a JSON object"));
@@ -295,9 +296,10 @@ class ImportJobTest {
     Checkpoint start = Checkpoint.read(checkpoint).orElse(Checkpoint.start(STORES));
     try (LineReader reader = LineReader.open(log);
         Progress progress = new Progress(surroundings.context(), "import", "messages")) {
-      return new ImportJob(
-              surroundings.context(), options, messageBytesMax, reader, node, start, progress)
-          .run();
+      job =
+          new ImportJob(
+              surroundings.context(), options, messageBytesMax, reader, node, start, progress);
+      return job.run();
     }
   }
 

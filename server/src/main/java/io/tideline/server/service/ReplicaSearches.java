@@ -40,7 +40,7 @@ final class ReplicaSearches {
   /** Far more than ordinary searches take, and little of a deadline. */
   private static final long PATIENCE_MILLIS = 1_000;
 
-  /** A node that was silent while another one answered is asked last for so long. */
+  /** A node that was silent while another one answered at once is asked last for so long. */
   private static final long AVOIDED_SECONDS = 10;
 
   private static final long RETRY_AFTER_MILLIS = 100;
@@ -110,6 +110,7 @@ final class ReplicaSearches {
       CallContext context)
       throws InterruptedException {
     List<Member> silent = new ArrayList<>();
+    List<Member> slow = List.of();
     List<Failure> failures = new ArrayList<>();
     for (int asked = 0; failures.size() < nodes.size() && !context.isOver(); ) {
       if (asked < nodes.size()) {
@@ -119,6 +120,7 @@ final class ReplicaSearches {
       Answer answer =
           answers.poll(Math.min(PATIENCE_MILLIS, context.millisLeft()), TimeUnit.MILLISECONDS);
       if (answer == null) {
+        slow = List.copyOf(silent);
         if (asked == nodes.size() && isBetterToRetry(silent, failures)) {
           silent.clear();
           break;
@@ -127,10 +129,13 @@ final class ReplicaSearches {
       }
       Failure failure = answer.failure();
       if (failure == null) {
-        Deadline end = Deadline.after(AVOIDED_SECONDS, TimeUnit.SECONDS);
-        silent
-            .subList(0, silent.indexOf(answer.node()))
-            .forEach(node -> avoided.put(node.nodeId(), end));
+        // If the winner was slow too, it is the search that takes long.
+        if (!slow.contains(answer.node())) {
+          Deadline end = Deadline.after(AVOIDED_SECONDS, TimeUnit.SECONDS);
+          silent
+              .subList(0, silent.indexOf(answer.node()))
+              .forEach(node -> avoided.put(node.nodeId(), end));
+        }
         return answer.result();
       }
       if (!isOfPartition(failure)) {

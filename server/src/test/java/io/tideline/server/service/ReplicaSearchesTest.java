@@ -97,6 +97,18 @@ final class ReplicaSearchesTest {
   }
 
   @Test
+  void losingTheRaceOfALongSearchIsNotHeldAgainstAReplica() throws Exception {
+    FutureTask<String> search = new FutureTask<>(this::search);
+    Thread.ofVirtual().start(search);
+    Awaitility.await().until(() -> asked.size() == 3);
+    answer("follower");
+    assertThat(search.get()).isEqualTo("follower");
+
+    answer("self");
+    assertThat(search()).isEqualTo("self");
+  }
+
+  @Test
   void aSlowReplicaIsNotGivenUpForOthers() throws Exception {
     refuse("follower", ERROR_REASON_SEARCH_BUSY);
     FutureTask<String> search = new FutureTask<>(this::search);

@@ -89,6 +89,7 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
   private final SupervisedState state;
   private final Maker maker;
   private final GroupSupervisor supervisor;
+  private final BooleanSupplier isLogLate;
   private final BooleanSupplier isLogHung;
   private final Rejoin rejoin;
   private final Predicate<PeerId> runs;
@@ -109,7 +110,9 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
   /**
    * Starts the first node, and has it supervised until {@link #close}.
    *
-   * @param isLogHung whether the log has waited too long for its disk; no new node would mend that
+   * @param isLogLate whether the log has waited so long for its disk that the group may seem stuck;
+   *     no new node would mend that
+   * @param isLogHung whether it has waited so long that the disk is taken to hang
    * @param runs asks another member whether it runs the group; may block
    * @param question asks another member how far its log reaches
    * @param ended runs when the last node has ended
@@ -121,6 +124,7 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
       SupervisedState state,
       Maker maker,
       GroupSupervisor supervisor,
+      BooleanSupplier isLogLate,
       BooleanSupplier isLogHung,
       Rejoin rejoin,
       Predicate<PeerId> runs,
@@ -133,6 +137,7 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
     this.state = state;
     this.maker = maker;
     this.supervisor = supervisor;
+    this.isLogLate = isLogLate;
     this.isLogHung = isLogHung;
     this.rejoin = rejoin;
     this.runs = runs;
@@ -784,7 +789,7 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
       return new GroupWatch.Facts(
           false,
           true,
-          now.logStorage().waitsForSpace() || isLogHung.getAsBoolean(),
+          now.logStorage().waitsForSpace() || isLogLate.getAsBoolean(),
           node.getLastLogIndex(),
           committed,
           since == 0 ? 0 : now.client().silentMillis(node.listPeers(), self, since));

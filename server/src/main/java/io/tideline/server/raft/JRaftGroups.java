@@ -312,6 +312,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
                       rejoin,
                       hasPast.getAndSet(true)),
               supervisor,
+              this::isLogLate,
               this::isLogHung,
               rejoin,
               other -> runs(groupId, other),
@@ -383,6 +384,11 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
 
   private boolean isLogHung() {
     return logHungMillis() > 0;
+  }
+
+  /** True before a {@link GroupWatch} acts, which may be long before the disk counts as hung. */
+  private boolean isLogLate() {
+    return log.busyMillis() > Math.min(HUNG_MILLIS_MIN, electionTimeout.toMillis());
   }
 
   /** What is asked of the groups here. */

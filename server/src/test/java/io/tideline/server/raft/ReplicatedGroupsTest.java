@@ -16,6 +16,12 @@ import com.alipay.sofa.jraft.error.RaftException;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
 import com.alipay.sofa.jraft.rpc.RpcResponseClosure;
 import io.grpc.Deadline;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
+import io.tideline.server.replica.GroupMembers;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import io.tideline.server.FreePorts;
 import io.tideline.server.log.LogGroup;
 import io.tideline.server.raft.RaftHosts.Host;
@@ -202,6 +208,43 @@ final class ReplicatedGroupsTest {
 
     ill.hang.complete(true);
     await().atMost(SOON).until(() -> !ill.unstored.isFull());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 0, 200"})
+  @Tag("slow")
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void aLeaderWhoseDiskHangsStaysWhereNoOtherCouldBeElected(int voters, int down, int timeoutMillis)
+      throws Exception {
+    cluster = new RaftHosts(directory, voters, 1, Duration.ofMillis(timeoutMillis));
+    cluster.write(1, "before", SOON);
+    Host ill = cluster.leader(1, SOON);
+    JRaftGroup group = (JRaftGroup) ill.groups.get(1L);
+    List<Host> others = cluster.hosts.stream().filter(host -> host != ill).toList();
+    for (Host gone : others.subList(0, down)) {
+      gone.close();
+    }
+
+    ill.hang = new CompletableFuture<>();
+    try {
+      CompletableFuture<Long> held = RaftHosts.propose(ill, 1, "held");
+      await().atMost(SOON).until(() -> ill.transport.logHungMillis() > 0);
+      assertThat(group.leads()).as("left alone by the supervisor").isTrue();
+      for (Host other : others) {
+        assertThat(group.transferLeader(Optional.of(other.name())))
+            .failsWithin(SOON)
+            .withThrowableThat()
+            .withMessageContaining("without its vote");
+      }
+      CompletableFuture<String> problem = new CompletableFuture<>();
+      group.readIndex(problem::complete);
+      assertThat(problem).succeedsWithin(SOON).isNull();
+
+      ill.hang.complete(true);
+      assertThat(held).succeedsWithin(SOON);
+    } finally {
+      ill.hang.complete(true);
+    }
   }
 
   @Test

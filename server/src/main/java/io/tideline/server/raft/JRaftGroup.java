@@ -417,6 +417,11 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
       return CompletableFuture.failedFuture(
           new IOException(member.get() + " has no vote in " + name()));
     }
+    if (isLogHung.getAsBoolean() && needsOwnVote(node)) {
+      return CompletableFuture.failedFuture(
+          new IOException(
+              name() + " keeps its leader: the disk of its log hangs, and too few voters answer to elect another without its vote; mend the disk, or start the nodes that are down"));
+    }
     Status asked = node.transferLeadershipTo(target.get());
     if (!asked.isOk()) {
       return CompletableFuture.failedFuture(
@@ -427,22 +432,38 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
     return result;
   }
 
+  /** Whether this member leads, and the other voters that answer are no majority. */
+  private boolean needsOwnVote(MemberNode node) {
+    try {
+      return 2 * reachedVoters().size() <= node.voters().size();
+    } catch (IllegalStateException notLeading) {
+      return false;
+    }
+  }
+
+  /**
+   * The other voters that answer.
+   *
+   * @throws IllegalStateException if this member does not lead
+   */
+  private List<PeerId> reachedVoters() {
+    Incarnation now = running;
+    // A connection may outlast whoever answered on it.
+    return now.node().listAlivePeers().stream()
+        .filter(peer -> !peer.equals(self))
+        .filter(peer -> now.client().checkConnection(peer.getEndpoint()))
+        .toList();
+  }
+
   /**
    * The member to take over when none is named. JRaft's own choice is the one that has most of the
    * log, which may well be one that has just been lost.
    */
   private PeerId successor() {
-    Incarnation now = running;
     try {
       List<PeerId> others =
-          now.node().listPeers().stream().filter(peer -> !peer.equals(self)).toList();
-      // A connection may outlast whoever answered on it.
-      List<PeerId> answering = now.node().listAlivePeers();
-      List<PeerId> reached =
-          others.stream()
-              .filter(answering::contains)
-              .filter(peer -> now.client().checkConnection(peer.getEndpoint()))
-              .toList();
+          running.node().listPeers().stream().filter(peer -> !peer.equals(self)).toList();
+      List<PeerId> reached = reachedVoters();
       return reached.isEmpty() || reached.size() == others.size()
           ? PeerId.ANY_PEER
           : reached.getFirst();

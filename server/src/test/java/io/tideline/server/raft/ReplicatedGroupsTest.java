@@ -211,7 +211,7 @@ final class ReplicatedGroupsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"1, 0, 200"})
+  @CsvSource({"1, 0, 200", "2, 0, 1000", "3, 1, 1000"})
   @Tag("slow")
   @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
   void aLeaderWhoseDiskHangsStaysWhereNoOtherCouldBeElected(int voters, int down, int timeoutMillis)

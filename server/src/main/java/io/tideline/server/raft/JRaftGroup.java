@@ -705,9 +705,9 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
       // Asked for also if nothing differs: it is refused while an earlier change is open.
       change(done -> node.changePeers(next, done));
     } catch (IOException e) {
-      if (node.getNodeState() == State.STATE_LEADER && NodeFacts.of(node).hasMembersOf(before)) {
+      if (!isLogHung.getAsBoolean() && node.getNodeState() == State.STATE_LEADER && NodeFacts.of(node).hasMembersOf(before)) {
         // A newcomer that answers but takes nothing holds its change open until the leader steps
-        // down.
+        // down. One whose disk hangs stays: there may be no other without its vote.
         NodeFacts.startElections(node);
       }
       throw e;
@@ -760,6 +760,11 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
 
   /** Changes the members; returns when the group has agreed. */
   private void change(Consumer<Closure> change) throws IOException, InterruptedException {
+    if (isLogHung.getAsBoolean()) {
+      // JRaft would wait for room in its queue for the disk, with the node's lock.
+      throw new IOException(
+          name() + " keeps its members: the disk of its leader's log hangs; try again when the disk works or another node leads");
+    }
     CompletableFuture<Status> agreed = new CompletableFuture<>();
     try {
       change.accept(agreed::complete);

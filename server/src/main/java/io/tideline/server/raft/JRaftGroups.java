@@ -511,6 +511,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
             () -> state.durableState().position(),
             meta::isSaved,
             () -> logStorage.waitsForSpace() || !state.hasRoom() || unstored.isFull(),
+            this::isLogHung,
             backlog);
     GroupStateMachine stateMachine =
         new GroupStateMachine(

@@ -114,6 +114,7 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
   private final Supplier<LogPosition> durable;
   private final LongPredicate isTermSaved;
   private final BooleanSupplier waitsForSpace;
+  private final BooleanSupplier isLogHung;
   private final ApplyBacklog.Group backlog;
 
   /** When what an earlier node of this member may have promised is over. */
@@ -144,6 +145,7 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
    * @param isTermSaved as {@link GroupMetaStorage#isSaved}
    * @param waitsForSpace whether the disk has no space for more entries of other members, or is too
    *     far behind
+   * @param isLogHung whether the log has waited too long for its disk
    * @param backlog of all groups of this process
    */
   MemberNode(
@@ -157,6 +159,7 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
       Supplier<LogPosition> durable,
       LongPredicate isTermSaved,
       BooleanSupplier waitsForSpace,
+      BooleanSupplier isLogHung,
       ApplyBacklog backlog) {
     super(groupId, self);
     this.contact = contact;
@@ -168,6 +171,7 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
     this.durable = durable;
     this.isTermSaved = isTermSaved;
     this.waitsForSpace = waitsForSpace;
+    this.isLogHung = isLogHung;
     this.backlog = backlog.join(this::getLastAppliedLogIndex);
   }
 
@@ -534,7 +538,7 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
 
   @Override
   public Message handlePreVoteRequest(RequestVoteRequest request) {
-    if (isPromised(request)) {
+    if (refusesAtOnce(request)) {
       return refused();
     }
     Message answer = super.handlePreVoteRequest(request);
@@ -577,7 +581,7 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
    */
   @Override
   public Message handleRequestVoteRequest(RequestVoteRequest request) {
-    if (isPromised(request)) {
+    if (refusesAtOnce(request)) {
       return refused();
     }
     Message answer = yieldingTo(super.handleRequestVoteRequest(request));
@@ -589,6 +593,14 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
       yieldsUntilMillis = clock.getAsLong() + YIELD_MILLIS;
     }
     return answer;
+  }
+
+  /**
+   * A vote cannot be saved while the disk hangs. Before it found that out, JRaft would wait for the
+   * end of its log to be written, and spin if its queue for the disk is full.
+   */
+  private boolean refusesAtOnce(RequestVoteRequest request) {
+    return isLogHung.getAsBoolean() || isPromised(request);
   }
 
   private boolean isPromised(RequestVoteRequest request) {

@@ -109,6 +109,7 @@ final class MemberNodeTest {
         () -> new LogPosition(0, 0),
         isTermSaved,
         () -> isFull,
+        () -> false,
         new ApplyBacklog(1));
   }
 }

@@ -247,6 +247,58 @@ final class ReplicatedGroupsTest {
     }
   }
 
+  /** JRaft would wait for room in its queue for the disk: spinning, or with the node's lock. */
+  @Test
+  @Tag("slow")
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void votesAndChangesOfMembersAreRefusedWhileTheDiskHangs() throws Exception {
+    start(1);
+    cluster.write(1, "before", SOON);
+    Host ill = cluster.leader(1, SOON);
+    Host other = cluster.hosts.get(ill == cluster.hosts.getFirst() ? 1 : 0);
+    RaftGroup group = ill.groups.get(1L);
+    NodeImpl node = node(ill, 1);
+    ill.hang = new CompletableFuture<>();
+    try {
+      await("the queue is full")
+          .atMost(SOON)
+          .pollInterval(Duration.ofMillis(1))
+          .until(() -> RaftHosts.propose(ill, 1, "x").handle((index, e) -> e != null).get());
+      await().atMost(SOON).until(() -> ill.transport.logHungMillis() > 0);
+
+      GroupMembers.Name coming = GroupMembers.first("port-1", List.of("port-1")).self();
+      assertTimeoutPreemptively(
+          SOON,
+          () -> {
+            assertThatThrownBy(() -> group.replace(null, coming, false))
+                .hasMessageContaining("hangs");
+            assertThatThrownBy(() -> group.giveUp(coming)).hasMessageContaining("hangs");
+          });
+      assertThat(group.leads()).isTrue();
+
+      group.transferLeader(Optional.of(other.name())).get(20, TimeUnit.SECONDS);
+      cluster.write(1, "elected without it", SOON);
+      RequestVoteRequest.Builder vote =
+          RequestVoteRequest.newBuilder()
+              .setGroupId(node.getGroupId())
+              .setServerId(Membership.first(other.name()).toString())
+              .setPeerId(Membership.first(ill.name()).toString())
+              .setTerm(Integer.MAX_VALUE)
+              .setLastLogTerm(Integer.MAX_VALUE)
+              .setLastLogIndex(Integer.MAX_VALUE);
+      assertThat(
+              assertTimeoutPreemptively(
+                  SOON,
+                  () ->
+                      List.of(
+                          node.handleRequestVoteRequest(vote.setPreVote(false).build()),
+                          node.handlePreVoteRequest(vote.setPreVote(true).build()))))
+          .noneMatch(answer -> ((RequestVoteResponse) answer).getGranted());
+    } finally {
+      ill.hang.complete(true);
+    }
+  }
+
   @Test
   void aReadOnAnyMemberSeesWhatWasAcknowledged() throws Exception {
     start(1);

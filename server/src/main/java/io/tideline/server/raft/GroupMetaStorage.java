@@ -94,11 +94,17 @@ final class GroupMetaStorage implements RaftMetaStorage {
     rejoining = withholding;
   }
 
-  /** Takes the mark away. */
-  synchronized void endRejoining() throws IOException {
-    var _ = lastWrite.join();
-    GroupLog.await(group.saveMeta(new GroupMeta(group.meta().term(), vote())));
+  /**
+   * Takes the mark away.
+   *
+   * @return false if the disk hangs; the member still rejoins then, and has to try again
+   */
+  synchronized boolean endRejoining() throws IOException {
+    if (!lastWrite.isDone() || !write(new GroupMeta(group.meta().term(), vote()))) {
+      return false;
+    }
     rejoining = false;
+    return true;
   }
 
   private String vote() {
@@ -119,6 +125,7 @@ final class GroupMetaStorage implements RaftMetaStorage {
   @Override
   public synchronized void shutdown() {
     // The log belongs to the node. Whoever comes next must find in it all that was written here.
+    // So this waits also for a disk that hangs.
     var _ = lastWrite.join();
   }
 
@@ -167,6 +174,18 @@ final class GroupMetaStorage implements RaftMetaStorage {
     if (meta.equals(group.meta())) {
       return true;
     }
+    try {
+      return write(meta);
+    } catch (LogFullException e) {
+      return false; // JRaft tells of it.
+    } catch (IOException e) {
+      failed.accept(e);
+      return false;
+    }
+  }
+
+  /** Returns whether it is durable; false if the disk hangs. The last write must have ended. */
+  private boolean write(GroupMeta meta) throws IOException {
     CompletableFuture<Void> write = group.saveMeta(meta);
     lastWrite = write.handle((saved, error) -> true);
     while (!lastWrite
@@ -177,15 +196,8 @@ final class GroupMetaStorage implements RaftMetaStorage {
         return false; // If it fails after all, the log tells the node.
       }
     }
-    try {
-      GroupLog.await(write);
-      return true;
-    } catch (LogFullException e) {
-      return false; // JRaft tells of it.
-    } catch (IOException e) {
-      failed.accept(e);
-      return false;
-    }
+    GroupLog.await(write);
+    return true;
   }
 
   private static String encode(PeerId peer) {

@@ -346,7 +346,9 @@ final class Rejoin {
   }
 
   private void release(long last) throws IOException {
-    meta.endRejoining();
+    if (!meta.endRejoining()) {
+      return;
+    }
     stage = Stage.MEMBER;
     LOG.info("group {} has caught up at {} and votes again", log.id(), last);
   }

@@ -81,4 +81,29 @@ class GroupMetaStorageTest {
     }
     assertThat(failures).isEmpty();
   }
+
+  /** JRaft saves terms with the node's lock, and must not wait behind it. */
+  @Test
+  void rejoiningIsNotEndedWhileTheDiskHangs(@TempDir Path directory) throws Exception {
+    List<Throwable> failures = new ArrayList<>();
+    try (RaftHosts hosts = new RaftHosts(directory, 1, 0, Duration.ofSeconds(1))) {
+      RaftHosts.Host host = hosts.hosts.getFirst();
+      LogGroup group = host.log.group(1);
+      GroupMetaStorage meta =
+          new GroupMetaStorage(
+              group, () -> !host.hang.isDone() && host.log.busyMillis() > 0, failures::add);
+      meta.begin(1, OTHER, true);
+
+      host.hang = new CompletableFuture<Boolean>().completeOnTimeout(true, 20, TimeUnit.SECONDS);
+      assertThat(meta.endRejoining()).isFalse();
+      assertThat(meta.endRejoining()).as("behind the write that hangs").isFalse();
+      assertThat(meta.isRejoining()).isTrue();
+
+      host.hang.complete(true);
+      await().until(meta::endRejoining);
+      assertThat(meta.isRejoining()).isFalse();
+      assertThat(group.meta()).isEqualTo(new GroupMeta(1, OTHER.toString()));
+    }
+    assertThat(failures).isEmpty();
+  }
 }

@@ -420,7 +420,10 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
     if (isLogHung.getAsBoolean() && needsOwnVote(node)) {
       return CompletableFuture.failedFuture(
           new IOException(
-              name() + " keeps its leader: the disk of its log hangs, and too few voters answer to elect another without its vote; mend the disk, or start the nodes that are down"));
+              name()
+                  + " keeps its leader: the disk of its log hangs, and too few voters answer"
+                  + " to elect another without its vote; mend the disk, or start any node that is"
+                  + " down"));
     }
     Status asked = node.transferLeadershipTo(target.get());
     if (!asked.isOk()) {
@@ -705,7 +708,9 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
       // Asked for also if nothing differs: it is refused while an earlier change is open.
       change(done -> node.changePeers(next, done));
     } catch (IOException e) {
-      if (!isLogHung.getAsBoolean() && node.getNodeState() == State.STATE_LEADER && NodeFacts.of(node).hasMembersOf(before)) {
+      if (!isLogHung.getAsBoolean()
+          && node.getNodeState() == State.STATE_LEADER
+          && NodeFacts.of(node).hasMembersOf(before)) {
         // A newcomer that answers but takes nothing holds its change open until the leader steps
         // down. One whose disk hangs stays: there may be no other without its vote.
         NodeFacts.startElections(node);
@@ -763,7 +768,9 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
     if (isLogHung.getAsBoolean()) {
       // JRaft would wait for room in its queue for the disk, with the node's lock.
       throw new IOException(
-          name() + " keeps its members: the disk of its leader's log hangs; try again when the disk works or another node leads");
+          name()
+              + " keeps its members: the disk of its leader's log hangs; try again when the"
+              + " disk works or another node leads");
     }
     CompletableFuture<Status> agreed = new CompletableFuture<>();
     try {

@@ -113,8 +113,9 @@ public interface RaftGroup extends AutoCloseable {
 
   /**
    * Hands the leadership over. Completes when this member no longer leads; fails with an
-   * IOException if it does not lead, if the target is no voter, if the target would need this member's vote
-   * while the disk of its log hangs, or if the target does not take over within an election timeout.
+   * IOException if it does not lead, if the target is no voter, if the target would need this
+   * member's vote while the disk of its log hangs, or if the target does not take over within an
+   * election timeout.
    *
    * @param member id of the target node; empty for any other voter
    */

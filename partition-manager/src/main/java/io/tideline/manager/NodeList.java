@@ -34,6 +34,10 @@ final class NodeList {
       // Until it tells: its copies must not leave meanwhile.
       known.ifPresent(same -> added.addAllMedia(same.getMediaList()));
     }
+    if (added.getZone().isEmpty() && added.getRack().isEmpty()) {
+      // The same; and a start that is refused never tells.
+      known.ifPresent(same -> added.setZone(same.getZone()).setRack(same.getRack()));
+    }
     return sorted(
         Stream.concat(without(before, node.getNodeId()), Stream.of(added.build())),
         list.toBuilder().setLastIncarnation(Math.max(last, incarnation)).build());

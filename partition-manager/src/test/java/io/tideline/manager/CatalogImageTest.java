@@ -327,6 +327,9 @@ final class CatalogImageTest {
     ClusterNodes nodes = label("b", "z1", List.of(node("a", ""), node("b", ""))).getNodes();
     assertThat(NodePlace.of(nodes)).isEqualTo(Map.of("b", new NodePlace("z1", "")));
     assertThat(label("b", "z2", List.of()).getNodes().getNodes(1).getZone()).isEqualTo("z2");
+    assertThat(add(List.of(), node("b", "new disk")).getNodes().getNodes(1).getZone())
+        .as("a node that joins again may be refused before it tells")
+        .isEqualTo("z2");
     assertThat(label("gone", "z1", List.of()).getNodes()).isEqualTo(image.nodes());
     assertThat(image.nodes().getNodesList()).hasSize(2);
   }

@@ -129,17 +129,22 @@ final class DataDisks implements Closeable {
     return found;
   }
 
-  /** The disk at a path, if it belongs to the data of {@code identity}. */
+  /**
+   * The disk at a path, if it belongs to the data of {@code identity}. One without partitions does
+   * also if other data has taken it meanwhile, as in a start with the data directory not mounted.
+   */
   private Optional<NodeDisk> own(Path path, NodeIdentity identity)
       throws IOException, StartException {
     if (!IdentityFile.exists(files, path)) {
       return Optional.empty();
     }
     NodeIdentity found = IdentityFile.read(files, path);
+    if (!found.dataId().equals(identity.dataId()) && !isUnused(path)) {
+      return Optional.empty();
+    }
     Optional<String> id =
         Stream.concat(identity.disks().stream(), identity.lostDisks().stream())
             .map(NodeDisk::id)
-            .filter(known -> found.dataId().equals(identity.dataId()))
             .filter(known -> found.disks().stream().anyMatch(disk -> disk.id().equals(known)))
             .findFirst();
     return id.isPresent() ? Optional.of(disk(id.get(), path)) : Optional.empty();
@@ -170,14 +175,21 @@ final class DataDisks implements Closeable {
    */
   NodeIdentity take(NodeIdentity identity) throws IOException, StartException {
     close();
-    requireOwn(identity);
+    Set<String> taken = requireOwn(identity);
     List<NodeDisk> disks = new ArrayList<>();
     for (Path path : configured) {
       locks.add(lock(path));
       Optional<NodeDisk> own = own(path, identity);
-      NodeDisk disk = own.isPresent() ? own.get() : disk(newId(), path);
+      Optional<NodeIdentity> mark =
+          IdentityFile.exists(files, path)
+              ? Optional.of(IdentityFile.read(files, path))
+              : Optional.empty();
+      NodeDisk disk = own.isPresent() ? own.get() : disk(keptOrNewId(mark, taken), path);
+      taken.add(disk.id());
       if (own.isEmpty()) {
         log.info("{} is new to this node, and will have partitions", path);
+      }
+      if (own.isEmpty() || !mark.orElseThrow().dataId().equals(identity.dataId())) {
         IdentityFile.write(files, path, identity.withDisks(List.of(disk), List.of()));
       }
       disks.add(disk);
@@ -207,8 +219,12 @@ final class DataDisks implements Closeable {
     }
   }
 
-  private static String newId() {
-    return UUID.randomUUID().toString();
+  /** A disk keeps its id, so that the data which had it before knows it again. */
+  private static String keptOrNewId(Optional<NodeIdentity> mark, Set<String> taken) {
+    return mark.filter(found -> found.disks().size() == 1)
+        .map(found -> found.disks().getFirst().id())
+        .filter(id -> !taken.contains(id))
+        .orElseGet(() -> UUID.randomUUID().toString());
   }
 
   /** Gives the locks back. */

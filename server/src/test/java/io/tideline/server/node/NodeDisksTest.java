@@ -147,6 +147,19 @@ final class NodeDisksTest {
     }
   }
 
+  /** A disk with partitions is refused by such a start; this one has none yet. */
+  @Test
+  void aStartWithoutTheDataDirectoryDoesNotCostADisk() throws Exception {
+    start("hdd=" + hdd).close();
+    Path away = Files.move(data, directory.resolve("away"));
+    start("hdd=" + hdd).close();
+    MissingPartsTest.delete(data);
+    Files.move(away, data);
+    write();
+    assertThat(partitions(hdd)).hasSize(1);
+    assertThat(DataCheck.problems(config("hdd=" + hdd))).isEmpty();
+  }
+
   @Test
   void theCopyOfADamagedIdentityKnowsDisksThatWereAddedLater() throws Exception {
     TestNode.start(data).close();

@@ -14,6 +14,9 @@ import java.util.concurrent.TimeUnit;
  */
 public final class OtherCopies {
 
+  /** How an obstacle ends that no other member can take away. */
+  public static final String ONLY_COPY = " has its only copy here";
+
   private static final long CATALOG_PARTITION = 0;
 
   /** Roles of replicas that count in majorities. */
@@ -73,7 +76,7 @@ public final class OtherCopies {
               + replica.getPartition().getPartitionId()
               + (isOfCatalog(replica) ? "" : " of store " + replica.getPartition().getStore());
       if (holders.equals(List.of(self))) {
-        obstacles.add(partition + " has its only copy here: if that is lost, drop the store first");
+        obstacles.add(partition + ONLY_COPY);
       } else if (holders.contains(self) && !replica.getNodeId().equals(self)) {
         if (!VOTING.contains(replica.getRole())) {
           obstacles.add(partition + " is " + replica.getRole() + " on " + replica.getNodeId());

@@ -66,7 +66,10 @@ final class LostLog {
           "cannot rejoin now; the data stays as it is: "
               + String.join("; ", obstacles.subList(0, Math.min(NAMED_MAX, obstacles.size())))
               + (obstacles.size() > NAMED_MAX ? "; and more" : "")
-              + ". Repair the other members and try again",
+              + ". "
+              + (obstacles.stream().anyMatch(one -> one.endsWith(OtherCopies.ONLY_COPY))
+                  ? RecoveryAdvice.OF_ONLY_COPIES
+                  : "Repair the other members and try again"),
           why);
     }
     // Before the log: without their identity the node does not start either.

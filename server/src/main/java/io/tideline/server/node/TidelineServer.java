@@ -499,8 +499,10 @@ public final class TidelineServer implements AutoCloseable {
     boolean leavesLastDisk = recovery == Recovery.ACCEPT_LOSS && !alone;
     if (leavesLastDisk && !(directory.problems().isEmpty() && lost.isEmpty())) {
       throw new StartException(
-          "this node is a member of a cluster: the others have the lost data. Start it with"
-              + " --rejoin instead of --accept-loss");
+          "this node is a member of a cluster. Start it with --rejoin instead of --accept-loss: it"
+              + " copies what the others have"
+              // Without a further disk it rejoins, and keeps the only copies on its other disks.
+              + (directory.lacksOnlyDisks() ? "" : ". " + RecoveryAdvice.OF_ONLY_COPIES));
     }
     ClusterClock stamps = new ClusterClock(clock, monotonicMillis, members::isAlone);
     if (recovery != Recovery.NONE) {

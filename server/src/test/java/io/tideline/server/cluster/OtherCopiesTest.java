@@ -75,9 +75,7 @@ final class OtherCopiesTest {
     List<PartitionStatus> replicas = wellCluster();
     replicas.add(replica(8, "n1", "UNREACHABLE", "n1"));
     assertThat(OtherCopies.obstacles(replicas, MEMBERS))
-        .containsExactly(
-            "partition 8 of store chat has its only copy here: if that is lost, drop the store"
-                + " first");
+        .containsExactly("partition 8 of store chat has its only copy here");
   }
 
   @Test

@@ -145,7 +145,33 @@ final class OnlyCopiesTest {
     }
   }
 
+  /** Neither option is for it, and each must tell the way that is. */
+  @Test
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void aMemberWithoutItsLogIsToldHowToKeepTheRestOfTheStore() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 3)) {
+      Lost lost = stopThird(cluster);
+      Path data = directory.resolve("n3");
+      MissingPartsTest.delete(data.resolve("log"));
+      for (Recovery recovery : List.of(Recovery.ACCEPT_LOSS, Recovery.REJOIN)) {
+        assertThatThrownBy(() -> cluster.beginStart(2, recovery).get())
+            .hasMessageContainingAll("only copy", "empty directories");
+      }
+      Files.move(data, directory.resolve("kept"));
+      acceptLoss(cluster);
+      assertRefusesWrites(cluster, lost);
+      String other = TIMELINES.get(lost.isLeft() ? 1 : 0);
+      assertThat(cluster.node(2).append("chat", other, "next")).isEqualTo(2);
+    }
+  }
+
   private Lost loseThird(TestCluster cluster) throws Exception {
+    Lost lost = stopThird(cluster);
+    MissingPartsTest.delete(directory.resolve("n3"));
+    return lost;
+  }
+
+  private static Lost stopThird(TestCluster cluster) {
     TestNode first = cluster.node(0);
     first.createStore(
         "chat",
@@ -165,7 +191,6 @@ final class OnlyCopiesTest {
     List<Long> inOrder = ids.stream().sorted().toList();
     int place = inOrder.indexOf(ids.getLast());
     cluster.stop(2);
-    MissingPartsTest.delete(directory.resolve("n3"));
     return new Lost(
         ids.getLast(), TIMELINES.get(place), inOrder.get(place == 0 ? 1 : place - 1), place == 0);
   }

@@ -104,7 +104,13 @@ record Failure(
     String told =
         TlsFaults.in(message)
             .map(fault -> "no connection to " + server + " by TLS: " + fault)
-            .orElse("no connection to " + server + " in time; is the server running? " + message);
+            .orElseGet(
+                () ->
+                    "no connection to "
+                        + server
+                        + " in time"
+                        + ConnectFaults.in(message).map(fault -> " (" + fault + ")").orElse("")
+                        + "; is the server running?");
     return new Failure(
         ErrorCode.UNAVAILABLE,
         status,

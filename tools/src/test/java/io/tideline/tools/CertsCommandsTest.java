@@ -190,7 +190,7 @@ class CertsCommandsTest {
         Future<String> plain = threads.submit(() -> run(ExitCode.UNAVAILABLE, list));
         assertThat(run(ExitCode.UNAVAILABLE, list + " --ca system --certs " + admin))
             .contains("by TLS: the node's certificate is not signed by a CA that is trusted here");
-        assertThat(plain.get()).contains("needs --certs");
+        assertThat(plain.get()).contains("needs --certs").doesNotContain("CallOptions");
       }
       assertThat(run(ExitCode.NO_INPUT, "store list --certs " + directory + at))
           .contains("ca.crt does not exist");

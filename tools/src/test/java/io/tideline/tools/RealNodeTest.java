@@ -1,7 +1,9 @@
 package io.tideline.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 import io.tideline.client.Message;
 import io.tideline.client.TidelineClient;
@@ -14,6 +16,7 @@ import io.tideline.tools.chat.ChatGenerator;
 import io.tideline.tools.chat.ChatMessage;
 import io.tideline.tools.chat.ChatShape;
 import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.TestSurroundings;
 import io.tideline.tools.transfer.Participants;
 import java.io.IOException;
@@ -547,6 +550,16 @@ class RealNodeTest {
         .contains("\"expected\":");
     flipByte(segment, 5_000);
     Path table = first("partitions", ".sst");
+    Path manifest = table.resolveSibling("MANIFEST");
+    Path away = Files.move(manifest, directory.resolve("MANIFEST"));
+    assertThatThrownBy(() -> startNode(0)).hasMessageContaining(manifest.toString());
+    assertThat(inspect(ExitCode.DATA).lines().filter(line -> line.contains(table.getParent() + "")))
+        .singleElement(STRING)
+        .contains("\"kind\":\"problem\"", manifest.toString());
+    assertThat(run(ExitCode.DATA, "inspect", "--data", data.toString())).contains("DAMAGED");
+    assertThat(run(ExitCode.FAILED, "doctor", "--data", data.toString(), "-o", "json"))
+        .contains("damaged: " + manifest);
+    Files.move(away, manifest);
     flipByte(table, Files.size(table) / 2);
     assertThat(inspect(ExitCode.DATA)).contains(table.getFileName().toString());
     assertThat(run(ExitCode.FAILED, "doctor", "--data", data.toString(), "-o", "json"))
@@ -555,13 +568,22 @@ class RealNodeTest {
     Files.delete(table);
     assertThat(inspect(ExitCode.DATA)).contains(table.getFileName().toString());
     flipByte(data.resolve("partitions/0/MANIFEST"), 11);
-    assertThat(inspect(ExitCode.DATA)).contains("\"expected\":\"a Tideline manifest\"");
+    assertThat(inspect(ExitCode.DATA))
+        .contains("\"expected\":\"a Tideline manifest\"")
+        .doesNotContain(".sst\"}"); // As a leftover.
     assertThat(run("doctor", "--data", data.toString(), "--quick", "-o", "json").out())
         .doesNotContain("\"check\":\"files\"");
   }
 
   private String inspect(int exitCode) {
     return run(exitCode, "inspect", "--data", data.toString(), "--verify", "-o", "json");
+  }
+
+  /** A node that is started as this process was gets the same heap. */
+  @Test
+  void doctorReckonsWithTheHeapThatANodeWouldHave() {
+    assertThat(doctor("--data", data.toString()))
+        .contains("(heap " + Humans.size(Runtime.getRuntime().maxMemory()));
   }
 
   @Test

@@ -27,7 +27,8 @@ public final class ChecksumVerifier {
    * @param files files read
    * @param bytes bytes read and found sound or not
    * @param problems damage; empty if there is none
-   * @param leftovers tables the manifest does not name: harmless, deleted at the next open
+   * @param leftovers tables the manifest does not name: harmless, deleted at the next open; none if
+   *     the manifest cannot be read
    */
   public record Report(int files, long bytes, List<Problem> problems, List<String> leftovers) {
     public Report {
@@ -61,7 +62,7 @@ public final class ChecksumVerifier {
     Set<String> named = new HashSet<>();
     Path manifest = directory.resolve(FileNames.MANIFEST);
     try {
-      ManifestReader.Content content = ManifestReader.read(fileSystem, manifest);
+      ManifestReader.Content content = EngineInspector.readManifest(fileSystem, directory);
       files++;
       bytes += fileSystem.size(manifest);
       for (RunMeta run : content.state().runs()) {
@@ -72,6 +73,7 @@ public final class ChecksumVerifier {
       }
     } catch (IOException e) {
       problems.add(Problem.of(manifest, e));
+      return new Report(files, bytes, problems, List.of()); // Any table may be needed.
     }
     List<String> leftovers =
         names.stream()

@@ -1,5 +1,6 @@
 package io.tideline.lsm.inspect;
 
+import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.EngineState;
 import io.tideline.lsm.file.FileNames;
 import io.tideline.lsm.fs.FileSystem;
@@ -10,6 +11,7 @@ import io.tideline.lsm.row.KeyRanges;
 import io.tideline.lsm.table.TableMeta;
 import io.tideline.lsm.table.TableProperties;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
@@ -72,10 +74,29 @@ public final class EngineInspector {
 
   private EngineInspector() {}
 
+  /**
+   * Whether a directory has neither a manifest nor tables, as a crash leaves it while an engine is
+   * made. An engine begins anew there. With tables it refuses to: they have lost their manifest.
+   */
+  public static boolean isUnbegun(FileSystem fileSystem, Path directory) throws IOException {
+    return fileSystem.list(directory).stream()
+        .noneMatch(name -> name.equals(FileNames.MANIFEST) || FileNames.tableId(name).isPresent());
+  }
+
+  /** A manifest that is missing is damage, too. */
+  static ManifestReader.Content readManifest(FileSystem fileSystem, Path directory)
+      throws IOException {
+    Path manifest = directory.resolve(FileNames.MANIFEST);
+    try {
+      return ManifestReader.read(fileSystem, manifest);
+    } catch (NoSuchFileException e) {
+      throw new CorruptionException(manifest, 0, "a manifest", "no file");
+    }
+  }
+
   /** Describes the manifest of an engine's directory. */
   public static ManifestInfo manifest(FileSystem fileSystem, Path directory) throws IOException {
-    ManifestReader.Content content =
-        ManifestReader.read(fileSystem, directory.resolve(FileNames.MANIFEST));
+    ManifestReader.Content content = readManifest(fileSystem, directory);
     return new ManifestInfo(
         content.engineId(),
         content.state().state(),

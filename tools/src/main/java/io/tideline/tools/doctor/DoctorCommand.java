@@ -66,9 +66,6 @@ public final class DoctorCommand implements Callable<Integer> {
           Column.text("", "severity"),
           Column.text("FINDING", "message"));
 
-  /** Heap a node is started with unless somebody says otherwise. */
-  private static final long NODE_HEAP_BYTES = 512L << 20;
-
   private final ToolContext context;
   @Mixin private OutputOptions outputOptions;
 
@@ -109,8 +106,10 @@ public final class DoctorCommand implements Callable<Integer> {
       names = "--heap",
       paramLabel = "SIZE",
       converter = ConnectionOptions.SizeConverter.class,
-      description = "Heap limit (-Xmx) the node is to run with (default: 512MiB).")
-  private long heapBytes = NODE_HEAP_BYTES;
+      description =
+          "Heap limit (-Xmx) the node is to run with"
+              + " (default: what 'tideline server' would get here).")
+  private long heapBytes = Runtime.getRuntime().maxMemory();
 
   public DoctorCommand(ToolContext context) {
     this.context = context;

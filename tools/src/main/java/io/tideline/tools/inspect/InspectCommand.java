@@ -33,8 +33,8 @@ import picocli.CommandLine.Parameters;
         "Show the files of a stopped node: tables, manifests, log; verify every checksum.",
     footer = {
       "",
-      "Changes nothing, and refuses while a node runs on the directory. With --verify every byte is"
-          + " read",
+      "Changes nothing, and refuses while a node runs on the directory. With --verify tables,",
+      "manifests and the log are read whole (not the search indexes, which a node verifies itself),",
       "and each damage is reported with file, offset, what was expected and what was found; exit"
           + " code 65",
       "if there is any.",
@@ -127,7 +127,8 @@ public final class InspectCommand implements Callable<Integer> {
 
   @Option(
       names = "--verify",
-      description = "Read every byte, verify every checksum and the structure of tables.")
+      description =
+          "Read tables, manifests and the log; verify every checksum and the structure of tables.")
   private boolean verify;
 
   @Option(names = "--records", description = "List each record of the log as well.")
@@ -186,7 +187,10 @@ public final class InspectCommand implements Callable<Integer> {
       throws IOException {
     List<ObjectNode> manifests = new ArrayList<>();
     List<ObjectNode> tables = new ArrayList<>();
-    for (Path engine : files.engines().stream().filter(NodeFiles::isOpened).toList()) {
+    for (Path engine : files.engines()) {
+      if (!files.isOpened(engine)) {
+        continue;
+      }
       long partition = Long.parseLong(engine.getFileName().toString());
       try {
         EngineInspector.ManifestInfo manifest = files.manifest(engine);

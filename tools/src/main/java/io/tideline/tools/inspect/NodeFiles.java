@@ -100,8 +100,8 @@ public final class NodeFiles implements AutoCloseable {
   }
 
   /** False for one that a crash left while it was made; the node makes it anew. */
-  static boolean isOpened(Path engine) {
-    return Files.exists(engine.resolve("MANIFEST"));
+  boolean isOpened(Path engine) throws IOException {
+    return !EngineInspector.isUnbegun(fileSystem, engine);
   }
 
   /** Names of the tables of an engine that were found damaged and are kept for study. */

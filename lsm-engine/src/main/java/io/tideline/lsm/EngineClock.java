@@ -8,7 +8,9 @@ class EngineClock {
     return System.nanoTime();
   }
 
-  /** Milliseconds since the epoch; for people to read, nothing is decided by it. */
+  /**
+   * Milliseconds since the epoch; may jump either way. For people, and for what outlives a process.
+   */
   long epochMillis() {
     return System.currentTimeMillis();
   }

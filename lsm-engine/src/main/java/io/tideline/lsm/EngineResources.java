@@ -69,18 +69,16 @@ public final class EngineResources implements Closeable {
   private final MemoryPool memtablePool;
   private final BlockCache blockCache;
   private final HeadCache headCache = new HeadCache();
-  private final EngineClock clock = new EngineClock();
+  private final EngineClock clock;
   private final ExecutorService scrubThread =
       Executors.newSingleThreadExecutor(named("tideline-scrub-"));
   private volatile long scrubPeriodMillis = SCRUB_PERIOD_MILLIS;
   private final ExecutorService flushThreads;
   private final CompactionThreads compactionThreads;
-  private final ByteRateLimiter compactionRate =
-      new ByteRateLimiter(clock::nanos, COMPACTION_BYTES_PER_SECOND);
+  private final ByteRateLimiter compactionRate;
 
   /** Of reads that nobody waits for: scrubbing and range hashes. */
-  private final ByteRateLimiter backgroundReadRate =
-      new ByteRateLimiter(clock::nanos, BACKGROUND_READ_BYTES_PER_SECOND);
+  private final ByteRateLimiter backgroundReadRate;
 
   /** Flushes that the threads have: at most one of each engine. */
   private final AtomicInteger flushing = new AtomicInteger();
@@ -96,8 +94,12 @@ public final class EngineResources implements Closeable {
       MemoryPool memtablePool,
       BlockCache blockCache,
       int compactionThreads,
-      long tickMillis) {
+      long tickMillis,
+      EngineClock clock) {
     this.fileSystem = fileSystem;
+    this.clock = clock;
+    compactionRate = new ByteRateLimiter(clock::nanos, COMPACTION_BYTES_PER_SECOND);
+    backgroundReadRate = new ByteRateLimiter(clock::nanos, BACKGROUND_READ_BYTES_PER_SECOND);
     files = new FileCache(fileSystem, defaultOpenFilesMax());
     this.memtablePool = memtablePool;
     this.blockCache = blockCache;
@@ -154,6 +156,23 @@ public final class EngineResources implements Closeable {
       long blockCacheBytes,
       int compactionThreads,
       long tickMillis) {
+    return create(
+        fileSystem,
+        memtablePoolBytes,
+        blockCacheBytes,
+        compactionThreads,
+        tickMillis,
+        new EngineClock());
+  }
+
+  /** With other clocks, too. */
+  static EngineResources create(
+      FileSystem fileSystem,
+      long memtablePoolBytes,
+      long blockCacheBytes,
+      int compactionThreads,
+      long tickMillis,
+      EngineClock clock) {
     if (blockCacheBytes < 0) {
       throw new IllegalArgumentException("blockCacheBytes " + blockCacheBytes + " is negative");
     }
@@ -165,7 +184,8 @@ public final class EngineResources implements Closeable {
         new MemoryPool(memtablePoolBytes),
         new BlockCache(blockCacheBytes),
         compactionThreads,
-        tickMillis);
+        tickMillis,
+        clock);
   }
 
   public FileSystem fileSystem() {

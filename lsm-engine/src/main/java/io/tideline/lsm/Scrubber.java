@@ -45,7 +45,7 @@ final class Scrubber {
   private static final Logger log = LoggerFactory.getLogger(Scrubber.class);
 
   /** After a start, when disks are busy with other things, and after a failure. */
-  private static final long PAUSE_MILLIS = TimeUnit.MINUTES.toMillis(10);
+  private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   /** After so many failures to read a table in a row, a tick between them, it is damaged. */
   private static final int READS_MAX = 10;
@@ -77,8 +77,8 @@ final class Scrubber {
   /** Whether a step has begun. */
   private boolean running;
 
-  /** No pass begins or goes on by itself before. */
-  private long notBeforeMillis;
+  /** No pass begins or goes on by itself before; of {@link EngineClock#nanos}. */
+  private long notBeforeNanos;
 
   private long filesVerified;
   private long bytesVerified;
@@ -105,7 +105,7 @@ final class Scrubber {
         new TableVerifier(
             resources.files(), bytes -> resources.paceBackgroundRead(bytes, () -> closing));
     progress = ScrubProgress.read(fileSystem, directory);
-    notBeforeMillis = resources.clock().epochMillis() + PAUSE_MILLIS;
+    notBeforeNanos = resources.clock().nanos() + PAUSE_NANOS;
   }
 
   /** Looks again at tables that were damaged when the engine was last open. */
@@ -150,12 +150,13 @@ final class Scrubber {
       suspects.addAll(unreadable.keySet());
       schedule();
     }
-    long period = resources.scrubPeriodMillis();
-    long now = resources.clock().epochMillis();
-    if (now < notBeforeMillis) {
+    if (resources.clock().nanos() - notBeforeNanos < 0) {
       return;
     }
-    boolean due = period > 0 && now - progress.lastFinishedMillis() >= period;
+    long period = resources.scrubPeriodMillis();
+    long sinceMillis = resources.clock().epochMillis() - progress.lastFinishedMillis();
+    // A pass that ended in the future did so by a wrong clock: nobody knows how long ago.
+    boolean due = period > 0 && (sinceMillis < 0 || sinceMillis >= period);
     if (due && !progress.isUnderWay()) {
       begin();
     }
@@ -217,7 +218,7 @@ final class Scrubber {
         waiters.forEach(waiter -> waiter.completeExceptionally(e));
         waiters.clear();
         progress = new ScrubProgress(progress.lastFinishedMillis(), 0, 0);
-        notBeforeMillis = resources.clock().epochMillis() + PAUSE_MILLIS;
+        notBeforeNanos = resources.clock().nanos() + PAUSE_NANOS;
       }
     }
     synchronized (this) {

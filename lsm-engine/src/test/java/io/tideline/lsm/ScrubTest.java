@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -315,6 +316,32 @@ class ScrubTest {
       assertThat(pass).isCancelled();
     } finally {
       others.complete(null);
+    }
+  }
+
+  @Test
+  void aClockThatWasAheadOncePutsOffNoPass() throws Exception {
+    AtomicLong passedMillis = new AtomicLong();
+    AtomicLong aheadMillis = new AtomicLong(TimeUnit.DAYS.toMillis(365));
+    EngineClock clock =
+        new EngineClock() {
+          @Override
+          long nanos() {
+            return super.nanos() + TimeUnit.MILLISECONDS.toNanos(passedMillis.get());
+          }
+
+          @Override
+          long epochMillis() {
+            return super.epochMillis() + passedMillis.get() + aheadMillis.get();
+          }
+        };
+    try (EngineResources wrong = EngineResources.create(disk, 16 << 20, 0, 1, 10, clock);
+        Engine engine = Engine.open(DIRECTORY, OPTIONS, wrong)) {
+      addTable(engine);
+      engine.scrub().get();
+      aheadMillis.set(0);
+      passedMillis.set(wrong.scrubPeriodMillis());
+      Await.until("the table is verified again", () -> engine.scrubStatus().filesVerified() == 2);
     }
   }
 

@@ -81,6 +81,13 @@ final class RealFile implements StorageFile {
     } catch (IOException | RuntimeException e) {
       first.close();
       second.close();
+      if (mode == FileSystem.Mode.CREATE_NEW) {
+        try {
+          Files.delete(path); // Else the caller's next attempt finds its name taken.
+        } catch (IOException notDeleted) {
+          e.addSuppressed(notDeleted);
+        }
+      }
       throw e;
     }
   }

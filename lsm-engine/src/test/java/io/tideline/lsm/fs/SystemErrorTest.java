@@ -11,6 +11,7 @@ import java.nio.channels.Pipe;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -19,7 +20,8 @@ class SystemErrorTest {
   /** Where the C library has no translations, all of these are English. */
   @ParameterizedTest
   @ValueSource(strings = {"en", "de"})
-  void errorsAreToldApartInEveryLanguage(String language) throws Exception {
+  void errorsAreToldApartInEveryLanguage(String language, @TempDir Path directory)
+      throws Exception {
     ProcessBuilder builder =
         new ProcessBuilder(
             "sh",
@@ -29,7 +31,8 @@ class SystemErrorTest {
             "--enable-native-access=ALL-UNNAMED",
             "-cp",
             System.getProperty("java.class.path"),
-            Errors.class.getName());
+            Errors.class.getName(),
+            directory.toString());
     builder.environment().put("LC_ALL", "C.UTF-8");
     builder.environment().put("LANGUAGE", language);
     Process process = builder.redirectErrorStream(true).start();
@@ -37,7 +40,7 @@ class SystemErrorTest {
     assertThat(process.waitFor()).as(output).isZero();
     assertThat(output)
         .contains("full disk: true", "reader gone: true", "port in use: true")
-        .contains("missing file: false", "out of handles: true");
+        .contains("missing file: false", "out of handles: true", "file left behind: false");
   }
 
   /** A process that runs into them, one after the other. */
@@ -47,8 +50,9 @@ class SystemErrorTest {
       void run() throws IOException;
     }
 
-    public static void main(String[] args) {
+    public static void main(String[] args) throws IOException {
       RealFileSystem fs = new RealFileSystem();
+      Path fresh = Path.of(args[0], "fresh");
       Path full = Path.of("/dev/full");
       IOException noSpace =
           error(
@@ -88,6 +92,9 @@ class SystemErrorTest {
                 }
               });
       tell("out of handles", FileCache.isOutOfHandles(noHandle), noHandle);
+      open.removeLast().close(); // A file that is written takes two.
+      IOException oneHandle = error(() -> fs.open(fresh, FileSystem.Mode.CREATE_NEW));
+      tell("file left behind", fs.exists(fresh), oneHandle);
     }
 
     private static IOException error(Attempt attempt) {

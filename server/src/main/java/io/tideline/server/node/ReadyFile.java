@@ -16,7 +16,7 @@ import java.nio.file.StandardCopyOption;
  * </pre>
  *
  * A killed node leaves it behind: check that the process lives, too. The next start deletes it
- * first.
+ * first. A node that cannot write it, as on a full disk, serves without it.
  */
 final class ReadyFile {
 

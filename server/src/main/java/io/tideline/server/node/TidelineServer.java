@@ -319,7 +319,16 @@ public final class TidelineServer implements AutoCloseable {
     door.bindTo(metrics);
     NodeInfo node = describe(host.catalog().members(), grpc.getPort(), http.port(), memory);
     info.complete(node);
-    ready.write(node.address(), node.version());
+    try {
+      ready.write(node.address(), node.version());
+    } catch (IOException e) {
+      // On a full disk a node still serves reads, and the deletions that make room.
+      log.warn(
+          "{} cannot be written: {}. The node serves, but scripts that wait for that file and"
+              + " `tideline doctor` do not see it. Check the disk and its free space",
+          ReadyFile.NAME,
+          e.toString());
+    }
     opened("ready file", ready::delete);
     opened("leaderships", host::handOver);
     serving = true;

@@ -94,6 +94,21 @@ final class TidelineServerTest {
   }
 
   @Test
+  void nodeServesThoughItsReadyFileFindsNoRoom() throws Exception {
+    Path full = Path.of("/dev/full");
+    assumeTrue(Files.exists(full), "this machine has no /dev/full");
+    Path data = directory.resolve("data");
+    try (TestNode node = TestNode.start(data)) {
+      node.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE);
+    }
+    Files.createSymbolicLink(data.resolve(ReadyFile.NAME + ".new"), full);
+    try (TestNode node = TestNode.start(data)) {
+      assertThat(append(node, "c1", "served").getSequenceId()).isEqualTo(1);
+      assertThat(data.resolve(ReadyFile.NAME)).doesNotExist();
+    }
+  }
+
+  @Test
   void nodeTellsOfItselfWhileItServesAndNotAfter() throws Exception {
     Path data = directory.resolve("data");
     Path ready = data.resolve(ReadyFile.NAME);

@@ -23,8 +23,9 @@ public final class OnlyCopiesException extends IOException {
     super(
         ("data directory %s is new, but this node's last disk has the only copy of %d partition%s,"
                 + " of %s; nothing was given up. Is that disk not mounted? Mount it, and start"
-                + " again. To replace it, start on it once more and `tideline node drain` this node"
-                + " first. If it is lost, drop such stores, or %s: those partitions ARE LOST then,"
+                + " again. To replace it, start on it once more and first give those stores more"
+                + " copies, or `tideline node drain` this node and undrain it afterwards. If it is"
+                + " lost, drop such stores, or %s: those partitions ARE LOST then,"
                 + " and the last disk is refused from then on")
             .formatted(
                 data,

@@ -213,7 +213,7 @@ final class DataDisks implements Closeable {
       throw new StartException(
           ("%s of node.disks cannot be used: %s. It must be a directory that this user can write."
                   + " The packaged service may write only where it is allowed to: add"
-                  + " ReadWritePaths=%s under [Service] with `systemctl edit tideline`")
+                  + " ReadWritePaths=-%s under [Service] with `systemctl edit tideline`")
               .formatted(path, e, path),
           e);
     }

@@ -181,7 +181,7 @@ final class NodeDisksTest {
     assertThatThrownBy(() -> start("hdd=" + unusable).close())
         .isInstanceOf(StartException.class)
         .hasMessageStartingWith(unusable + " of node.disks")
-        .hasMessageContaining("ReadWritePaths=" + unusable);
+        .hasMessageContaining("ReadWritePaths=-" + unusable);
   }
 
   private void assertRefused(String disks, String why) throws Exception {

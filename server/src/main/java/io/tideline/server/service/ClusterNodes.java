@@ -13,6 +13,7 @@ import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.PeerAdmin;
 import io.tideline.server.partition.PartitionFailure;
 import io.tideline.server.partition.PartitionHost;
+import io.tideline.server.replica.PartitionStatus.Role;
 import io.tideline.server.replica.Replica;
 import io.tideline.server.service.Marshallers.Reply;
 import java.util.ArrayList;
@@ -115,17 +116,43 @@ final class ClusterNodes {
   }
 
   /**
-   * Why the only copy of a partition could not be opened; empty if it was, if there are more, or if
-   * its node does not tell.
+   * Refuses to change a partition whose only copy is FAILED: nobody would lead the change, or take
+   * it back.
+   *
+   * @param field of the request, which names the partition
+   * @param changed as in "cannot be moved"
    */
-  Optional<String> failureOfOnlyCopy(StoreDescriptor store, long id) throws InterruptedException {
+  void requireNoFailedOnlyCopy(StoreDescriptor store, long id, String field, String changed)
+      throws InterruptedException {
+    Optional<String> failure = failureOfOnlyCopy(store, id);
+    if (failure.isPresent()) {
+      throw Failure.of(
+              ERROR_REASON_OUT_OF_RANGE,
+              "partition %d cannot be %s while its only copy is FAILED: %s"
+                  .formatted(
+                      id,
+                      changed,
+                      failure.get().isEmpty() ? "the log of its node says why" : failure.get()))
+          .withField(field)
+          .toException();
+    }
+  }
+
+  /**
+   * Why the only copy of a partition could not be opened, or "" if it has stopped since; empty if
+   * it runs, if there are more, or if its node does not tell.
+   */
+  private Optional<String> failureOfOnlyCopy(StoreDescriptor store, long id)
+      throws InterruptedException {
     List<Member> holders =
         store.partition(id).map(found -> catalog.members().of(found.replicas())).orElse(List.of());
     if (holders.size() != 1) {
       return Optional.empty();
     }
     if (holders.getFirst().equals(catalog.members().self())) {
-      return catalog.failure(id).map(PartitionFailure::message);
+      boolean hasStopped =
+          catalog.partition(id).filter(copy -> copy.status().role() == Role.FAILED).isPresent();
+      return hasStopped ? Optional.of("") : catalog.failure(id).map(PartitionFailure::message);
     }
     return answer(peers.replicas(holders.getFirst(), store.name())).orElse(List.of()).stream()
         .filter(status -> status.getPartition().getPartitionId() == id)

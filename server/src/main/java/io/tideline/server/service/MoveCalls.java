@@ -91,18 +91,10 @@ final class MoveCalls {
     }
   }
 
-  /** Nobody would lead such a move, or take it back. */
   private void requireSource(long id) throws InterruptedException {
     Optional<StoreDescriptor> store = catalog.storeOf(id);
-    Optional<String> failure =
-        store.isPresent() ? cluster.failureOfOnlyCopy(store.get(), id) : Optional.empty();
-    if (failure.isPresent()) {
-      throw Failure.of(
-              ERROR_REASON_OUT_OF_RANGE,
-              "partition %d cannot be moved while its only copy is FAILED: %s"
-                  .formatted(id, failure.get()))
-          .withField("partition_id")
-          .toException();
+    if (store.isPresent()) {
+      cluster.requireNoFailedOnlyCopy(store.get(), id, "partition_id", "moved");
     }
   }
 

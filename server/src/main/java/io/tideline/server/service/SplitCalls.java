@@ -65,6 +65,9 @@ final class SplitCalls {
     }
     Optional<PartitionSplit> planned =
         store.partition(id).flatMap(part -> Optional.ofNullable(part.split()));
+    if (planned.isEmpty()) {
+      cluster.requireNoFailedOnlyCopy(store, id, "partition_id", "split");
+    }
     byte[] point;
     if (request.hasSplitPoint()) {
       point = Identifiers.encode(SPLIT_POINT, true, request.getSplitPoint(), store.schema());

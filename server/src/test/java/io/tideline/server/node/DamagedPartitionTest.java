@@ -22,8 +22,10 @@ import io.tideline.proto.v1.FanOutRequest;
 import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.GetNodeStatusRequest;
 import io.tideline.proto.v1.HeadsRequest;
+import io.tideline.proto.v1.MergePartitionsRequest;
 import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.StoreOptions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -98,6 +100,7 @@ final class DamagedPartitionTest {
                                       .build()))
                   .getReason())
           .isEqualTo(ErrorReason.ERROR_REASON_REPLICA_FAILED);
+      itIsNeitherMergedNorSplit(node, partitions.get(0).getPartition().getPartitionId(), damagedId);
       var altered =
           node.stores()
               .alterStore(
@@ -118,6 +121,26 @@ final class DamagedPartitionTest {
           .extracting(PartitionStatus::getRole)
           .containsExactly("LEADER", "LEADER");
     }
+  }
+
+  /** Nobody would lead the change. */
+  private static void itIsNeitherMergedNorSplit(TestNode node, long soundId, long damagedId) {
+    var merge =
+        MergePartitionsRequest.newBuilder()
+            .setLeftPartitionId(soundId)
+            .setRightPartitionId(damagedId)
+            .build();
+    var split =
+        SplitPartitionRequest.newBuilder()
+            .setPartitionId(damagedId)
+            .setSplitPoint(timeline("x"))
+            .build();
+    var admin = node.admin().withDeadlineAfter(20, TimeUnit.SECONDS);
+    assertThatThrownBy(() -> admin.mergePartitions(merge))
+        .hasMessageContainingAll("stay as they are", "A merge needs all copies");
+    assertThatThrownBy(() -> admin.splitPartition(split))
+        .hasMessageContainingAll(
+            "cannot be split while its only copy is FAILED", "tideline inspect");
   }
 
   private static void onlyWhatLiesInItIsNotWritten(TestNode node, long damagedId) throws Exception {

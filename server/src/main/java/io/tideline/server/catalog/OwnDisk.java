@@ -45,20 +45,33 @@ final class OwnDisk {
     this.dataId = dataId;
   }
 
-  /** As {@link StoreCatalog#tellOfNewDisk}. */
-  boolean tellIfNew() throws IOException, InterruptedException {
-    String known = catalog.stored().diskOf(nodeId);
-    if (dataId.isEmpty() || known.isEmpty() || known.equals(dataId)) {
-      return true;
-    }
+  /** As {@link StoreCatalog#requireNoOldDisk}. */
+  void requireNotOld() throws IOException {
+    requireNotOld(catalog.stored().diskOf(nodeId));
+  }
+
+  private void requireNotOld(String known) throws IOException {
     // On its own a node gives what is left after a loss a new name.
-    if (!catalog.members().isAlone() && !partitions.stored().isEmpty()) {
+    if (isAnother(known) && !catalog.members().isAlone() && !partitions.stored().isEmpty()) {
       throw new IOException(
           "the data of node %s is an old copy: it has run on another disk since (data id %s, here %s)."
                   .formatted(nodeId, known, dataId)
               + " Start it on that disk, or in an empty data directory"
               + onlyCopies());
     }
+  }
+
+  private boolean isAnother(String known) {
+    return !dataId.isEmpty() && !known.isEmpty() && !known.equals(dataId);
+  }
+
+  /** As {@link StoreCatalog#tellOfNewDisk}. */
+  boolean tellIfNew() throws IOException, InterruptedException {
+    String known = catalog.stored().diskOf(nodeId);
+    if (!isAnother(known)) {
+      return true;
+    }
+    requireNotOld(known);
     tell(known);
     if (!catalog.stored().diskOf(nodeId).equals(dataId)) {
       return false;

@@ -489,6 +489,15 @@ public final class StoreCatalog implements Catalog, SplitWatch {
   }
 
   /**
+   * Called when the catalog is current here. Changes nothing.
+   *
+   * @throws IOException if this member has partitions, and has run on another disk since
+   */
+  public void requireNoOldDisk() throws IOException {
+    disk.requireNotOld();
+  }
+
+  /**
    * Tells the catalog if this node runs on another disk than before. Called when the catalog is
    * current here, before {@link #resume}.
    *

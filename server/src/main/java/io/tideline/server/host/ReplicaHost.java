@@ -288,11 +288,13 @@ public final class ReplicaHost implements AutoCloseable {
     logWatch.start();
     upkeep.sampleDisk(logSpaceLow.get());
     awaitCatalog();
-    // Before anybody takes this data for the node's newest.
+    // Before anybody takes this data for the node's newest, and so refuses the right disk.
     List<PartitionDescriptor> lost = stores.lostWithDisk();
     if (!lost.isEmpty() && !givesUpOnlyCopies) {
       throw new OnlyCopiesException(settings.dataDirectory(), lost, stores.image());
     }
+    requireNewestData();
+    stores.requireNoOldDisk();
     clocks.takePart();
     // When all start at once, nobody could tell before.
     clocks.awaitAnswer();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.StatusRuntimeException;
 import io.tideline.lsm.CorruptionException;
+import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.SplitPartitionRequest;
@@ -13,6 +14,7 @@ import io.tideline.server.config.NodeConfig;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -25,6 +27,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -276,6 +279,45 @@ final class MissingPartsTest {
       TidelineServer.start(cluster.config(2), Recovery.REJOIN).close();
       cluster.beginStart(2).get();
     }
+  }
+
+  /** The others have restarted, so only the catalog knows that the first disk is the older one. */
+  @Test
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void aStartOnAnOldCopyDoesNotCostTheNewestDisk() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 3)) {
+      cluster.node(0).createStore("chat", StoreOptions.newBuilder().setReplicas(3).build());
+      cluster.node(2).append("chat", "a", "first");
+      Awaitility.await().until(() -> !cluster.node(2).partitions("chat").isEmpty());
+      Path third = directory.resolve("n3");
+      // The catalog is told of a node's first disk some time after the start.
+      String first = IdentityFile.read(new RealFileSystem(), third).dataId();
+      Awaitility.await().until(() -> isInLog("n1", first) && isInLog("n2", first));
+      cluster.stop(2, 1, 0);
+      Path old = Files.move(third, directory.resolve("old"));
+      cluster.start(0, 1);
+      cluster.start(2);
+      cluster.stop(2);
+      Files.move(third, elsewhere);
+      Files.move(old, third);
+      assertThatThrownBy(() -> cluster.start(2))
+          .hasMessageContainingAll("an old copy", "Start it on that disk");
+      delete(third);
+      Files.move(elsewhere, third);
+      cluster.start(2);
+      assertThat(cluster.node(2).scanned("chat", "a")).isEqualTo(1);
+    }
+  }
+
+  private boolean isInLog(String node, String text) throws IOException {
+    try (Stream<Path> files = Files.list(directory.resolve(node).resolve("log"))) {
+      for (Path segment : files.filter(file -> file.toString().endsWith(".log")).toList()) {
+        if (Files.readString(segment, StandardCharsets.ISO_8859_1).contains(text)) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   private static void write(Path data, boolean flushed) throws Exception {

@@ -144,7 +144,14 @@ class RealNodeTest {
     fanOut[fanOut.length - 1] = "n=2";
     assertThat(run(fanOut).err()).contains("1 of 1", "belongs to another message", "own --key");
     run(ExitCode.USAGE, "timeline", "get", "threads", "7", "1");
-    run(ExitCode.OK, "store", "alter", "threads", "--ttl", "7d");
+    for (String limit : List.of("--ttl=7d", "--retain-entries=7", "--retain-bytes=7MiB")) {
+      assertThat(run("store", "alter", "threads", limit).err()).contains("needs --yes");
+      run(ExitCode.OK, "store", "alter", "threads", limit, "--yes");
+      assertThat(run("store", "alter", "threads", limit.replace('7', '6')).err())
+          .contains("needs --yes");
+      run(ExitCode.OK, "store", "alter", "threads", limit.replace('7', '8'));
+      run(ExitCode.OK, "store", "alter", "threads", limit.replace('7', '0'));
+    }
     run(ExitCode.USAGE, "store", "drop", "threads");
     run(ExitCode.OK, "store", "drop", "threads", "--yes");
     run(ExitCode.FAILED, "store", "describe", "threads");
@@ -203,6 +210,7 @@ class RealNodeTest {
         "--expect-revision",
         "0");
     run(ExitCode.USAGE, "timeline", "update", "edited", "a", "1");
+    run(ExitCode.USAGE, "timeline", "update", "edited", "a", "1", "-f=a=b", "--json={\"c\":1}");
     assertThat(run(ExitCode.OK, "timeline", "recall", "edited", "a", "2"))
         .contains("Recalled entry 2.");
     assertThat(run(ExitCode.OK, "timeline", "delete", "edited", "a", "3", "--announce"))

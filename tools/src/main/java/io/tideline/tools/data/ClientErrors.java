@@ -39,8 +39,8 @@ public final class ClientErrors {
 
   static String nextStep(TidelineException refused) {
     if (refused.isOutcomeUnknown() && refused.code() != ErrorCode.UNAVAILABLE) {
-      return "It may or may not have been written: read the timeline, or repeat with the same"
-          + " --key.";
+      return "It may or may not have been written: read the timeline. Only a command that had a"
+          + " --key is safe to repeat.";
     }
     return switch (refused.code()) {
       case UNAVAILABLE ->

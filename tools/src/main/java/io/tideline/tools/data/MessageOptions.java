@@ -12,6 +12,8 @@ import picocli.CommandLine.Spec;
 
 /** {@code --field} and {@code --json}: the content of a message or of meta. */
 class MessageOptions {
+  private static final String EITHER = "give the content either with --field or with --json";
+
   @Spec(Spec.Target.MIXEE)
   private CommandSpec spec;
 
@@ -33,14 +35,17 @@ class MessageOptions {
 
   /** The message typed. */
   final Message message() {
-    if ((json == null) == fields.isEmpty()) {
-      throw wrong("give the content either with --field or with --json");
+    if (json == null && fields.isEmpty()) {
+      throw wrong(EITHER);
     }
     return optionalMessage();
   }
 
   /** The message typed; without fields if none was. */
   final Message optionalMessage() {
+    if (json != null && !fields.isEmpty()) {
+      throw wrong(EITHER);
+    }
     try {
       return json == null ? FieldText.parse(fields) : ValueJson.readMessage(Json.parseObject(json));
     } catch (IllegalArgumentException wrong) {

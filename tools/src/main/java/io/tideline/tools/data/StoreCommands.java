@@ -8,6 +8,7 @@ import io.tideline.client.StorageType;
 import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreDescription;
 import io.tideline.client.StoreInfo;
+import io.tideline.client.StoreOptions;
 import io.tideline.client.StoreSettings;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
@@ -129,6 +130,24 @@ public final class StoreCommands {
       if (storageType != null) {
         store.storageType(storageType);
       }
+    }
+
+    boolean namesALimit() {
+      return ttl != null || retainEntries != null || retainBytes != null;
+    }
+
+    /** Whether a store would keep less than it does with these options. */
+    boolean keepsLessThan(StoreOptions present) {
+      return (ttl != null
+              && isLower(ttl.toMillis(), present.ttl().orElse(Duration.ZERO).toMillis()))
+          || (retainEntries != null
+              && isLower(retainEntries, present.retentionMaxEntries().orElse(0)))
+          || (retainBytes != null && isLower(retainBytes, present.retentionMaxBytes().orElse(0)));
+    }
+
+    /** 0 stands for no limit. */
+    private static boolean isLower(long limit, long present) {
+      return limit > 0 && (present == 0 || limit < present);
     }
   }
 
@@ -325,8 +344,10 @@ public final class StoreCommands {
       description = "Change options of a store; the others stay.",
       footer = {
         "",
+        "A lower --ttl, --retain-entries or --retain-bytes deletes entries for good, and needs --yes.",
+        "",
         "Examples:",
-        "  tideline store alter inbox --ttl 7d",
+        "  tideline store alter inbox --ttl 7d --yes",
         "  tideline store alter conversations --dedup-window 48h",
         "  tideline store alter library --storage-type any",
       })
@@ -334,6 +355,9 @@ public final class StoreCommands {
     private final ToolContext context;
     @Mixin private StoreTarget target;
     @Mixin private AlterableOptions options;
+
+    @Option(names = "--yes", description = "Required to confirm that the store keeps less.")
+    private boolean yes;
 
     public Alter(ToolContext context) {
       this.context = context;
@@ -343,10 +367,25 @@ public final class StoreCommands {
     public Integer call() {
       StoreAlteration alteration = alteration();
       try (TidelineClient client = target.connect()) {
+        if (!yes && options.namesALimit()) {
+          requireNoLoss(client.stores().describe(target.store()).store().options());
+        }
         StoreInfo altered = client.stores().alter(target.store(), alteration);
         target.output(context).record(StoreJson.DETAIL_COLUMNS, StoreJson.write(altered));
       }
       return ExitCode.OK;
+    }
+
+    private void requireNoLoss(StoreOptions present) {
+      if (options.keepsLessThan(present)) {
+        throw target.wrong(
+            "store %s would keep less than now%s, and the rest is deleted for good: this needs --yes"
+                .formatted(
+                    target.store(),
+                    options.ttl == null
+                        ? ""
+                        : " (the TTL would be " + Humans.duration(options.ttl) + ")"));
+      }
     }
 
     private StoreAlteration alteration() {

@@ -58,7 +58,7 @@ security:
   # observe: with certificates, but clients without TLS, credentials or rights are served and counted, until
   # `tideline access enforce`. It is for closing a cluster that has applications.
   mode: ""
-  # How long a node that is not open keeps the files of its audit log, in audit/ of its data directory. 0: for ever.
+  # How long a node that is not open keeps the files of its audit log, in audit/ of its data directory. At least 1d; 0: for ever.
   audit_keep_ms: 90d
 
 tls:

@@ -27,7 +27,13 @@ public enum ConfigKey {
   ADVERTISED_ADDRESS("network.advertised_address", "", "[0-9A-Za-z.:%_-]*"),
 
   SECURITY_MODE("security.mode", "", "|open|observe|enforce"),
-  AUDIT_KEEP("security.audit_keep_ms", ConfigType.MILLIS, 90L * 86_400_000, 0, 3_650L * 86_400_000),
+  /** A day at least: "90" or "6M" are meant as days or months, and would delete the audit log. */
+  AUDIT_KEEP(
+      "security.audit_keep_ms",
+      ConfigType.MILLIS_OR_EVER,
+      90L * 86_400_000,
+      86_400_000,
+      3_650L * 86_400_000),
 
   TLS_DIRECTORY("tls.directory", "", ".*"),
   TLS_PUBLIC_DIRECTORY("tls.public_directory", "", ".*"),
@@ -178,7 +184,7 @@ public enum ConfigKey {
       throw new ConfigException(
           where + ": " + key + " is \"" + text + "\", but must be " + type.description());
     }
-    if (type == ConfigType.AUTO_BYTES && value == 0) {
+    if (value == 0 && (type == ConfigType.AUTO_BYTES || type == ConfigType.MILLIS_OR_EVER)) {
       return value;
     }
     if (value < min || value > max) {

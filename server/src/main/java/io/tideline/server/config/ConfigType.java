@@ -14,7 +14,8 @@ enum ConfigType {
       "a number of bytes, for example 268435456 or 256MiB, or 0 for automatic",
       " bytes, or 0 for automatic",
       Units.BYTES),
-  MILLIS("a time in milliseconds, for example 5000, 5s or 24h", " ms", Units.MILLIS);
+  MILLIS("a time in milliseconds, for example 5000, 5s or 24h", " ms", Units.MILLIS),
+  MILLIS_OR_EVER("a time, for example 90d, or 0 for ever", " ms, or 0 for ever", Units.MILLIS);
 
   /** Suffixes that multiply. */
   private static final class Units {

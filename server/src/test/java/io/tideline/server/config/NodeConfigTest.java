@@ -179,6 +179,7 @@ final class NodeConfigTest {
     "engine.scrub_bytes_per_second=1KiB, outside 65536..1099511627776 bytes",
     "engine.scrub_period_ms=2y, a time",
     "engine.cold_after_ms=-1, outside 0..",
+    "security.audit_keep_ms=6M, or 0 for ever",
     "node.id=, must match",
     "cluster.id=mine, must match",
     "memory.off_heap_bytes=1KiB, or 0 for automatic"

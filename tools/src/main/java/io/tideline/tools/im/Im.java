@@ -7,6 +7,7 @@ import io.tideline.client.ErrorCode;
 import io.tideline.client.Identifier;
 import io.tideline.client.Membership;
 import io.tideline.client.Message;
+import io.tideline.client.ReadConsistency;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineHead;
@@ -57,9 +58,10 @@ public final class Im {
   private final InboxWriter inboxes;
 
   public Im(TidelineClient client) {
-    this.client = client;
-    this.members = new Members(client);
-    this.inboxes = new InboxWriter(client, members);
+    // A membership begins after the newest message, which a replica that lags does not know.
+    this.client = client.withReadConsistency(ReadConsistency.LINEARIZABLE);
+    this.members = new Members(this.client);
+    this.inboxes = new InboxWriter(this.client, members);
   }
 
   /** Creates the stores that are absent; inboxes keep entries for 14 days. */

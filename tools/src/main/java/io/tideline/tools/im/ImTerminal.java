@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
@@ -74,7 +75,7 @@ final class ImTerminal {
 
   private volatile boolean ending;
 
-  private @Nullable Unsent unsent;
+  private final List<Unsent> unsent = new ArrayList<>();
 
   /** Only of the thread that shows what arrives: one line for a failure that goes on. */
   private boolean failing;
@@ -233,22 +234,21 @@ final class ImTerminal {
   }
 
   private void send(Unsent message) {
-    unsent = message;
     try {
       long unused = im.send(message.conversation(), user, message.text(), message.messageKey());
-      unsent = null;
     } catch (TidelineException e) {
+      unsent.add(message);
       say("! perhaps not sent: " + e.getMessage() + "; /again sends it once");
     }
   }
 
   private void again() {
-    Unsent message = unsent;
-    if (message == null) {
+    List<Unsent> messages = List.copyOf(unsent);
+    unsent.clear();
+    if (messages.isEmpty()) {
       say("! nothing is unsent");
-    } else {
-      send(message);
     }
+    messages.forEach(this::send);
   }
 
   private void openKnown(String conversation) {

@@ -286,7 +286,8 @@ public final class NodeCommands {
       footer = {
         "",
         "Waits until the node has none; after Ctrl-C the nodes go on by themselves. The node stays a",
-        "member: it can be stopped then for as long as a majority of the others runs.",
+        "member, and keeps its vote on the catalog, which needs a majority of its voters (both, if",
+        "there are two). To switch the node off for good, use 'tideline node decommission'.",
         "",
         "Examples:",
         "  tideline node drain node-5",

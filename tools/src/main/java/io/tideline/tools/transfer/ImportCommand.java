@@ -140,7 +140,8 @@ public final class ImportCommand implements Callable<Integer> {
       names = "--skip-bad",
       paramLabel = "N",
       defaultValue = "0",
-      description = "Skip, count and list up to N malformed lines (default: ${DEFAULT-VALUE}).")
+      description =
+          "Skip up to N malformed lines, and list the first 20 (default: ${DEFAULT-VALUE}).")
   private long skipBad;
 
   public ImportCommand(ToolContext context) {

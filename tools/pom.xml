@@ -341,6 +341,22 @@
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>exec-maven-plugin</artifactId>
             <executions>
+              <!-- In the file, not in the unit: so 'doctor' and a start by hand find the same directory. -->
+              <execution>
+                <id>package-configuration</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>sed</executable>
+                  <arguments>
+                    <argument>s|data_directory: data$|data_directory: /var/lib/tideline|</argument>
+                    <argument>${project.basedir}/../conf/tideline.yaml</argument>
+                  </arguments>
+                  <outputFile>${project.build.directory}/etc/tideline.yaml</outputFile>
+                </configuration>
+              </execution>
               <execution>
                 <id>runtime</id>
                 <phase>package</phase>
@@ -457,7 +473,7 @@
                       </mapper>
                     </data>
                     <data>
-                      <src>${project.build.directory}/dist/conf/tideline.yaml</src>
+                      <src>${project.build.directory}/etc/tideline.yaml</src>
                       <type>file</type>
                       <mapper>
                         <type>perm</type>

@@ -42,7 +42,7 @@ class PagesTest {
           "npm ci", "NodeJsClientIT",
           "npm test", "NodeJsClientIT",
           "journalctl -u tideline", "PackagesIT",
-          "sudo -u tideline tideline doctor --data /var/lib/tideline", "PackagesIT",
+          "sudo -u tideline tideline doctor", "PackagesIT",
           "jcmd PID Thread.dump_to_file FILE", "nothing: it is the JDK's, with placeholders");
 
   /** Of the launcher's script. */

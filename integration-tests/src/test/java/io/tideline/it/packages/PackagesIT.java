@@ -47,6 +47,18 @@ class PackagesIT {
   private static final String READ = "tideline timeline scan inbox ana --timeout 1m";
   private static final String NODE_PID = "systemctl show --value -p MainPID tideline";
 
+  /** Starts the node with another data directory in its configuration. */
+  private static final String ELSEWHERE =
+      """
+      sed -i 's|data_directory: .*|data_directory: /srv/tideline|' /etc/tideline/tideline.yaml
+      install -d -o tideline /srv/tideline
+      mkdir /etc/systemd/system/tideline.service.d
+      cd /etc/systemd/system/tideline.service.d
+      (echo '[Service]'; echo 'ReadWritePaths=-/srv/tideline') > override.conf
+      systemctl daemon-reload
+      systemctl start tideline
+      """;
+
   /** All but what apt, systemd and useradd keep of their own. */
   private static final String FILES =
       """
@@ -91,7 +103,9 @@ class PackagesIT {
       String pid = machine.run(NODE_PID).strip();
       assertThat(machine.run("cat /proc/" + pid + "/maps")).contains("/node.aot");
       assertThat(machine.run(inProse("journalctl"))).contains("7420");
-      assertThat(machine.run(inProse("sudo -u"))).doesNotContain("FAIL");
+      assertThat(machine.run(inProse("sudo -u") + " --output json"))
+          .contains("/var/lib/tideline")
+          .doesNotContainIgnoringCase("\"fail\"");
 
       assertThat(machine.run("dpkg --install ./tideline_*.deb")).contains("Tideline is upgraded");
       assertThat(machine.run(NODE_PID).strip()).as("an upgrade restarts nothing").isEqualTo(pid);
@@ -102,6 +116,11 @@ class PackagesIT {
       assertThat(machine.run(READ)).as("systemd starts it again").contains("hello");
       machine.run(block(THREE_MACHINES, "systemctl stop"));
       assertThat(machine.run("systemctl show -p Result tideline")).isEqualTo("Result=success\n");
+
+      machine.run(ELSEWHERE);
+      assertThat(machine.run("tideline store list --timeout 1m; ls /srv/tideline"))
+          .contains("There is no store yet", "IDENTITY");
+      machine.run("systemctl stop tideline; rm -r /srv/tideline /etc/systemd/system/tideline.*.d");
 
       String purged = machine.run("apt-get purge -y tideline");
       machine.run(first("Tideline's data is kept. To delete it: (.*)", purged));

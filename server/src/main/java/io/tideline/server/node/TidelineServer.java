@@ -377,8 +377,8 @@ public final class TidelineServer implements AutoCloseable {
     if (recovery != Recovery.NONE && !IdentityFile.exists(files, data)) {
       throw new StartException(
           ("data directory %s has no %s, so there is nothing to recover; nothing was changed. Name"
-                  + " the node's directory with --data (/var/lib/tideline if it was installed as a"
-                  + " package), or mount it. A node on a new, empty disk starts without %s")
+                  + " the node's configuration with --config or its directory with --data, or"
+                  + " mount it. A node on a new, empty disk starts without %s")
               .formatted(
                   data.toAbsolutePath(),
                   IdentityFile.NAME,

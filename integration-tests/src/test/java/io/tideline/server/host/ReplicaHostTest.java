@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
+import io.grpc.Context;
 import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.lsm.testing.FaultFileSystem;
@@ -14,10 +16,14 @@ import io.tideline.lsm.testing.FaultRule;
 import io.tideline.lsm.testing.FaultRule.Fault;
 import io.tideline.lsm.testing.FaultRule.Operation;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.BeginSplit;
 import io.tideline.proto.internal.v1.CatalogOutcome;
+import io.tideline.proto.internal.v1.DropStore;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.FreePorts;
+import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.Changed;
+import io.tideline.server.catalog.MergeSteps;
 import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
@@ -45,6 +51,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node's replicas end to end: catalog, shared log, Raft, engine. */
@@ -70,6 +77,45 @@ final class ReplicaHostTest {
     long now = node.nowMillis.get();
     stop();
     node = new HostFixture(new RealFileSystem(), settings, now);
+  }
+
+  @Tag("slow")
+  @Test
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void aSplitThatWasLeftUnderAWrongClockGoesOn() throws Exception {
+    long whole = node.create("left", HostFixture.DENSE).partitions().getFirst().partitionId();
+    node.nowMillis.addAndGet(TimeUnit.DAYS.toMillis(30));
+    MergeSteps.planSplit(
+        node.host.catalog(),
+        BeginSplit.newBuilder()
+            .setPartitionId(whole)
+            .addSplitPoints(ByteString.copyFromUtf8("m"))
+            .build());
+    node.nowMillis.addAndGet(-TimeUnit.DAYS.toMillis(30));
+    restart();
+    await()
+        .atMost(30, TimeUnit.SECONDS)
+        .until(() -> node.host.catalog().find("left").orElseThrow().partitions().size() == 2);
+  }
+
+  /** It may have waited behind other changes, and would undo what its caller has done since. */
+  @Test
+  void aChangeWhoseCallerHasGoneIsNotMade() throws Exception {
+    node.create("kept", HostFixture.DENSE);
+    Catalog catalog = node.host.catalog();
+    StoreOptions brief = HostFixture.DENSE.toBuilder().setTtlMs(60_000).build();
+    try (Context.CancellableContext call = Context.current().withCancellation()) {
+      call.cancel(null);
+      assertThat(
+              call.call(() -> catalog.alterStore(HostFixture.alteration("kept", brief, "ttl_ms")))
+                  .get())
+          .isInstanceOf(WriteOutcome.Refused.class);
+      assertThat(
+              call.call(() -> catalog.dropStore(DropStore.newBuilder().setName("kept").build()))
+                  .get())
+          .isInstanceOf(WriteOutcome.Refused.class);
+    }
+    assertThat(catalog.find("kept").orElseThrow().options().getTtlMs()).isZero();
   }
 
   @Test

@@ -4,9 +4,12 @@ import io.tideline.manager.CatalogImage;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.PartitionMerge;
 import io.tideline.manager.PartitionSplit;
+import io.tideline.server.log.MonotonicClock;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -34,6 +37,9 @@ final class SplitUpkeep {
   private final Runnable decideMoves;
   private final Executor work;
   private final InstantSource clock;
+
+  /** When this node first saw the split of a partition, by the monotonic clock. */
+  private final Map<Long, Long> firstSeenMillis = new ConcurrentHashMap<>();
 
   SplitUpkeep(
       PartitionSplits splits,
@@ -78,12 +84,21 @@ final class SplitUpkeep {
                         decideMoves.run(); // From now on the parts can go to other nodes.
                       }
                     }));
-      } else if (!isFormer
-          && split != null
-          && clock.millis() >= split.beginTimeMillis() + SPLIT_ABANDONED_MILLIS) {
+      } else if (!isFormer && split != null && isAbandoned(id, split)) {
         LOG.info("partition {} is not split yet, maybe because a node has stopped: goes on", id);
         work.execute(() -> StoreCatalog.quietly(() -> splits.carryOut(partition)));
       }
     }
+    firstSeenMillis
+        .keySet()
+        .retainAll(
+            changing.stream().map(PartitionDescriptor::partitionId).collect(Collectors.toSet()));
+  }
+
+  /** Not by the catalog's time alone: it stays ahead once a wrong clock has set it. */
+  private boolean isAbandoned(long id, PartitionSplit split) {
+    long now = MonotonicClock.MILLIS.getAsLong();
+    return clock.millis() >= split.beginTimeMillis() + SPLIT_ABANDONED_MILLIS
+        || now - firstSeenMillis.computeIfAbsent(id, first -> now) >= SPLIT_ABANDONED_MILLIS;
   }
 }

@@ -1,5 +1,6 @@
 package io.tideline.server.catalog;
 
+import io.grpc.Context;
 import io.tideline.manager.CatalogImage;
 import io.tideline.manager.CatalogVoters;
 import io.tideline.manager.Media;
@@ -381,12 +382,12 @@ public final class StoreCatalog implements Catalog, SplitWatch {
 
   @Override
   public CompletableFuture<WriteOutcome<Changed>> alterStore(AlterStore request) {
-    return submit(() -> stores.alter(request));
+    return submitWhileWanted(() -> stores.alter(request));
   }
 
   @Override
   public CompletableFuture<WriteOutcome<Changed>> dropStore(DropStore request) {
-    return submit(() -> stores.drop(request));
+    return submitWhileWanted(() -> stores.drop(request));
   }
 
   @Override
@@ -696,6 +697,21 @@ public final class StoreCatalog implements Catalog, SplitWatch {
     return outcome instanceof WriteOutcome.Applied<Changed>(var changed, var position)
         ? changed.store()
         : Optional.empty();
+  }
+
+  /**
+   * Leaves a change out if the present call has ended when it is its turn: its caller has gone on,
+   * perhaps with changes that this one would undo.
+   */
+  private CompletableFuture<WriteOutcome<Changed>> submitWhileWanted(
+      Callable<WriteOutcome<Changed>> task) {
+    Context call = Context.current();
+    return submit(
+        () ->
+            call.isCancelled()
+                ? new WriteOutcome.Refused<>(
+                    Refusal.of(Refusal.Reason.UNAVAILABLE, "the call ended before its turn", 0))
+                : task.call());
   }
 
   private CompletableFuture<WriteOutcome<Changed>> submit(Callable<WriteOutcome<Changed>> task) {

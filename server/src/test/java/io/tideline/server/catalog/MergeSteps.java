@@ -7,6 +7,7 @@ import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.PartitionMerge;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.BeginMerge;
+import io.tideline.proto.internal.v1.BeginSplit;
 import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.CreateStore;
 import io.tideline.proto.internal.v1.DropStore;
@@ -36,6 +37,11 @@ public final class MergeSteps {
     StoreDescriptor store = record(stores, CatalogChange.newBuilder().setBeginMerge(request));
     PartitionDescriptor left = store.partition(request.getLeftPartitionId()).orElseThrow();
     return new MergeSteps(stores, store, Objects.requireNonNull(left.merge()));
+  }
+
+  /** Plans a split, and no more. */
+  public static void planSplit(Catalog catalog, BeginSplit request) {
+    var _ = record((StoreCatalog) catalog, CatalogChange.newBuilder().setBeginSplit(request));
   }
 
   /** Makes a store that was dropped, of which no partition has been opened. */

@@ -114,6 +114,9 @@ final class TailStream implements TimelineWatchers.Watcher {
   /** The reader has all of the stream, or has gone. */
   private boolean ended;
 
+  /** News may come before: what has none then has not been read, though it is not pending. */
+  private boolean begun;
+
   private boolean caughtUp;
   private boolean sentSinceTick;
   private boolean takenSinceTick;
@@ -153,15 +156,21 @@ final class TailStream implements TimelineWatchers.Watcher {
 
   /** Begins to send; the timelines are watched already. */
   void begin() {
-    readAll();
+    synchronized (this) {
+      begun = true;
+      markAllPending();
+    }
+    goOn();
   }
 
   /** Reads every timeline, whether it has news or not. */
   void readAll() {
-    synchronized (this) {
-      lanes.forEach(lane -> lane.pending.or(lane.part.places()));
-    }
+    markAllPending();
     goOn();
+  }
+
+  private synchronized void markAllPending() {
+    lanes.forEach(lane -> lane.pending.or(lane.part.places()));
   }
 
   @Override
@@ -408,7 +417,10 @@ final class TailStream implements TimelineWatchers.Watcher {
 
   /** The first heartbeat tells that history is over: all of it, but for what is away. */
   private synchronized void tellIfCaughtUp() {
-    if (!caughtUp && !closed && lanes.stream().allMatch(lane -> lane.away || !lane.isBusy())) {
+    if (begun
+        && !caughtUp
+        && !closed
+        && lanes.stream().allMatch(lane -> lane.away || !lane.isBusy())) {
       caughtUp = true;
       sendHeartbeat();
     }
@@ -482,7 +494,8 @@ final class TailStream implements TimelineWatchers.Watcher {
       if (closed) {
         return;
       }
-      if (isReady && caughtUp && !sentSinceTick) {
+      // Only a heartbeat tells of a partition that is away.
+      if (isReady && caughtUp && (!sentSinceTick || lanes.stream().anyMatch(lane -> lane.away))) {
         sendHeartbeat();
       }
       sentSinceTick = false;

@@ -2,17 +2,25 @@ package io.tideline.server.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.tideline.proto.v1.CoverageStatus;
+import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.SyncResponse;
+import io.tideline.proto.v1.SyncResult;
 import io.tideline.proto.v1.TailRequest;
+import io.tideline.proto.v1.TailResponse;
 import io.tideline.server.service.Marshallers.Reply;
 import java.time.InstantSource;
+import java.util.BitSet;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Which readers a tail gives up. */
+/** Which readers a tail gives up, and when it sends heartbeats. */
 final class TailStreamTest {
 
   private static final int HEARTBEAT_MILLIS = 15_000;
@@ -37,6 +45,7 @@ final class TailStreamTest {
 
   /** Takes nothing, or all at once. */
   private static final class FakeReader implements CallRunner.Outbound {
+    final List<TailResponse> sent = new CopyOnWriteArrayList<>();
     boolean isReady;
     boolean isClosed;
     boolean isReset;
@@ -47,7 +56,13 @@ final class TailStreamTest {
     }
 
     @Override
-    public void send(Reply reply) {}
+    public void send(Reply reply) {
+      try {
+        sent.add(TailResponse.parser().parseFrom(reply.bytes(), 0, reply.size()));
+      } catch (InvalidProtocolBufferException e) {
+        throw new AssertionError(e);
+      }
+    }
 
     @Override
     public void requireRoom(long bytes) {}
@@ -64,7 +79,7 @@ final class TailStreamTest {
 
     @Override
     public CallContext newContext() {
-      throw new AssertionError("there is nothing to read");
+      return new CallContext(null, 1_000, new CallMemory(1 << 20));
     }
   }
 
@@ -96,6 +111,59 @@ final class TailStreamTest {
     reader.isReady = true;
     tick(10 * TICKS_MAX);
     assertThat(reader.isReset).isFalse();
+  }
+
+  @Test
+  void historyIsNotOverBeforeAllWasRead() {
+    TailStream two = busyBesideAway();
+    two.changed(0);
+    assertThat(reader.sent).isNotEmpty().noneMatch(TailResponse::hasHeartbeat);
+    two.begin();
+    assertThat(reader.sent).anyMatch(TailResponse::hasHeartbeat);
+  }
+
+  @Test
+  void aBusyTimelineDoesNotHideThatAnotherIsAway() {
+    TailStream two = busyBesideAway();
+    two.begin();
+    two.changed(0);
+    reader.sent.clear();
+    two.tick();
+    assertThat(reader.sent)
+        .singleElement()
+        .extracting(sent -> sent.getHeartbeat().getCoverages(1).getStatus())
+        .isEqualTo(CoverageStatus.COVERAGE_STATUS_ERROR);
+  }
+
+  /** Of two partitions: each read of the first has an entry, and the second cannot be read. */
+  private TailStream busyBesideAway() {
+    reader.isReady = true;
+    TailRequest.Builder request = TailRequest.newBuilder();
+    request.addPositionsBuilder();
+    request.addPositionsBuilder();
+    long away = 100;
+    TailStream.Source source =
+        (sync, storeId, context) -> {
+          long after = sync.getPositions(0).getAfterSequenceId();
+          if (after == away) {
+            throw Failure.of(ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE, "away").toException();
+          }
+          SyncResponse.Builder response = SyncResponse.newBuilder();
+          SyncResult.Builder result = response.addResultsBuilder();
+          result.addEntriesBuilder().setSequenceId(after + 1);
+          result.getCoverageBuilder().setNextSequenceId(after + 2);
+          return Reply.of(response);
+        };
+    return new TailStream(
+        request.build(),
+        new long[] {0, away},
+        List.of(
+            new TailStream.Part(BitSet.valueOf(new long[] {0b01}), true, false),
+            new TailStream.Part(BitSet.valueOf(new long[] {0b10}), false, true)),
+        HEARTBEAT_MILLIS,
+        reader,
+        new TailStream.Surroundings(
+            source, 1, new Tails.Threads(timer, Runnable::run, InstantSource.system()), () -> {}));
   }
 
   /** The end of the stream waits behind what he does not take. */

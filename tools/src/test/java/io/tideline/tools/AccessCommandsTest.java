@@ -2,6 +2,7 @@ package io.tideline.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.AccessClient;
 import io.tideline.client.ErrorCode;
@@ -38,6 +39,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Accounts, tokens and logins by the command line and the Java client, against a closed node. */
@@ -259,6 +261,23 @@ class AccessCommandsTest {
       admin(ExitCode.OK, "access enforce --force");
     }
     run("old", ExitCode.FAILED, asBefore);
+  }
+
+  /** An application that only tails makes one call, and may have made it long ago. */
+  @Test
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void aTailThatIsStillOpenWouldBeLockedOutToo() throws Exception {
+    admin(ExitCode.OK, "access observe");
+    TailSpec spec = TailSpec.builder("im_inbox").fromFirst(Identifier.of("quiet")).build();
+    try (TidelineClient stranger = TidelineClient.builder().addresses(address).build();
+        Tail tail = stranger.tail(spec)) {
+      assertThat(tail.next(PATIENCE)).containsInstanceOf(TailEvent.Heartbeat.class);
+      for (int exitCode : List.of(ExitCode.OK, ExitCode.FAILED)) {
+        await().atMost(PATIENCE).untilAsserted(() -> admin(exitCode, "access check --since 2s"));
+      }
+    } finally {
+      admin(ExitCode.OK, "access enforce --force");
+    }
   }
 
   /** Anybody may have made it while the cluster was open. */

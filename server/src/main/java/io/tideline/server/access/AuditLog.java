@@ -282,7 +282,8 @@ public final class AuditLog implements AutoCloseable {
                     + files
                     + " cannot be written ("
                     + why
-                    + "); until it can, people cannot read or write stores through this node");
+                    + "); until it can, people cannot read or write stores through this node, and"
+                    + " nobody those with --audit all");
   }
 
   /** Writes what waits; after the last call has ended. */

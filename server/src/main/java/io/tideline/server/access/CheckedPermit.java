@@ -109,10 +109,8 @@ final class CheckedPermit implements Permit {
       door.refused(kind, rule, refusal);
       throw refusal;
     }
-    if (!kind.equals(passed)) {
-      passed = kind;
-      door.letPass(kind);
-    }
+    door.letPass(kind, !kind.equals(passed));
+    passed = kind;
   }
 
   static String shorten(String store) {

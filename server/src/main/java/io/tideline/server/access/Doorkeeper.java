@@ -280,7 +280,11 @@ public final class Doorkeeper {
     audit().refused(new AuditLog.Refusal(kind, rule.name(), refusal.reason()));
   }
 
-  void letPass(Offences.Kind kind) {
-    offences.add(kind, clock.millis());
+  void letPass(Offences.Kind kind, boolean isNewCall) {
+    if (isNewCall) {
+      offences.add(kind, clock.millis());
+    } else {
+      offences.goesOn(kind, clock.millis());
+    }
   }
 }

@@ -31,11 +31,20 @@ final class Offences {
   /** Guarded by this. */
   private final Map<Kind, Count> counts = new HashMap<>();
 
-  synchronized void add(Kind kind, long nowMillis) {
+  void add(Kind kind, long nowMillis) {
+    note(kind, new Count(1, nowMillis));
+  }
+
+  /** A call that was counted is still served, as a tail is for days. */
+  void goesOn(Kind kind, long nowMillis) {
+    note(kind, new Count(0, nowMillis));
+  }
+
+  private synchronized void note(Kind kind, Count count) {
     if (counts.size() >= KINDS_MAX - 1 && !counts.containsKey(kind)) {
       makeRoom();
     }
-    counts.merge(kind, new Count(1, nowMillis), Count::plus);
+    counts.merge(kind, count, Count::plus);
   }
 
   /** Those who still offend matter most: the kind that has been quiet for longest goes. */

@@ -121,6 +121,7 @@ class CertsCommandsTest {
     certs(ExitCode.OK, "renew --new-ca");
     certs(ExitCode.OK, "renew");
     certs(ExitCode.OK, "renew --drop-old-ca");
+    assertThat(certs(ExitCode.CONFIG, "renew --drop-old-ca")).contains("no old CA");
     certs(ExitCode.OK, "show");
   }
 

@@ -242,7 +242,7 @@ public final class CertificateFolder {
   /**
    * Has all folders trust only the CA that signs.
    *
-   * @throws TlsException if a certificate is still of another one
+   * @throws TlsException if a certificate is still of another one, or there is no other
    */
   public void dropOldCas() throws TlsException, IOException {
     for (Issued one : issued()) {
@@ -255,7 +255,15 @@ public final class CertificateFolder {
                 .formatted(one.holder(), one.folder()));
       }
     }
+    boolean hadOld = trusted.size() > 1;
+    // In any case: a run that was cut may have left folders that trust the old one.
     trust(List.of(signing.certificate()));
+    if (!hadOld) {
+      throw new TlsException(
+          root
+              + " has no old CA, so nobody is locked out by this. To replace its CA, begin with"
+              + " `tideline certs renew --new-ca`");
+    }
   }
 
   private void trust(List<X509Certificate> cas) throws TlsException, IOException {

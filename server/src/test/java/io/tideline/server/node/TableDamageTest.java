@@ -159,7 +159,7 @@ final class TableDamageTest {
               assertThat(event.getLevel()).isEqualTo(Level.ERROR);
               assertThat(event.getFormattedMessage())
                   .contains("partition " + damagedId, table.toString(), "tideline inspect --data")
-                  .contains("no backups")
+                  .contains("no backups", "before you stop")
                   .doesNotContain("restore");
             });
   }

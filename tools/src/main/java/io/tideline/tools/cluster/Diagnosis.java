@@ -121,8 +121,8 @@ final class Diagnosis {
                 hasCopies(view)
                     ? "it is copied from another replica by itself; if it lasts, look at that"
                         + " node's log"
-                    : "there is no other copy; 'tideline inspect --verify' on that node shows"
-                        + " them"));
+                    : "there is no other copy. Save what can be read ('tideline export') before"
+                        + " that node is stopped: the partition may not open again"));
       }
     }
   }

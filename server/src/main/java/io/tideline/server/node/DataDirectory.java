@@ -319,7 +319,12 @@ final class DataDirectory implements Closeable {
               + (found.size() > 3 ? ", …" : "")
               + ") but has no "
               + IdentityFile.NAME
-              + ", so it is not a node's; set node.data_directory to an empty or absent directory");
+              + (IdentityFile.exists(files, path.resolve(ReplicaHost.LOG_DIRECTORY))
+                  ? ", though log/ has one. A node on its own can take the file of log/. A member"
+                      + " can begin in another, empty directory if every partition has a leader"
+                      + " without it; keep this one"
+                  : ", so it is not a node's; set node.data_directory to an empty or absent"
+                      + " directory"));
     }
   }
 

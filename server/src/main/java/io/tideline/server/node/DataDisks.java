@@ -122,8 +122,11 @@ final class DataDisks implements Closeable {
             path
                 + (own.isPresent()
                     ? " is a disk that node.disks names twice, or a copy of it"
-                    : " has files that are not this node's, or do not fit its data any more")
-                + "; name an empty directory in node.disks");
+                    : " has files that are not this node's, or do not fit its data any more. If"
+                        + " the data directory is not mounted, or is the wrong one, mend that and"
+                        + " leave this disk as it is")
+                + (own.isPresent() ? "; name" : ". Otherwise name")
+                + " an empty directory in node.disks");
       }
     }
     return found;

@@ -161,6 +161,26 @@ final class NodeDisksTest {
   }
 
   @Test
+  void aSoundDiskIsNotBlamedForADataDirectoryThatIsNotMounted() throws Exception {
+    write();
+    Files.move(data, directory.resolve("away"));
+    assertThatThrownBy(() -> start("hdd=" + hdd).close())
+        .hasMessageContaining("If the data directory is not mounted");
+  }
+
+  @Test
+  void aLostIdentityIsTakenFromTheLog() throws Exception {
+    write();
+    Files.delete(data.resolve("IDENTITY"));
+    assertThatThrownBy(() -> start("hdd=" + hdd).close())
+        .hasMessageContaining("can take the file of log/");
+    Files.copy(data.resolve("log").resolve("IDENTITY"), data.resolve("IDENTITY"));
+    try (TestNode node = start("hdd=" + hdd)) {
+      assertThat(node.append("library", "a", "two")).isEqualTo(2);
+    }
+  }
+
+  @Test
   void theCopyOfADamagedIdentityKnowsDisksThatWereAddedLater() throws Exception {
     TestNode.start(data).close();
     write();

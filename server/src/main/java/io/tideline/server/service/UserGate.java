@@ -217,7 +217,8 @@ final class UserGate {
   }
 
   private static boolean fits(List<IdentifierField> records, List<IdentifierField> store) {
-    boolean fits = records.size() - 1 <= store.size();
+    // A record of the user alone would stand for every timeline.
+    boolean fits = records.size() > 1 && records.size() - 1 <= store.size();
     for (int i = 1; fits && i < records.size(); i++) {
       fits = records.get(i).getType() == store.get(i - 1).getType();
     }

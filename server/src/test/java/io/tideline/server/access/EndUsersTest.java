@@ -673,6 +673,21 @@ final class EndUsersTest {
     assertDenied(() -> scan(ana, TALKS, "odd"));
   }
 
+  /** A record that names only the user would stand for every timeline. */
+  @Test
+  void aStoreOfUsersIsNoMembershipStore() throws Exception {
+    node.createStore("profiles", SequenceMode.SEQUENCE_MODE_DENSE);
+    TestIssuer.putMeta(node, "profiles", TestNode.timeline("ana"), TestNode.message("a profile"));
+    say("of others", 1);
+    TestIssuer mistaken =
+        TestIssuer.create(
+            node,
+            "mistaken",
+            CLOCK,
+            member(TALKS).toBuilder().setMembershipStore("profiles").build());
+    assertDenied(() -> scan(callers.bearer(node, mistaken.token("ana")), TALKS, "of others"));
+  }
+
   @Test
   void numberIsTheUserWhoseSubSpellsIt() {
     var _ =

@@ -255,15 +255,17 @@ public final class CertificateFolder {
                 .formatted(one.holder(), one.folder()));
       }
     }
-    boolean hadOld = trusted.size() > 1;
-    // In any case: a run that was cut may have left folders that trust the old one.
-    trust(List.of(signing.certificate()));
-    if (!hadOld) {
+    if (trusted.size() == 1) {
       throw new TlsException(
           root
               + " has no old CA, so nobody is locked out by this. To replace its CA, begin with"
               + " `tideline certs renew --new-ca`");
     }
+    // Those of the holders first, so that a run that was cut can be repeated.
+    for (Issued one : issued()) {
+      Pem.write(one.folder().resolve(CertifiedKey.CA_FILE), List.of(signing.certificate()));
+    }
+    trust(List.of(signing.certificate()));
   }
 
   private void trust(List<X509Certificate> cas) throws TlsException, IOException {

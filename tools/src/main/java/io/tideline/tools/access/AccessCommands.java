@@ -230,7 +230,7 @@ public final class AccessCommands {
             "callers of the last "
                 + Humans.duration(since)
                 + " would be locked out; nothing was done",
-            "'tideline access check' lists them. If they have their rights by now, give a shorter --since; or give --force.");
+            "'tideline access check' lists them. If they have their rights by now and have opened their tails anew, give a shorter --since; or give --force.");
       }
       if (!report.silentNodeIds().isEmpty()) {
         throw new ToolException(

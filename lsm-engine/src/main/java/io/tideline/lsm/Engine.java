@@ -460,6 +460,11 @@ public final class Engine implements Closeable {
     return scrubber.damage();
   }
 
+  /** Whether {@link #damage} has anything; cheap enough for each write. */
+  public boolean isDamaged() {
+    return scrubber.hasFoundDamage();
+  }
+
   /**
    * Has a file verified soon in which damage was met. Reads of views do so by themselves; this is
    * for all else.

@@ -74,6 +74,9 @@ final class Scrubber {
   /** Whether a step is queued or has begun. */
   private boolean scheduled;
 
+  /** For writers, who ask without the lock. */
+  private volatile boolean hasFoundDamage;
+
   /** Whether a step has begun. */
   private boolean running;
 
@@ -121,6 +124,10 @@ final class Scrubber {
 
   synchronized List<Damage> damage() {
     return List.copyOf(damage.values());
+  }
+
+  boolean hasFoundDamage() {
+    return hasFoundDamage;
   }
 
   synchronized ScrubStatus status() {
@@ -306,6 +313,7 @@ final class Scrubber {
       filesVerified++;
       bytesVerified += table.meta().size();
       isNew = found.isPresent() && damage.put(table.meta().fileId(), found.get()) == null;
+      hasFoundDamage = !damage.isEmpty();
     }
     if (isNew) {
       Damage damaged = found.orElseThrow();

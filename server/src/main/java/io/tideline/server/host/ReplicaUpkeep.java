@@ -103,7 +103,7 @@ final class ReplicaUpkeep {
     for (PartitionReplica replica : due) {
       flushIfAdvised(replica);
       handOver.ifRoomLacks(replica, () -> partitions.otherHolders(replica.partitionId()));
-      damage.tell(replica, partitions.isShared(replica.partitionId()));
+      damage.tell(replica, partitions.hasOtherVoters(replica.partitionId()));
     }
     handOverToFirsts(due);
     catalogReplica.replica().ifPresent(this::maintainCatalog);

@@ -197,6 +197,12 @@ public final class PartitionHost {
     return partition != null && isShared(partition);
   }
 
+  /** As {@link #isShared(long)}, but a new copy counts only once it has the data. */
+  public boolean hasOtherVoters(long partitionId) {
+    Running partition = running.get(partitionId);
+    return partition != null && !isOnlyVoter(partition.placed());
+  }
+
   private boolean isShared(Running partition) {
     PartitionMembers placed = partition.placed();
     return placed.move() != null || !members.isOnlySelf(placed.nodes());

@@ -23,8 +23,9 @@ import org.slf4j.LoggerFactory;
  * from, so one damaged block must not cost more than what is in it: such writes are refused, and
  * all others are taken.
  *
- * <p>What is in the log has to be applied, so a write that cannot be must not get there. The first
- * one does, and is left out; from then on each is tried before it is proposed.
+ * <p>What is in the log has to be applied, so a write that cannot be must not get there. One that
+ * finds the damage does, and is left out; once damage is known, each is tried before it is
+ * proposed.
  *
  * <p>Threading: {@link #refusal} is for many threads, {@link #leaveOut} for the apply thread.
  */
@@ -57,12 +58,13 @@ final class DamagedWrites {
     this.stopped = stopped;
   }
 
-  /** Why commands must not be proposed, null if they may. */
-  @Nullable Refusal refusal(List<Command> commands) {
-    if (!met) {
-      return null;
-    }
+  /** Why commands must not be proposed to a group, null if they may. */
+  @Nullable Refusal refusal(List<Command> commands, RaftGroup group) {
     try {
+      // Also beside a new member, which cannot get damaged files: no entry is left out then.
+      if (!met && !(engine.get().isDamaged() && group.voters().size() == 1)) {
+        return null;
+      }
       stateMachine.rehearse(engine.get(), commands);
       return null;
     } catch (UnreadableException e) {

@@ -280,7 +280,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
       // First who leads: what this node has no room for, another one may take.
       Refusal refusal = !leads() && group.isShared() ? Proposer.notLeading() : refusedByPressure();
       if (refusal == null) {
-        refusal = damagedWrites.refusal(commands);
+        refusal = damagedWrites.refusal(commands, group);
       }
       if (refusal == null) {
         refusal = context.admission().tryAcquire(write.bytes());

@@ -35,11 +35,13 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
@@ -195,6 +197,55 @@ final class TableDamageTest {
     }
   }
 
+  /** The new member cannot get its files, so there still is no other copy. */
+  @Test
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void anAttemptToCopyWhatIsDamagedCostsNothingElse() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 3)) {
+      TestNode node = cluster.node(0);
+      node.createStore("im", StoreOptions.newBuilder().setReplicas(1).build());
+      for (int i = 0; i < ROWS; i++) {
+        append(node, i < ROWS / 2 ? "a" : "m");
+      }
+      int holder =
+          IntStream.range(0, 3)
+              .filter(i -> !cluster.node(i).partitions("im").isEmpty())
+              .findFirst()
+              .orElseThrow();
+      // Twice, so that the log is cut and the new member needs the files.
+      for (int i = 0; i < 2; i++) {
+        var _ =
+            cluster
+                .node(holder)
+                .admin()
+                .flushPartitions(FlushPartitionsRequest.getDefaultInstance());
+        append(node, "z");
+      }
+      cluster.stop(holder);
+      cluster.start(holder);
+      TestNode only = cluster.node(holder);
+      long id = only.partitions("im").getFirst().getPartition().getPartitionId();
+      flip(
+          tables(directory.resolve("n" + (holder + 1)).resolve("partitions").resolve(id + ""))
+              .getFirst(),
+          ROWS / 2 * ROW_LETTERS + ROW_LETTERS / 2);
+      var _ =
+          only.stores()
+              .alterStore(
+                  AlterStoreRequest.newBuilder()
+                      .setName("im")
+                      .setOptions(StoreOptions.newBuilder().setReplicas(3))
+                      .addUpdateFields("replicas")
+                      .build());
+      await().atMost(Duration.ofSeconds(30)).until(() -> has(told, "DAMAGED"));
+
+      awaitRefusedAsDamaged(() -> append(only, "m"));
+      append(only, "z");
+      assertThat(only.scanned("im", "z")).isEqualTo(3);
+      assertThat(has(told, "before you stop")).isTrue();
+    }
+  }
+
   @Test
   void whatIsDamagedCanBeTrimmedAway() throws Exception {
     Path data = directory.resolve("data");
@@ -336,10 +387,15 @@ final class TableDamageTest {
   }
 
   private static Path table(Path partition) throws IOException {
+    List<Path> tables = tables(partition);
+    assertThat(tables).hasSize(1);
+    return tables.getFirst();
+  }
+
+  /** The oldest first. */
+  private static List<Path> tables(Path partition) throws IOException {
     try (Stream<Path> files = Files.list(partition)) {
-      List<Path> tables = files.filter(file -> file.toString().endsWith(".sst")).toList();
-      assertThat(tables).hasSize(1);
-      return tables.getFirst();
+      return files.filter(file -> file.toString().endsWith(".sst")).sorted().toList();
     }
   }
 

@@ -121,7 +121,7 @@ final class Diagnosis {
                 hasCopies(view)
                     ? "it is copied from another replica by itself; if it lasts, look at that"
                         + " node's log"
-                    : "there is no other copy. Save what can be read ('tideline export') before"
+                    : "there is no other copy. Save what can be read (docs/replication.md) before"
                         + " that node is stopped: the partition may not open again"));
       }
     }
@@ -188,7 +188,7 @@ final class Diagnosis {
   }
 
   private static boolean hasCopies(PartitionView view) {
-    return view.partition().replicas().size() > 1;
+    return view.partition().replicas().stream().filter(copy -> !copy.learner()).count() > 1;
   }
 
   private static Problem noLeader(PartitionView view, String name) {

@@ -94,7 +94,7 @@ public final class ClientErrors {
       case MESSAGE_KEY_REUSED ->
           "Give every message its own --key; repeat a key only with the same content.";
       case CORRUPTION, INTERNAL, REPLICA_FAILED ->
-          "See the node's log; 'tideline inspect' verifies the files of a stopped node.";
+          "See the node's log and 'tideline cluster health' before you stop a node.";
       default -> "See 'tideline help' and the limits in the documentation.";
     };
   }

@@ -262,19 +262,23 @@ public final class CatalogImage {
     return ids.stream().flatMap(id -> partition(id).stream());
   }
 
-  /** As {@link #apply(CatalogChange, long, long)}, where no clock has gone back. */
+  /** As {@link #apply(CatalogChange, long, long, long)}, where no clock has gone back. */
   public CatalogTransition apply(CatalogChange change, long timeMillis) {
-    return apply(change, timeMillis, timeMillis);
+    return apply(change, timeMillis, timeMillis, timeMillis);
   }
 
   /**
    * What a change does to this image. Follows from the arguments alone.
    *
    * @param timeMillis the catalog's time, which never falls; milliseconds since the epoch
-   * @param entryTimeMillis what the leader's clock said for this change. Tokens are checked against
-   *     clocks, so their ends and revocations go by this
+   * @param entryTimeMillis what the leader's clock said for this change. What is compared with a
+   *     clock later goes by this: the ends of tokens, of a pause and of a grace period, and
+   *     revocations
+   * @param passedMillis the time that had surely passed then. A store is made at this, so none of
+   *     its entries is older
    */
-  public CatalogTransition apply(CatalogChange change, long timeMillis, long entryTimeMillis) {
+  public CatalogTransition apply(
+      CatalogChange change, long timeMillis, long entryTimeMillis, long passedMillis) {
     CatalogEdit edit = new CatalogEdit(this);
     StoreChanges stores = new StoreChanges(edit);
     SplitChanges splits = new SplitChanges(edit);
@@ -283,10 +287,10 @@ public final class CatalogImage {
     NodeChanges members = new NodeChanges(edit);
     CatalogOutcome outcome =
         switch (change.getChangeCase()) {
-          case CREATE_STORE -> stores.create(change.getCreateStore(), timeMillis);
+          case CREATE_STORE -> stores.create(change.getCreateStore(), passedMillis);
           case STORE_READY -> stores.ready(change.getStoreReady());
           case ALTER_STORE -> stores.alter(change.getAlterStore());
-          case DROP_STORE -> stores.drop(change.getDropStore(), timeMillis);
+          case DROP_STORE -> stores.drop(change.getDropStore(), entryTimeMillis);
           case PURGE_STORE -> stores.purge(change.getPurgeStore());
           case FORGET_STORE -> stores.forget(change.getForgetStore());
           case BEGIN_SPLIT -> splits.begin(change.getBeginSplit(), timeMillis);
@@ -308,7 +312,8 @@ public final class CatalogImage {
           case NEW_DISK -> new DiskChanges(edit).newDisk(change.getNewDisk());
           case COPY_RENEWED -> new DiskChanges(edit).renewed(change.getCopyRenewed());
           case BALANCE -> members.balance(change.getBalance());
-          case PAUSE_BALANCE_MS -> members.pauseBalance(timeMillis + change.getPauseBalanceMs());
+          case PAUSE_BALANCE_MS ->
+              members.pauseBalance(entryTimeMillis + change.getPauseBalanceMs());
           case END_BALANCE_PAUSE -> members.endBalancePause(change.getEndBalancePause());
           case ACCESS ->
               new AccessChanges(

@@ -215,7 +215,8 @@ final class CatalogStateMachine implements StateMachine {
           next.apply(
               ProtoFormat.parse(CatalogChange.parser(), change.change(), "catalog change"),
               now,
-              batch.timeMillis());
+              batch.timeMillis(),
+              batch.passedMillis());
       if (!transition.delta().isEmpty()) {
         write(transition.delta(), out);
         next = transition.image();

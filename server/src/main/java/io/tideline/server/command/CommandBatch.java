@@ -41,7 +41,7 @@ public record CommandBatch(long timeMillis, long lagMillis, List<Command> comman
   }
 
   /** The time that has surely passed, milliseconds since the epoch. */
-  long passedMillis() {
+  public long passedMillis() {
     return timeMillis - lagMillis;
   }
 }

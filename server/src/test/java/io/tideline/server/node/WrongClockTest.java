@@ -5,7 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.Status;
 import io.tideline.proto.v1.AppendRequest;
+import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.ListNodesRequest;
+import io.tideline.proto.v1.ScanRequest;
+import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import java.nio.file.Path;
@@ -94,6 +97,36 @@ final class WrongClockTest {
       // Sooner than 20 s, for what expires takes in that time has passed.
       await().atMost(Duration.ofSeconds(15)).until(() -> node.scanned("chat", "a") < 2);
       assertThat(node.scanned("chat", "a")).isEqualTo(1);
+    }
+  }
+
+  /** Whether entries may have expired is judged by the age of their store. */
+  @Test
+  void storesThatAreMadeDuringAndAfterAnErrorTellWhatHasExpired() throws Exception {
+    StoreOptions brief =
+        StoreOptions.newBuilder()
+            .setSequenceMode(SequenceMode.SEQUENCE_MODE_MONOTONIC)
+            .setReplicas(1)
+            .setTtlMs(Duration.ofHours(1).toMillis())
+            .build();
+    List<String> stores = List.of("during", "after");
+    try (TestCluster cluster = TestCluster.start(directory, 1)) {
+      TestNode node = cluster.node(0);
+      cluster.clockAhead(0).set(MONTH_MILLIS);
+      node.createStore("during", brief);
+      cluster.clockAhead(0).set(0);
+      node.createStore("after", brief);
+      stores.forEach(store -> node.append(store, "a", "expires"));
+      cluster.clockAhead(0).set(Duration.ofHours(2).toMillis());
+      for (String store : stores) {
+        node.append(store, "a", "stays");
+        var all = ScanRequest.newBuilder().setStore(store).setTimeline(TestNode.timeline("a"));
+        ScanResponse read = node.timelines().scan(all.setFromSequenceId(1).build());
+        assertThat(read.getEntriesList()).hasSize(1);
+        assertThat(read.getCoverage().getStatus())
+            .as(store)
+            .isEqualTo(CoverageStatus.COVERAGE_STATUS_TRIMMED);
+      }
     }
   }
 

@@ -105,6 +105,9 @@ final class TailStream implements TimelineWatchers.Watcher {
   private final long[] epochs;
   private final BitSet existing = new BitSet();
 
+  /** Places that were read at least once; of the others, the ids above mean nothing. */
+  private final BitSet known = new BitSet();
+
   /** Places of damaged timelines, which were told of. */
   private final BitSet unreadable = new BitSet();
 
@@ -396,6 +399,7 @@ final class TailStream implements TimelineWatchers.Watcher {
     first[place] = coverage.getFirstRetainedSequenceId();
     epochs[place] = coverage.getEpoch();
     unreadable.clear(place);
+    known.set(place);
     if (coverage.getHasMore()) {
       laneOf[place].pending.set(place);
       laneOf[place].leftOut.set(place, result.getEntriesCount() == 0);
@@ -438,7 +442,7 @@ final class TailStream implements TimelineWatchers.Watcher {
 
   private CoverageStatus status(int place) {
     Lane lane = laneOf[place];
-    if (lane.away || unreadable.get(place)) {
+    if (lane.away || unreadable.get(place) || !known.get(place)) {
       return CoverageStatus.COVERAGE_STATUS_ERROR;
     }
     return lane.isBusy()

@@ -152,7 +152,7 @@ final class TailStreamTest {
           SyncResult.Builder result = response.addResultsBuilder();
           result.addEntriesBuilder().setSequenceId(after + 1);
           result.getCoverageBuilder().setNextSequenceId(after + 2);
-          return Reply.of(response);
+          return Reply.of(response.build());
         };
     return new TailStream(
         request.build(),

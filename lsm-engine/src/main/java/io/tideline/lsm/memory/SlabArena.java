@@ -33,7 +33,8 @@ public final class SlabArena implements AutoCloseable {
    * Numbers of the slabs: {@link #slabCount} in use, then {@link #spareCount} spare ones.
    *
    * <p>Plain field: a reader that learned of an address by an acquire read also sees the array that
-   * names its slab, which the writer stored before the release.
+   * names its slab, which the writer stored before the release. He may see a later one, which is
+   * why that is filled before it is stored.
    */
   private int[] slabs = new int[4];
 
@@ -72,7 +73,9 @@ public final class SlabArena implements AutoCloseable {
   private void makeRoomFor(int count) {
     int held = slabCount + spareCount;
     if (held + count > slabs.length) {
-      slabs = Arrays.copyOf(slabs, Math.max(held + count, held * 2));
+      int[] larger = Arrays.copyOf(slabs, Math.max(held + count, held * 2));
+      VarHandle.storeStoreFence();
+      slabs = larger;
     }
   }
 

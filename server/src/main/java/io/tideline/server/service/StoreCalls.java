@@ -296,7 +296,7 @@ final class StoreCalls {
             dropped
                 ? "a dropped store still holds the name \""
                     + exists.getName()
-                    + "\"; use another name, or wait until its data is deleted"
+                    + "\"; use another name, or wait until its data is deleted (store.drop_grace_ms)"
                 : "there is a store \"" + exists.getName() + "\" already; use it, or another name")
         .withStore(exists.getName())
         .withField("name")

@@ -224,6 +224,7 @@ final class PartitionSplits {
           && bytes > indivisible.getOrDefault(id, 0L) / 8 * 9
           && replica.leads()
           && !replica.isSplit()
+          && replica.damage().isEmpty()
           && !isWaiting(replica)) {
         try {
           Optional<byte[]> point = replica.suggestSplitPoint();

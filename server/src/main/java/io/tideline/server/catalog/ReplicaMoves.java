@@ -195,6 +195,9 @@ final class ReplicaMoves {
                 id,
                 move);
             tell(id, move, incarnation, MoveStage.CANCELLED);
+          } else if (here.get().isDamagedAndAlone()) {
+            // Beside another member, a write that meets the damage would stop the partition.
+            LOG.debug("partition {} is damaged and gets no new member", id);
           } else if (here.get().replaceMember(from, to, false) == Replacement.COPIED) {
             Failpoint.MOVE_COPIED.pass();
             tell(id, move, incarnation, MoveStage.SERVING);

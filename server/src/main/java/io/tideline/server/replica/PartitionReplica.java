@@ -610,6 +610,11 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     return status.role() == PartitionStatus.Role.LEADER ? unfit(status) : unfitToLead();
   }
 
+  /** Whether it has damaged files, which are never copied, and its group has no other member. */
+  public boolean isDamagedAndAlone() {
+    return engine.get().isDamaged() && !group.isShared();
+  }
+
   /** Where its engine lives. */
   public Path directory() {
     return home.directory();

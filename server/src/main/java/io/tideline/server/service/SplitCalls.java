@@ -67,6 +67,7 @@ final class SplitCalls {
         store.partition(id).flatMap(part -> Optional.ofNullable(part.split()));
     if (planned.isEmpty()) {
       cluster.requireNoFailedOnlyCopy(store, id, "partition_id", "split");
+      requireNoDamagedOnlyCopy(store, id);
     }
     byte[] point;
     if (request.hasSplitPoint()) {
@@ -150,6 +151,21 @@ final class SplitCalls {
 
   private static String told(TimelineId point) {
     return Texts.shorten(point.toString().replace('\n', ' '), 64);
+  }
+
+  /** Its parts would open the files anew, and could fail for what is still read from memory. */
+  private void requireNoDamagedOnlyCopy(StoreDescriptor store, long id) {
+    if (store.partition(id).filter(part -> part.replicas().size() == 1).isPresent()
+        && catalog.partition(id).filter(copy -> !copy.status().damage().isEmpty()).isPresent()) {
+      throw Failure.of(
+              ERROR_REASON_OUT_OF_RANGE,
+              "partition "
+                  + id
+                  + " cannot be split while its only copy is damaged: its parts might not open."
+                  + " 'tideline cluster health' says what to do")
+          .withField("partition_id")
+          .toException();
+    }
   }
 
   private static void requireInside(

@@ -1,6 +1,7 @@
 package io.tideline.server.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
@@ -18,6 +19,7 @@ import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.GetNodeStatusRequest;
 import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.SyncRequest;
 import io.tideline.proto.v1.SyncResponse;
@@ -122,6 +124,14 @@ final class TableDamageTest {
           .contains("tideline_engine_tables_damaged 1.0")
           .contains("tideline_partitions_damaged 1.0");
       assertThat(table.resolveSibling("quarantine").resolve(table.getFileName())).exists();
+
+      var split =
+          SplitPartitionRequest.newBuilder()
+              .setPartitionId(damagedId)
+              .setSplitPoint(TestNode.timeline("x"));
+      assertThatThrownBy(() -> node.admin().splitPartition(split.build()))
+          .as("its parts would have to open the files anew")
+          .hasMessageContaining("cannot be split while its only copy is damaged");
 
       SyncRequest.Builder both = SyncRequest.newBuilder().setStore("im");
       both.addPositionsBuilder().setTimeline(TestNode.timeline("z"));

@@ -297,7 +297,8 @@ final class DataDirectory implements Closeable {
               + path
               + " cannot be used: "
               + e.getMessage()
-              + "; set node.data_directory to another",
+              + ". If another program holds it, wait until that has ended. The packaged service may"
+              + " write only where ReadWritePaths= allows it (`systemctl edit tideline`)",
           e);
     }
   }

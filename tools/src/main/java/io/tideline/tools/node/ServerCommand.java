@@ -112,6 +112,12 @@ public final class ServerCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (rejoin && acceptLoss) {
+      throw new ToolException(
+          ExitCode.USAGE,
+          "--rejoin and --accept-loss exclude each other; nothing was done",
+          "Give the one that the node has asked for.");
+    }
     // Who starts nodes for a purpose of its own says all that counts.
     Path file = parent == null ? configurationFile(config) : config;
     if (file != null) {

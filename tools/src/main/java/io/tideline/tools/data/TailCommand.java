@@ -14,6 +14,7 @@ import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.ToolContext;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -141,6 +142,7 @@ public final class TailCommand implements Callable<Integer> {
                 timelines.add(
                     Json.object()
                         .put("timeline", IdentifierText.write(timeline.identifier()))
+                        .put("status", coverage.status().name().toLowerCase(Locale.ROOT))
                         .put("last_sequence_id", coverage.lastSequenceId())));
     return json;
   }

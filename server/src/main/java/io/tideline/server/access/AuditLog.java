@@ -4,6 +4,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES;
 
 import io.tideline.proto.v1.ErrorReason;
 import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -224,7 +225,7 @@ public final class AuditLog implements AutoCloseable {
     busySinceMillis = monotonicMillis.getAsLong();
     try {
       files.deleteOld(passed.instant());
-    } catch (IOException e) {
+    } catch (IOException | DirectoryIteratorException e) {
       LOG.warn("old files of the audit log in {} cannot be deleted: {}", files, e.toString());
     } finally {
       busySinceMillis = null;

@@ -255,10 +255,11 @@ public final class CertificateFolder {
                 .formatted(one.holder(), one.folder()));
       }
     }
-    if (trusted.size() == 1) {
+    // The newest does not sign if the step that made it was cut.
+    if (trusted.size() == 1 || !trusted.getLast().equals(signing.certificate())) {
       throw new TlsException(
           root
-              + " has no old CA, so nobody is locked out by this. To replace its CA, begin with"
+              + " has no old CA beside a new one that signs, so nobody is locked out by this. To replace its CA, begin with"
               + " `tideline certs renew --new-ca`");
     }
     // Those of the holders first, so that a run that was cut can be repeated.

@@ -197,7 +197,9 @@ final class ReplicaMoves {
             tell(id, move, incarnation, MoveStage.CANCELLED);
           } else if (here.get().isDamagedAndAlone()) {
             // Beside another member, a write that meets the damage would stop the partition.
-            LOG.debug("partition {} is damaged and gets no new member", id);
+            LOG.warn(
+                "the only copy of partition {} is damaged: its move {} is cancelled", id, move);
+            tell(id, move, incarnation, MoveStage.CANCELLED);
           } else if (here.get().replaceMember(from, to, false) == Replacement.COPIED) {
             Failpoint.MOVE_COPIED.pass();
             tell(id, move, incarnation, MoveStage.SERVING);

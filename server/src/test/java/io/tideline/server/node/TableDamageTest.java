@@ -45,6 +45,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Damage that comes while a node runs: one read meets it, then everybody can see it. */
@@ -207,10 +209,13 @@ final class TableDamageTest {
     }
   }
 
-  /** The new member cannot get its files, so there still is no other copy. */
-  @Test
+  /** A new member cannot get its files, so there still is no other copy. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
   @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
-  void anAttemptToCopyWhatIsDamagedCostsNothingElse() throws Exception {
+  void anAttemptToCopyWhatIsDamagedCostsNothingElse(boolean isKnownBefore) throws Exception {
+    Logger moves = (Logger) LoggerFactory.getLogger("io.tideline.server.catalog.ReplicaMoves");
+    moves.addAppender(told);
     try (TestCluster cluster = TestCluster.start(directory, 3)) {
       TestNode node = cluster.node(0);
       node.createStore("im", StoreOptions.newBuilder().setReplicas(1).build());
@@ -239,6 +244,10 @@ final class TableDamageTest {
           tables(directory.resolve("n" + (holder + 1)).resolve("partitions").resolve(id + ""))
               .getFirst(),
           ROWS / 2 * ROW_LETTERS + ROW_LETTERS / 2);
+      if (isKnownBefore) {
+        awaitRefusedAsDamaged(() -> only.scanned("im", "m"));
+        await().atMost(Duration.ofSeconds(30)).until(() -> has(told, "DAMAGED"));
+      }
       var _ =
           only.stores()
               .alterStore(
@@ -247,12 +256,15 @@ final class TableDamageTest {
                       .setOptions(StoreOptions.newBuilder().setReplicas(3))
                       .addUpdateFields("replicas")
                       .build());
-      await().atMost(Duration.ofSeconds(30)).until(() -> has(told, "DAMAGED"));
+      String awaited = isKnownBefore ? "is damaged: its move" : "DAMAGED";
+      await().atMost(Duration.ofSeconds(30)).until(() -> has(told, awaited));
 
       awaitRefusedAsDamaged(() -> append(only, "m"));
       append(only, "z");
       assertThat(only.scanned("im", "z")).isEqualTo(3);
       assertThat(has(told, "before you stop")).isTrue();
+    } finally {
+      moves.detachAppender(told);
     }
   }
 

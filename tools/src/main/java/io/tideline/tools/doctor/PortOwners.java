@@ -80,10 +80,16 @@ final class PortOwners {
    * @throws IOException if what tells of the directory's own node cannot be read
    */
   Owner owner(ConfigKey key, int port) throws IOException {
-    Optional<OwnNode> own = OwnNode.of(directory).filter(node -> node.uses(key, port));
+    Optional<OwnNode> serving = OwnNode.of(directory);
+    Optional<OwnNode> own = serving.filter(node -> node.uses(key, port));
     if (own.isPresent()) {
       return confirm(own.get());
     }
+    // One that waits for a majority has its ports, and has not told of them yet.
+    Owner unknown =
+        serving.isEmpty() && LockCheck.isLocked(directory)
+            ? new Owner.Own("what may be the node of this directory", false)
+            : new Owner.Foreign();
     return IntStream.of(port, grpcPort)
         .distinct()
         .filter(asked -> asked != 0)
@@ -92,7 +98,7 @@ final class PortOwners {
         .filter(node -> node.hasPort(port))
         .findFirst()
         .<Owner>map(node -> new Owner.Other(describe(node.status())))
-        .orElseGet(Owner.Foreign::new);
+        .orElse(unknown);
   }
 
   /** The ready file and the lock say it is ours; the node itself must agree. */

@@ -65,7 +65,16 @@ public final class PartitionHost {
 
   /** A partition whose own files were found damaged when it was to be opened. */
   private record Unopened(
-      PartitionFailure failure, PartitionMembers placed, PartitionOptions options) {}
+      PartitionFailure failure, PartitionMembers placed, PartitionOptions options) {
+
+    /** With what the catalog has told while the attempt was under way that has failed so. */
+    Unopened failedAgain(Unopened attempt) {
+      return new Unopened(
+          attempt.failure,
+          placed.version() > attempt.placed.version() ? placed : attempt.placed,
+          attempt.options.isOutdatedBy(options) ? options : attempt.options);
+    }
+  }
 
   /** Partition of the catalog. */
   public static final long CATALOG_PARTITION = 0;
@@ -254,7 +263,10 @@ public final class PartitionHost {
         due.add(partition);
       }
     }
-    due.forEach(partition -> partition.expiry().tick());
+    // Nothing is to expire by a TTL that has been raised since.
+    due.stream()
+        .filter(partition -> !partition.lacksOptions())
+        .forEach(partition -> partition.expiry().tick());
     due.forEach(Running::keepOptions);
     return replicas(due);
   }
@@ -374,6 +386,9 @@ public final class PartitionHost {
             "the only copy of the partition",
             "nothing: its files and its log are gone");
       }
+      Optional.ofNullable(damaged.get(partitionId))
+          .map(Unopened::options)
+          .ifPresent(partition::want);
       partition.setOptions();
       return partition;
     } catch (ExecutionException e) {
@@ -803,7 +818,7 @@ public final class PartitionHost {
                 + (placements.sources(placed).size() > 1
                     ? "; it is repaired from another replica"
                     : wayOut(partitionId, e)));
-    damaged.put(partitionId, new Unopened(failure, placed, options));
+    damaged.merge(partitionId, new Unopened(failure, placed, options), Unopened::failedAgain);
     LOG.error(
         "{}. UNTIL THEN IT IS NOT SERVED, and the shared log keeps what its files lack",
         failure.message(),
@@ -965,8 +980,14 @@ public final class PartitionHost {
   private void reopen(long partitionId, PartitionMembers placed, PartitionOptions options)
       throws InterruptedException {
     try {
-      running.put(partitionId, startServing(partitionId, placed, options, false));
-      damaged.remove(partitionId);
+      Running partition = startServing(partitionId, placed, options, false);
+      running.put(partitionId, partition);
+      // The catalog may have changed meanwhile: it does not wait for an attempt to open.
+      Unopened told = damaged.remove(partitionId);
+      if (told != null) {
+        partition.place(told.placed());
+        partition.want(told.options());
+      }
     } catch (IOException | RuntimeException e) {
       // Whatever it is, the next attempt begins with a partition that is not open.
       noteDamaged(partitionId, placed, options, e);

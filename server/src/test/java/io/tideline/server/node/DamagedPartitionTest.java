@@ -5,11 +5,17 @@ import static io.tideline.server.node.TestNode.timeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.awaitility.Awaitility.await;
 
 import com.google.rpc.Code;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
+import io.tideline.lsm.CorruptionException;
+import io.tideline.lsm.fs.FileSystem;
+import io.tideline.lsm.fs.RealFileSystem;
+import io.tideline.lsm.fs.StorageFile;
+import io.tideline.lsm.testing.DelegatingFileSystem;
 import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.BatchAppendItem;
 import io.tideline.proto.v1.BatchAppendRequest;
@@ -27,14 +33,19 @@ import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.cluster.ClusterClock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -120,6 +131,63 @@ final class DamagedPartitionTest {
       assertThat(node.partitions("im"))
           .extracting(PartitionStatus::getRole)
           .containsExactly("LEADER", "LEADER");
+    }
+  }
+
+  /** The alteration comes while an attempt to open the partition is under way. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void limitsThatAreLiftedMeanwhileHoldWhenItOpens(boolean thatAttemptFails) throws Exception {
+    Path data = directory.resolve("data");
+    try (TestNode node = TestNode.start(data)) {
+      node.createStore("im", StoreOptions.newBuilder().setRetentionMaxEntries(1).build());
+      node.append("im", "a", "one");
+    }
+    AtomicInteger attempts = new AtomicInteger();
+    CompletableFuture<Void> altered = new CompletableFuture<>();
+    FileSystem real = new RealFileSystem();
+    FileSystem files =
+        new DelegatingFileSystem() {
+          @Override
+          protected FileSystem delegate() {
+            return real;
+          }
+
+          @Override
+          public StorageFile open(Path path, Mode mode) throws IOException {
+            if (path.equals(data.resolve("partitions/1/MANIFEST"))) {
+              int attempt = attempts.incrementAndGet();
+              if (attempt == 2) {
+                altered.join();
+              }
+              if (attempt == 1 || (attempt == 2 && thatAttemptFails)) {
+                throw new CorruptionException(path, 0, "a manifest", "nothing for now");
+              }
+            }
+            return real.open(path, mode);
+          }
+        };
+    try (TestNode node =
+        TestNode.start(
+            TestNode.config(data),
+            new TestCluster.Machine(InstantSource.system(), ClusterClock.MONOTONIC_MILLIS, files),
+            Recovery.NONE)) {
+      try {
+        await().atMost(30, TimeUnit.SECONDS).until(() -> attempts.get() == 2);
+        var lift =
+            AlterStoreRequest.newBuilder()
+                .setName("im")
+                .setOptions(StoreOptions.getDefaultInstance());
+        var _ = node.stores().alterStore(lift.addUpdateFields("retention_max_entries").build());
+      } finally {
+        altered.complete(null);
+      }
+      await()
+          .atMost(30, TimeUnit.SECONDS)
+          .ignoreExceptions()
+          .until(() -> node.append("im", "a", "two") == 2);
+      assertThat(node.scanned("im", "a")).isEqualTo(2);
     }
   }
 

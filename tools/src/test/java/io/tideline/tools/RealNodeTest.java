@@ -298,7 +298,9 @@ class RealNodeTest {
         .contains("\"resumed_from_line\":2000", "\"messages\":0");
 
     Path exported = directory.resolve("out.jsonl");
+    Path ofAnother = Files.writeString(directory.resolve("out.jsonl.partial"), "another export");
     run(ExitCode.OK, "export", exported.toString(), "-o", "json");
+    assertThat(ofAnother).hasContent("another export");
     assertThat(byConversation(exported)).isEqualTo(byConversation(log));
     run(ExitCode.CANNOT_CREATE, "export", exported.toString());
 

@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.zip.GZIPOutputStream;
 import picocli.CommandLine.Command;
@@ -165,14 +166,14 @@ public final class ExportCommand implements Callable<Integer> {
       throw new ToolException(
           ExitCode.CANNOT_CREATE, target + " exists already", "Replace it with --overwrite.");
     }
-    Path partial = target.resolveSibling(target.getFileName() + ".partial");
+    // Of this run alone: another export to the same name may be under way.
+    Path partial =
+        target.resolveSibling(
+            target.getFileName() + "." + UUID.randomUUID().toString().substring(0, 8) + ".partial");
+    partial.toFile().deleteOnExit();
     ExportJob.Summary summary;
     try (FileChannel channel =
-        FileChannel.open(
-            partial,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.TRUNCATE_EXISTING,
-            StandardOpenOption.WRITE)) {
+        FileChannel.open(partial, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
       OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel), BUFFER_BYTES);
       if (target.toString().endsWith(".gz")) {
         GZIPOutputStream gzip = new GZIPOutputStream(out, BUFFER_BYTES);

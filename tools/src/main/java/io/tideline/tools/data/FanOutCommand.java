@@ -107,7 +107,13 @@ public final class FanOutCommand implements Callable<Integer> {
           .warn(
               "It failed for %d of %d timelines. The first: %s%n%s"
                   .formatted(
-                      errors.size(), all.size(), first.getMessage(), ClientErrors.nextStep(first)));
+                      errors.size(),
+                      all.size(),
+                      first.getMessage(),
+                      key == null
+                          ? "Without --key, a repetition writes it again where it has succeeded: name only those that failed. "
+                              + ClientErrors.nextStep(first)
+                          : ClientErrors.nextStep(first)));
     }
   }
 

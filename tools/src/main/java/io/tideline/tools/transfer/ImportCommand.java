@@ -167,6 +167,12 @@ public final class ImportCommand implements Callable<Integer> {
       } finally {
         // Also if it stops: the next run does not know which lines were too large.
         skipped.forEach(bad -> context.err().println("skipped " + bad));
+        if (!skipped.isEmpty()) {
+          context
+              .err()
+              .println(
+                  "Leave those lines as they are in this file, or later ones may be written twice. Import corrections from a file of their own.");
+        }
       }
       output.done(summary.sentence(), summary.toJson());
       return ExitCode.OK;

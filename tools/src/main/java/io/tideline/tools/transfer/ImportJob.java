@@ -263,7 +263,7 @@ final class ImportJob {
     return new ToolException(
         ExitCode.DATA,
         "the input has changed: " + how,
-        "Give the original file, or another --checkpoint for another import.");
+        "Give the original file, with the lines that were skipped. With another --checkpoint it is another import, which writes all after the first changed line again.");
   }
 
   /** Lines that an earlier run may have sent carry the time at which it may have. */

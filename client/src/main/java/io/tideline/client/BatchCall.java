@@ -51,8 +51,17 @@ final class BatchCall {
             settings.withRetryPolicy(RetryPolicy.never()));
     return Futures.handle(
         call,
-        response -> replies(items, response.getResultsList(), settings),
+        response -> noteRoute(caller, items, replies(items, response.getResultsList(), settings)),
         failure -> failed(items, failure));
+  }
+
+  /** The call went by the route of its first item: suspects that if the item was unavailable. */
+  static Replies noteRoute(Caller caller, List<AppendItem> items, Replies replies) {
+    Failure first = replies.items().get(0).failure();
+    if (first != null && first.status() == Status.Code.UNAVAILABLE) {
+      caller.routes().suspect(items.get(0).timeline());
+    }
+    return replies;
   }
 
   /** What the server's results mean, one for each item. */

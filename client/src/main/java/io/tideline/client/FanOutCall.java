@@ -181,7 +181,9 @@ final class FanOutCall {
             roundSettings.withRetryPolicy(RetryPolicy.never()));
     return Futures.handle(
         call,
-        response -> replies(unsettled, request.hasConversation(), response),
+        response ->
+            BatchCall.noteRoute(
+                caller, unsettled, replies(unsettled, request.hasConversation(), response)),
         failure -> BatchCall.failed(unsettled, failure));
   }
 

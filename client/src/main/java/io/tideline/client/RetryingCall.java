@@ -174,7 +174,7 @@ final class RetryingCall<Q, R> implements UnaryAttempt.Outcome<R>, Caller.Call {
     if (timeline != null
         && (status.getCode() == Status.Code.UNAVAILABLE
             || failure.code() == ErrorCode.WRONG_CLUSTER)) {
-      caller.routes().suspect(store);
+      caller.routes().suspect(timeline);
     }
     boolean retry;
     long delay;

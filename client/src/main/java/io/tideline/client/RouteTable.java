@@ -131,4 +131,16 @@ final class RouteTable {
   @Nullable ServerAddress leaderOf(Identifier timeline) {
     return at(pieces, timeline).leader();
   }
+
+  /** This, but for who leads the partition of a timeline. */
+  RouteTable withoutLeaderOf(Identifier timeline) {
+    Piece known = at(pieces, timeline);
+    if (known.leader() == null) {
+      return this;
+    }
+    NavigableMap<@Nullable Identifier, Piece> all = new TreeMap<>(pieces);
+    all.put(
+        all.floorKey(timeline), new Piece(known.partitionId(), known.membershipVersion(), null));
+    return new RouteTable(all);
+  }
 }

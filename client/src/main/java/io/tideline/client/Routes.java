@@ -59,6 +59,10 @@ final class Routes {
       return !table.equals(before);
     }
 
+    synchronized void forgetLeaderOf(Identifier timeline) {
+      table = table.withoutLeaderOf(timeline);
+    }
+
     /** Returns whether something was known. */
     synchronized boolean forget() {
       RouteTable before = table;
@@ -78,13 +82,16 @@ final class Routes {
   }
 
   /**
-   * A node did not answer a write of the store: if routes of it are known, they may have changed.
+   * A node could not take a write of the timeline: if routes of its store are known, they may have
+   * changed. Until somebody names its leader, any node is asked: a former one that is cut off from
+   * the others refuses for as long as that lasts.
    */
-  void suspect(String store) {
-    Route route = stores.get(store);
+  void suspect(TimelineKey timeline) {
+    Route route = stores.get(timeline.store());
     if (route != null) {
+      route.forgetLeaderOf(timeline.identifier());
       route.pauseNanos = REFRESH_NANOS_MIN;
-      refresh(store);
+      refresh(timeline.store());
     }
   }
 

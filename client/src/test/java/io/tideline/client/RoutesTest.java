@@ -11,9 +11,13 @@ import io.tideline.client.testing.FakeServer;
 import io.tideline.client.testing.Fault;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.BatchAppendRequest;
+import io.tideline.proto.v1.BatchAppendResponse;
+import io.tideline.proto.v1.BatchAppendResult;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.DescribeStoreResponse;
+import io.tideline.proto.v1.ErrorDetail;
 import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.FanOutResponse;
 import io.tideline.proto.v1.PartitionDescriptor;
 import io.tideline.proto.v1.ReplicaDescriptor;
 import io.tideline.proto.v1.TimelineServiceGrpc;
@@ -35,6 +39,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Writes find their way to leaders, and past leaders that are gone. */
 @Timeout(60)
@@ -369,6 +375,42 @@ class RoutesTest {
                 client.append(ROOM, HELLO);
                 return appends(next) > 0;
               });
+    }
+  }
+
+  /** It is cut off from the others, and the node that is asked has no copy and names no leader. */
+  @ParameterizedTest
+  @ValueSource(strings = {"Append", "BatchAppend", "FanOut"})
+  void aFormerLeaderThatOnlyRefusesIsGoneAround(String method) {
+    awaitDirectAppends();
+    describe(leader.address(), () -> "");
+    ErrorDetail away =
+        ErrorDetail.newBuilder().setReason(ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE).build();
+    BatchAppendResult.Builder refused = BatchAppendResult.newBuilder();
+    refused.getErrorBuilder().setCode(Status.Code.UNAVAILABLE.value()).setDetail(away);
+    leader.faults().always("Append", () -> Fault.refuse(Status.Code.UNAVAILABLE, away));
+    leader
+        .services()
+        .script(
+            "BatchAppend", request -> BatchAppendResponse.newBuilder().addResults(refused).build());
+    leader
+        .services()
+        .script(
+            "FanOut",
+            request ->
+                FanOutResponse.newBuilder().setConversation(refused).addInboxes(refused).build());
+
+    TidelineClient brief = client.withDeadline(Duration.ofSeconds(3));
+    switch (method) {
+      case "Append" -> assertThat(brief.append(ROOM, HELLO).sequenceId()).isPositive();
+      case "BatchAppend" ->
+          assertThat(brief.appendAll(List.of(AppendItem.of(ROOM, HELLO))))
+              .allMatch(outcome -> outcome.error() == null);
+      default -> {
+        FanOut.Builder fanOut = FanOut.builder(HELLO).conversation(ROOM);
+        fanOut.inboxes("inbox", List.of(Identifier.of("ana")));
+        assertThat(brief.fanOut(fanOut.build()).isComplete()).isTrue();
+      }
     }
   }
 

@@ -18,6 +18,7 @@ import io.tideline.lsm.testing.FaultRule.Operation;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.BeginSplit;
 import io.tideline.proto.internal.v1.CatalogOutcome;
+import io.tideline.proto.internal.v1.CreateStore;
 import io.tideline.proto.internal.v1.DropStore;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.FreePorts;
@@ -96,6 +97,19 @@ final class ReplicaHostTest {
     await()
         .atMost(30, TimeUnit.SECONDS)
         .until(() -> node.host.catalog().find("left").orElseThrow().partitions().size() == 2);
+  }
+
+  /** Clients repeat it by themselves, sooner than what has failed is forgotten. */
+  @Test
+  void aCreationThatWasRolledBackIsNoSuccessWhenItIsRepeated() throws Exception {
+    CreateStore request =
+        HostFixture.creation("chat", HostFixture.DENSE).toBuilder().setRequestId("once").build();
+    for (int attempt = 1; attempt <= 5; attempt++) {
+      // Where the directory of its partition would be.
+      Files.createFile(directory.resolve("partitions").resolve(Integer.toString(attempt)));
+      assertThat(node.host.catalog().createStore(request).get())
+          .isInstanceOf(WriteOutcome.Refused.class);
+    }
   }
 
   /** It may have waited behind other changes, and would undo what its caller has done since. */

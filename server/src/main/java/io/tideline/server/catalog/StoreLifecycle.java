@@ -77,6 +77,16 @@ final class StoreLifecycle {
     }
     WriteOutcome<Changed> registered =
         log.change(CatalogChange.newBuilder().setCreateStore(placed));
+    if (done(registered).filter(store -> store.state() == StoreState.PURGING).isPresent()) {
+      // A repetition of a call that has failed; the next one may find the name free.
+      return new WriteOutcome.Refused<>(
+          Refusal.of(
+              Refusal.Reason.UNAVAILABLE,
+              "store "
+                  + placed.getName()
+                  + " could not be made and is being rolled back; the nodes' logs say why",
+              0));
+    }
     Optional<StoreDescriptor> creating =
         done(registered).filter(store -> store.state() == StoreState.CREATING);
     return creating.isPresent() ? makeLive(creating.get()) : registered;

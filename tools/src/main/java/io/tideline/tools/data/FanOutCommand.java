@@ -111,7 +111,7 @@ public final class FanOutCommand implements Callable<Integer> {
                       all.size(),
                       first.getMessage(),
                       key == null
-                          ? "Without --key, a repetition writes it again where it has succeeded: name only those that failed. "
+                          ? "It had no --key, so a repetition writes it again wherever it has arrived, which may include those that failed. "
                               + ClientErrors.nextStep(first)
                           : ClientErrors.nextStep(first)));
     }

@@ -208,7 +208,7 @@ final class ImportJob {
       throw new ToolException(
           ExitCode.DATA,
           described,
-          "Correct the line, or skip up to N malformed lines with --skip-bad N. The lines before it"
+          "Correct the line, unless an earlier run has skipped it; or skip up to N malformed lines with --skip-bad N. The lines before it"
               + " are written; the next run continues there.",
           malformed);
     }
@@ -263,7 +263,7 @@ final class ImportJob {
     return new ToolException(
         ExitCode.DATA,
         "the input has changed: " + how,
-        "Give the original file, with the lines that were skipped. With another --checkpoint it is another import, which writes all after the first changed line again.");
+        "Give the original file, with the lines that were skipped. Another --checkpoint begins another import, which may write every line again.");
   }
 
   /** Lines that an earlier run may have sent carry the time at which it may have. */

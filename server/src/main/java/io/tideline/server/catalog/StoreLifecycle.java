@@ -77,7 +77,8 @@ final class StoreLifecycle {
     }
     WriteOutcome<Changed> registered =
         log.change(CatalogChange.newBuilder().setCreateStore(placed));
-    if (done(registered).filter(store -> store.state() == StoreState.PURGING).isPresent()) {
+    if (registered instanceof WriteOutcome.Applied<Changed> applied
+        && isRolledBack(applied.result())) {
       // A repetition of a call that has failed; the next one may find the name free.
       return new WriteOutcome.Refused<>(
           Refusal.of(
@@ -90,6 +91,14 @@ final class StoreLifecycle {
     Optional<StoreDescriptor> creating =
         done(registered).filter(store -> store.state() == StoreState.CREATING);
     return creating.isPresent() ? makeLive(creating.get()) : registered;
+  }
+
+  /** By what the catalog has answered: its image here may have forgotten the store by now. */
+  private static boolean isRolledBack(Changed creation) {
+    StoreState state = creation.outcome().getDone().getState();
+    return creation.outcome().hasDone()
+        && (state == StoreState.PURGING
+            || (state == StoreState.CREATING && creation.store().isEmpty()));
   }
 
   /** As {@link Catalog#alterStore}. */

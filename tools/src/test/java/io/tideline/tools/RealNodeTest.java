@@ -24,12 +24,15 @@ import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -303,6 +306,12 @@ class RealNodeTest {
     assertThat(ofAnother).hasContent("another export");
     assertThat(byConversation(exported)).isEqualTo(byConversation(log));
     run(ExitCode.CANNOT_CREATE, "export", exported.toString());
+    Path link = Files.createSymbolicLink(directory.resolve("link"), exported);
+    run(ExitCode.CANNOT_CREATE, "export", link.toString(), "--overwrite");
+    Set<PosixFilePermission> own = PosixFilePermissions.fromString("rw-------");
+    Files.setPosixFilePermissions(exported, own);
+    run(ExitCode.OK, "export", exported.toString(), "--overwrite");
+    assertThat(Files.getPosixFilePermissions(exported)).isEqualTo(own);
 
     run(ExitCode.OK, "timeline", "delete", "conversations", "channel:lobby", "2");
     Path holed = directory.resolve("deleted.jsonl.gz");

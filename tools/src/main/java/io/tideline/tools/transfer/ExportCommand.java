@@ -21,6 +21,7 @@ import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
@@ -162,7 +163,14 @@ public final class ExportCommand implements Callable<Integer> {
   /** Writes beside the file and renames at the end, so that a file that exists is whole. */
   private ExportJob.Summary toFile(ExportJob job, List<String> names, Path target)
       throws IOException {
-    if (Files.exists(target) && !overwrite) {
+    boolean exists = Files.exists(target, LinkOption.NOFOLLOW_LINKS);
+    if (exists && !Files.isRegularFile(target, LinkOption.NOFOLLOW_LINKS)) {
+      throw new ToolException(
+          ExitCode.CANNOT_CREATE,
+          target + " is no regular file, and an export would take its place",
+          "Name the file itself, or - for standard output.");
+    }
+    if (exists && !overwrite) {
       throw new ToolException(
           ExitCode.CANNOT_CREATE, target + " exists already", "Replace it with --overwrite.");
     }
@@ -174,6 +182,9 @@ public final class ExportCommand implements Callable<Integer> {
     ExportJob.Summary summary;
     try (FileChannel channel =
         FileChannel.open(partial, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+      if (exists) {
+        Files.setPosixFilePermissions(partial, Files.getPosixFilePermissions(target));
+      }
       OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel), BUFFER_BYTES);
       if (target.toString().endsWith(".gz")) {
         GZIPOutputStream gzip = new GZIPOutputStream(out, BUFFER_BYTES);

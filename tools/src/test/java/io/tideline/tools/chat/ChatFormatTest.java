@@ -46,6 +46,7 @@ class ChatFormatTest {
         "{\"conversation\":\"c\",\"sender\":\"s\",\"ts_ms\":1} | 'text' is missing",
         "{\"conversation\":\"c\",\"sender\":\"s\",\"ts_ms\":1,\"text\":null} | 'text' must be a string",
         "{\"conversation\":\"c\",\"sender\":\"s\",\"ts_ms\":1,\"text\":\"\\ud83d\"} | half a surrogate pair",
+        "{\"conversation\":\"c\",\"sender\":\"s\",\"ts_ms\":1,\"text\":\"t\",\"\\ud83d\":1} | Broken surrogate pair",
         "{\"conversation\":\"c\",\"sender\":\"s\",\"ts_ms\":1,\"text\":\"t\",\"x\":{}} | 'x' must be",
         "{\"conversation\":\"c\",\"sender\":\"s\",\"ts_ms\":1,\"text\":\"t\",\"text\":\"u\"} | not JSON: Duplicate field 'text'",
         "{\"conversation\":\"c\",\"sender\":\"s\",\"ts_ms\":1,\"text\":\"t\"} x | not JSON",

@@ -99,7 +99,7 @@ final class ReplicaHostTest {
         .until(() -> node.host.catalog().find("left").orElseThrow().partitions().size() == 2);
   }
 
-  /** Clients repeat it by themselves, sooner than what has failed is forgotten. */
+  /** Clients repeat it by themselves; a store that is being purged holds no name. */
   @Test
   void aCreationThatWasRolledBackIsNoSuccessWhenItIsRepeated() throws Exception {
     CreateStore request =

@@ -79,13 +79,12 @@ final class StoreLifecycle {
         log.change(CatalogChange.newBuilder().setCreateStore(placed));
     if (registered instanceof WriteOutcome.Applied<Changed> applied
         && isRolledBack(applied.result())) {
-      // A repetition of a call that has failed; the next one may find the name free.
       return new WriteOutcome.Refused<>(
           Refusal.of(
               Refusal.Reason.UNAVAILABLE,
               "store "
                   + placed.getName()
-                  + " could not be made and is being rolled back; the nodes' logs say why",
+                  + " could not be made and was rolled back; the nodes' logs say why",
               0));
     }
     Optional<StoreDescriptor> creating =
@@ -93,12 +92,11 @@ final class StoreLifecycle {
     return creating.isPresent() ? makeLive(creating.get()) : registered;
   }
 
-  /** By what the catalog has answered: its image here may have forgotten the store by now. */
+  /** Whether another node has given the creation up, and the store is forgotten here by now. */
   private static boolean isRolledBack(Changed creation) {
-    StoreState state = creation.outcome().getDone().getState();
     return creation.outcome().hasDone()
-        && (state == StoreState.PURGING
-            || (state == StoreState.CREATING && creation.store().isEmpty()));
+        && creation.outcome().getDone().getState() == StoreState.CREATING
+        && creation.store().isEmpty();
   }
 
   /** As {@link Catalog#alterStore}. */

@@ -2,6 +2,7 @@ package io.tideline.server.service;
 
 import static io.tideline.server.service.Searches.match;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.fasterxml.jackson.core.JsonFactory;
@@ -12,6 +13,7 @@ import io.tideline.server.node.TestNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -46,6 +48,11 @@ final class SearchDialoguesTest {
       store = Searches.create(node, "im", Searches.CHAT);
       // Each in a timeline of its own, which its hit names.
       store.appendMany(texts.size(), i -> i + ":", i -> Searches.message("text", texts.get(i)));
+      // On a busy machine, indexing all that takes longer than one search may wait.
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .ignoreExceptions()
+          .until(() -> store.total(match("的")) > 0);
     }
   }
 

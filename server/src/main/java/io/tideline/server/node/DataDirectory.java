@@ -298,7 +298,8 @@ final class DataDirectory implements Closeable {
               + " cannot be used: "
               + e.getMessage()
               + ". If another program holds it, wait until that has ended. The packaged service may"
-              + " write only where ReadWritePaths= allows it (`systemctl edit tideline`)",
+              + " write only where ReadWritePaths= allows it (`systemctl edit tideline`)."
+              + " A new node can take another node.data_directory",
           e);
     }
   }

@@ -337,7 +337,8 @@ final class TableDamageTest {
                       .setOptions(StoreOptions.newBuilder().setReplicas(1))
                       .addUpdateFields("replicas")
                       .build());
-      await().atMost(Duration.ofMinutes(1)).until(() -> copies(first) == 1);
+      // The node that returns may make the catalog elect a leader, and no store is described then.
+      await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> copies(first) == 1);
       await()
           .atMost(Duration.ofSeconds(30))
           .ignoreExceptions()

@@ -13,6 +13,7 @@ import io.tideline.it.harness.NodeConfig;
 import io.tideline.it.harness.Nodes;
 import io.tideline.it.harness.ServerProcess;
 import io.tideline.server.failpoint.Failpoint;
+import io.tideline.server.node.ServerMain;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -131,7 +132,8 @@ class GrowthIT {
     cluster.get(4).kill9();
     assertThat(run(0, "node decommission node-5")).contains("no longer in the cluster");
     assertThat(run(0, "node decommission node-4")).contains("no longer in the cluster");
-    cluster.get(3).stop();
+    assertThat(cluster.get(3).process().awaitExit(LONG)).isEqualTo(ServerMain.EXIT_CONFIG);
+    assertThat(cluster.get(3).process().tail(60)).contains("was removed from the cluster");
     assertThat(run(1, "node decommission node-3")).contains("add a node first");
     awaitCalm(client, () -> true);
     assertThat(copies(client)).isEqualTo(Map.of("node-1", 3, "node-2", 3, "node-3", 3));

@@ -68,6 +68,11 @@ final class NodeJoins implements Joins {
   @Override
   public JoinResponse join(JoinRequest request) throws StatusException, InterruptedException {
     Members members = peers.members();
+    if (request.getServing()) {
+      JoinResponse.Builder answer = JoinResponse.newBuilder().setClusterId(members.clusterId());
+      dismissal(request.getNode()).ifPresent(answer::setDismissal);
+      return answer.build();
+    }
     if (request.getConfigured()) {
       // One that is behind must not say that a node is gone.
       if (replica.image().nodes().getNodesCount() > 0
@@ -100,6 +105,29 @@ final class NodeJoins implements Joins {
           .asException();
     }
     return answer;
+  }
+
+  @Override
+  public Optional<String> dismissal(ClusterNode node) throws InterruptedException {
+    // One that is behind may not have heard of that node, or of its disk.
+    return dismissalAsKnown(node).isPresent() && isCurrent()
+        ? dismissalAsKnown(node)
+        : Optional.empty();
+  }
+
+  private Optional<String> dismissalAsKnown(ClusterNode node) {
+    String id = node.getNodeId();
+    if (replica.image().nodes().getNodesCount() > 0 && known(id).isEmpty()) {
+      return Optional.of(Joins.removed(id));
+    }
+    String newest = catalog.stored().diskOf(id);
+    if (newest.isEmpty() || node.getDataId().isEmpty() || newest.equals(node.getDataId())) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        ("node %s was replaced: its id has run on another disk since (data id %s, here %s). Do not start it again;"
+                + " keep its files if they had the only copy of a partition")
+            .formatted(id, newest, node.getDataId()));
   }
 
   private static void requireReachable(JoinRequest request, Members members)

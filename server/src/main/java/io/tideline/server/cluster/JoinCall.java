@@ -3,6 +3,7 @@ package io.tideline.server.cluster;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.JoinRequest;
 import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
@@ -85,6 +86,22 @@ public final class JoinCall {
         }
       } catch (StatusRuntimeException e) {
         LOG.debug("{} does not say who is in the cluster", address, e);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Asks each address once, until a node of that cluster has a {@link Joins#dismissal}. */
+  public Optional<String> dismissal(List<String> addresses, String clusterId, ClusterNode self) {
+    JoinRequest question = JoinRequest.newBuilder().setServing(true).setNode(self).build();
+    for (String address : addresses) {
+      try {
+        JoinResponse answer = ask(address, question, QUESTION_MILLIS);
+        if (answer.getClusterId().equals(clusterId) && !answer.getDismissal().isEmpty()) {
+          return Optional.of(answer.getDismissal());
+        }
+      } catch (StatusRuntimeException e) {
+        LOG.debug("{} does not say whether this node is a member", address, e);
       }
     }
     return Optional.empty();

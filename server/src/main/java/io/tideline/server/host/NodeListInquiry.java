@@ -5,6 +5,7 @@ import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.JoinRequest;
 import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.server.cluster.JoinCall;
+import io.tideline.server.cluster.Joins;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import java.io.IOException;
@@ -59,11 +60,7 @@ final class NodeListInquiry {
             .anyMatch(node -> node.getNodeId().equals(self) && node.getLeaving());
     // Whoever answers may itself be behind for a moment.
     if (isGone && (wasLeaving || goneTold > 1)) {
-      throw new IOException(
-          "node "
-              + self
-              + " was removed from the cluster. Delete its data directory; to add it again, start it"
-              + " with cluster.join and an empty one");
+      throw new IOException(Joins.removed(self));
     }
   }
 

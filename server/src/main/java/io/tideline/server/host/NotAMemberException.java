@@ -2,7 +2,10 @@ package io.tideline.server.host;
 
 import java.io.IOException;
 
-/** A new node names members that are a cluster without it. The message says how it joins them. */
+/**
+ * The cluster does not count this node: a new one names members that are a cluster without it, or
+ * it was removed or replaced while it ran. The message says what to do.
+ */
 public final class NotAMemberException extends IOException {
 
   private static final long serialVersionUID = 1L;

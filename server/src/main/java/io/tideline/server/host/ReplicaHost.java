@@ -139,6 +139,7 @@ public final class ReplicaHost implements AutoCloseable {
   private final StoreCatalog stores;
   private final ReplicaUpkeep upkeep;
   private final NodeListInquiry inquiry;
+  private final MembershipWatch membership;
   private final ReplicaRepair repair;
   private final HostWarnings warnings;
   private final LogWatch logWatch;
@@ -250,6 +251,7 @@ public final class ReplicaHost implements AutoCloseable {
         follower.onFollowed(() -> upkeep.handOverToFirsts(partitions.replicas()));
         this.logWatch = new LogWatch(admission, groups::logHungMillis, upkeep::handOverIfRoomLacks);
         this.inquiry = new NodeListInquiry(settings.members(), stores::image, answers);
+        this.membership = new MembershipWatch(settings, stores, stores.joins(), answers, fatal);
         this.warnings =
             new HostWarnings(
                 admission, log, settings.logBacklogBytesMax(), partitions, stores, clock);
@@ -384,9 +386,9 @@ public final class ReplicaHost implements AutoCloseable {
    * @param resources memory, threads and disk shared by the engines
    * @param clock stamps proposals, and is judged by those of the other members; never read while
    *     applying
-   * @param fatal told once, by any thread, of an error after which this node must not go on (a
-   *     failed sync, a corrupt log; not damage in one partition's files): the process should stop.
-   *     Must not call {@link #close} on the calling thread
+   * @param fatal told, by any thread, of an error after which this node must not go on (a failed
+   *     sync, a corrupt log, its removal from the cluster; not damage in one partition's files):
+   *     the process should stop. Must not call {@link #close} on the calling thread
    * @throws IOException if files are damaged, of a newer format, or the Raft port is in use
    */
   public static ReplicaHost open(
@@ -630,6 +632,7 @@ public final class ReplicaHost implements AutoCloseable {
       upkeep.sampleDisk(logSpaceLow.get());
       clocks.look();
       inquiry.meetStranger();
+      membership.look();
       List<PartitionReplica> due = upkeep.look(closed::get);
       repair.look();
       stores.lookAfter(due);

@@ -116,15 +116,16 @@ public final class ServerMain {
       log.info("start was interrupted");
       return notStarted(onSignal, EXIT_OK);
     }
+    Throwable cause;
     try {
-      server.awaitFatal();
+      cause = server.awaitFatal();
       Runtime.getRuntime().removeShutdownHook(onSignal);
     } catch (InterruptedException | IllegalStateException e) {
       // The process is ending; the hook closes the node.
       return EXIT_OK;
     }
     stop(server);
-    return EXIT_FAILURE;
+    return cause instanceof NotAMemberException ? EXIT_CONFIG : EXIT_FAILURE;
   }
 
   private static int notStarted(Thread onSignal, int exitCode) {

@@ -29,6 +29,7 @@ import io.tideline.server.config.MemoryPlan;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.config.SecurityMode;
 import io.tideline.server.host.HostSettings;
+import io.tideline.server.host.NotAMemberException;
 import io.tideline.server.host.OnlyCopiesException;
 import io.tideline.server.host.RecoveryAdvice;
 import io.tideline.server.host.ReplicaHost;
@@ -739,7 +740,9 @@ public final class TidelineServer implements AutoCloseable {
   private void onFatal(Throwable error) {
     serving = false;
     if (fatal.complete(error)) {
-      log.error("this node must stop: {}", String.valueOf(error.getMessage()), error);
+      log.atError()
+          .setCause(error instanceof NotAMemberException ? null : error)
+          .log("this node must stop: {}", String.valueOf(error.getMessage()));
     }
   }
 

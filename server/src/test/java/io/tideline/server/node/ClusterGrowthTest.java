@@ -30,6 +30,7 @@ import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TransferLeaderRequest;
 import io.tideline.server.FreePorts;
 import io.tideline.server.command.RecordTables;
+import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.tls.TestCertificates;
@@ -59,6 +60,8 @@ final class ClusterGrowthTest {
 
   private static final String[] POINTS = {"c", "f", "i", "l", "o", "r"};
 
+  private static final String CLUSTER_ID = "0e0c1a52-7c1b-4b8e-9d55-3f6f4a1b2c3d";
+
   @TempDir private Path directory;
 
   @Tag("slow")
@@ -83,7 +86,10 @@ final class ClusterGrowthTest {
         assertThatThrownBy(() -> remove(other, leaving)).hasMessageContaining("drain it first");
         await(Duration.ofMinutes(2)).until(() -> drain(other, leaving) == 0);
         remove(other, leaving);
-        cluster.stop(leaving.equals("n1") ? 0 : 3);
+        int left = leaving.equals("n1") ? 0 : 3;
+        assertThat(cluster.node(left).server().whenFatal().get(1, TimeUnit.MINUTES))
+            .hasMessageContaining("was removed from the cluster");
+        cluster.stop(left);
       }
       assertThat(nodes(cluster.node(1)))
           .extracting(NodeDescriptor::getNodeId)
@@ -132,6 +138,32 @@ final class ClusterGrowthTest {
       write(third, written);
       assertThat(third.scanned("old", "a")).isEqualTo(1);
       assertThat(third.append("old", "a", "two")).isEqualTo(2);
+    }
+  }
+
+  /** A founder does not ask to join, so nobody refuses the second one of that name. */
+  @Test
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void aNodeWhoseIdRunsOnAnotherDiskStopsAndNoOtherDoes() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 3, null, "cluster.id=" + CLUSTER_ID);
+        TestNode replaced = cluster.node(2)) {
+      replaced.createStore("chat", THREE);
+      int written = write(replaced, 0);
+      int raft = FreePorts.take();
+      int grpc = FreePorts.take();
+      String members = cluster.config(2).text(ConfigKey.CLUSTER_MEMBERS);
+      cluster.configure(
+          2,
+          "node.data_directory=" + directory.resolve("new-machine"),
+          "raft.port=" + raft,
+          "grpc.port=" + grpc,
+          "cluster.members=" + members.replaceAll("n3=.*", "n3=localhost:" + raft + "/" + grpc));
+      cluster.start(2);
+      assertThat(replaced.server().whenFatal().get(1, TimeUnit.MINUTES))
+          .hasMessageContaining("node n3 was replaced");
+      replaced.close();
+      write(cluster.node(2), written);
+      assertThat(cluster.nodes()).noneMatch(node -> node.server().whenFatal().isDone());
     }
   }
 

@@ -369,7 +369,7 @@ public final class NodeCommands {
       description = "Empty a node and take it out of the cluster.",
       footer = {
         "",
-        "Moves all copies away first, as 'node drain' does. Stop the node afterwards and delete its",
+        "Moves all copies away first, as 'node drain' does. The node then stops by itself: delete its",
         "data directory. It may be down already: the others make its copies anew.",
         "",
         "Examples:",
@@ -406,7 +406,8 @@ public final class NodeCommands {
         ObjectNode json = Json.object().put("node", nodeId);
         client.admin().removeNode(nodeId).forEach(json.putArray("nodes_left")::add);
         output.done(
-            nodeId + " is no longer in the cluster. Stop it, and delete its data directory.", json);
+            nodeId + " is no longer in the cluster. It stops by itself; delete its data directory.",
+            json);
       }
       return ExitCode.OK;
     }

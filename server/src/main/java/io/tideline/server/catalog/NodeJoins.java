@@ -9,6 +9,7 @@ import io.tideline.proto.internal.v1.AddNode;
 import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.CatalogOutcome;
 import io.tideline.proto.internal.v1.ClusterNode;
+import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.JoinRequest;
 import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.proto.internal.v1.LabelNode;
@@ -107,8 +108,8 @@ final class NodeJoins implements Joins {
     return answer;
   }
 
-  @Override
-  public Optional<String> dismissal(ClusterNode node) throws InterruptedException {
+  /** Why a node that serves is no member any more; empty if it is, or if nobody can tell here. */
+  private Optional<String> dismissal(ClusterNode node) throws InterruptedException {
     // One that is behind may not have heard of that node, or of its disk.
     return dismissalAsKnown(node).isPresent() && isCurrent()
         ? dismissalAsKnown(node)
@@ -117,8 +118,11 @@ final class NodeJoins implements Joins {
 
   private Optional<String> dismissalAsKnown(ClusterNode node) {
     String id = node.getNodeId();
-    if (replica.image().nodes().getNodesCount() > 0 && known(id).isEmpty()) {
-      return Optional.of(Joins.removed(id));
+    ClusterNodes list = replica.image().nodes();
+    if (list.getNodesCount() > 0 && known(id).isEmpty()) {
+      // A catalog that founders have begun anew never had it, and its data may be all there is.
+      int last = Math.max(list.getLastIncarnation(), GroupMembers.FIRST_INCARNATION);
+      return node.getIncarnation() <= last ? Optional.of(Joins.removed(id)) : Optional.empty();
     }
     String newest = catalog.stored().diskOf(id);
     if (newest.isEmpty() || node.getDataId().isEmpty() || newest.equals(node.getDataId())) {

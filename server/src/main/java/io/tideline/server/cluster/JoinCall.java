@@ -3,7 +3,6 @@ package io.tideline.server.cluster;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.JoinRequest;
 import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
@@ -26,6 +25,9 @@ public final class JoinCall {
 
   /** For a node that only asks: it is answered from memory, and others may not run yet. */
   private static final long QUESTION_MILLIS = 500;
+
+  /** A new connection and a read of the catalog, also over a slow line. Nobody waits for it. */
+  private static final long DISMISSAL_MILLIS = 3_000;
 
   /** Who starts the node wants to know soon that the addresses are wrong. */
   private static final long ROUNDS = 30;
@@ -91,12 +93,12 @@ public final class JoinCall {
     return Optional.empty();
   }
 
-  /** Asks each address once, until a node of that cluster has a {@link Joins#dismissal}. */
-  public Optional<String> dismissal(List<String> addresses, String clusterId, ClusterNode self) {
-    JoinRequest question = JoinRequest.newBuilder().setServing(true).setNode(self).build();
+  /** Asks each address once, until a node of its cluster says why the asking one must stop. */
+  public Optional<String> dismissal(List<String> addresses, JoinRequest question) {
+    String clusterId = question.getClusterId();
     for (String address : addresses) {
       try {
-        JoinResponse answer = ask(address, question, QUESTION_MILLIS);
+        JoinResponse answer = ask(address, question, DISMISSAL_MILLIS);
         if (answer.getClusterId().equals(clusterId) && !answer.getDismissal().isEmpty()) {
           return Optional.of(answer.getDismissal());
         }

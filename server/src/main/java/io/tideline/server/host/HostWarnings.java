@@ -49,7 +49,7 @@ final class HostWarnings {
   List<String> all() {
     List<String> warnings = new ArrayList<>();
     if (stores.members().hasLeft()) {
-      warnings.add("was removed from the cluster; stop it and delete its data directory");
+      warnings.add("was removed from the cluster and stops; delete its data directory");
     }
     warnings.addAll(refusals());
     Refusal slow = admission.logTrouble();

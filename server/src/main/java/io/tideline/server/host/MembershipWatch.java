@@ -1,6 +1,8 @@
 package io.tideline.server.host;
 
+import io.grpc.StatusException;
 import io.tideline.proto.internal.v1.ClusterNode;
+import io.tideline.proto.internal.v1.JoinRequest;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.cluster.JoinCall;
 import io.tideline.server.cluster.Joins;
@@ -13,6 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Ends a node that was removed from its cluster, or whose id was given to another disk, while it
@@ -22,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * <p>Only a node whose catalog is current says so. Silence ends nobody: a node that is cut off
  * learns of it when it reaches one again.
  *
- * <p>Threading: {@link #look} by one thread.
+ * <p>Threading: {@link #look} by one thread, {@link #close} by any.
  */
 final class MembershipWatch {
 
@@ -32,12 +35,13 @@ final class MembershipWatch {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipWatch.class);
 
   private final Members members;
-  private final ClusterNode self;
+  private final JoinRequest question;
   private final Catalog catalog;
   private final Joins joins;
   private final Executor threads;
   private final Consumer<Throwable> fatal;
   private final AtomicBoolean asking = new AtomicBoolean();
+  private volatile boolean isClosed;
   private int looks;
 
   MembershipWatch(
@@ -47,10 +51,15 @@ final class MembershipWatch {
       Executor threads,
       Consumer<Throwable> fatal) {
     this.members = settings.members();
-    this.self =
-        ClusterNode.newBuilder()
-            .setNodeId(members.self().nodeId())
-            .setDataId(settings.dataId())
+    this.question =
+        JoinRequest.newBuilder()
+            .setServing(true)
+            .setClusterId(members.clusterId())
+            .setNode(
+                ClusterNode.newBuilder()
+                    .setNodeId(members.self().nodeId())
+                    .setIncarnation(members.incarnation())
+                    .setDataId(settings.dataId()))
             .build();
     this.catalog = catalog;
     this.joins = joins;
@@ -66,24 +75,31 @@ final class MembershipWatch {
     }
   }
 
+  /** The node stops anyway: what is answered from now on does not count. */
+  void close() {
+    isClosed = true;
+  }
+
   private void ask() {
     try {
-      dismissal().map(NotAMemberException::new).ifPresent(fatal);
+      dismissal().filter(why -> !isClosed).map(NotAMemberException::new).ifPresent(fatal);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } catch (ExecutionException | RuntimeException e) {
-      LOG.warn("cannot tell whether this node is still a member; it asks again", e);
+    } catch (ExecutionException | StatusException | RuntimeException e) {
+      LOG.atLevel(isClosed ? Level.DEBUG : Level.WARN)
+          .setCause(e)
+          .log("cannot tell whether this node is still a member");
     } finally {
       asking.set(false);
     }
   }
 
-  private Optional<String> dismissal() throws InterruptedException, ExecutionException {
+  private Optional<String> dismissal()
+      throws InterruptedException, ExecutionException, StatusException {
     if (catalog.current().get()) {
-      return joins.dismissal(self);
+      return Optional.of(joins.join(question).getDismissal()).filter(why -> !why.isEmpty());
     }
     return new JoinCall(members.transport())
-        .dismissal(
-            members.others().stream().map(Member::grpcAddress).toList(), members.clusterId(), self);
+        .dismissal(members.others().stream().map(Member::grpcAddress).toList(), question);
   }
 }

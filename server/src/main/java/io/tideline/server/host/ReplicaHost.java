@@ -707,6 +707,7 @@ public final class ReplicaHost implements AutoCloseable {
     if (!closed.compareAndSet(false, true)) {
       return;
     }
+    membership.close();
     logWatch.close();
     partitions.stopOpening();
     stores.stopChanges();

@@ -145,10 +145,9 @@ final class ClusterGrowthTest {
   @Test
   @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
   void aNodeWhoseIdRunsOnAnotherDiskStopsAndNoOtherDoes() throws Exception {
-    try (TestCluster cluster = TestCluster.start(directory, 3, null, "cluster.id=" + CLUSTER_ID);
-        TestNode replaced = cluster.node(2)) {
-      replaced.createStore("chat", THREE);
-      int written = write(replaced, 0);
+    try (TestCluster cluster = TestCluster.start(directory, 3, null, "cluster.id=" + CLUSTER_ID)) {
+      cluster.node(2).createStore("chat", THREE);
+      int written = write(cluster.node(2), 0);
       int raft = FreePorts.take();
       int grpc = FreePorts.take();
       String members = cluster.config(2).text(ConfigKey.CLUSTER_MEMBERS);
@@ -158,10 +157,11 @@ final class ClusterGrowthTest {
           "raft.port=" + raft,
           "grpc.port=" + grpc,
           "cluster.members=" + members.replaceAll("n3=.*", "n3=localhost:" + raft + "/" + grpc));
-      cluster.start(2);
-      assertThat(replaced.server().whenFatal().get(1, TimeUnit.MINUTES))
-          .hasMessageContaining("node n3 was replaced");
-      replaced.close();
+      try (TestNode replaced = cluster.node(2)) {
+        cluster.start(2);
+        assertThat(replaced.server().whenFatal().get(1, TimeUnit.MINUTES))
+            .hasMessageContaining("node n3 was replaced");
+      }
       write(cluster.node(2), written);
       assertThat(cluster.nodes()).noneMatch(node -> node.server().whenFatal().isDone());
     }

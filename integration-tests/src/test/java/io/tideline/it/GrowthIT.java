@@ -133,10 +133,39 @@ class GrowthIT {
     assertThat(run(0, "node decommission node-5")).contains("no longer in the cluster");
     assertThat(run(0, "node decommission node-4")).contains("no longer in the cluster");
     assertThat(cluster.get(3).process().awaitExit(LONG)).isEqualTo(ServerMain.EXIT_CONFIG);
-    assertThat(cluster.get(3).process().tail(60)).contains("was removed from the cluster");
+    assertThat(cluster.get(3).process().tail(200)).contains("was removed from the cluster");
     assertThat(run(1, "node decommission node-3")).contains("add a node first");
     awaitCalm(client, () -> true);
     assertThat(copies(client)).isEqualTo(Map.of("node-1", 3, "node-2", 3, "node-3", 3));
+  }
+
+  /** The first one was paused, as a machine that is taken for dead. */
+  @Test
+  void aNodeWhoseIdRunsOnAnotherDiskStopsAndNoOtherDoes() throws Exception {
+    NodeConfig config = CONFIG.with("cluster.id", "0e0c1a52-7c1b-4b8e-9d55-3f6f4a1b2c3d");
+    List<String> founders = Nodes.members(3);
+    for (int i = 0; i < 3; i++) {
+      cluster.add(nodes.launchMember(i, founders, config, nodes.directory().resolve("old-" + i)));
+    }
+    cluster.forEach(ServerProcess::awaitReady);
+    run(0, "store create chat --id name:string");
+    run(0, "timeline append chat a --field text=before");
+    ServerProcess replaced = cluster.removeLast();
+    signal("STOP", replaced);
+    List<String> members = new ArrayList<>(founders);
+    members.set(2, Nodes.members(3).getLast());
+    cluster.add(
+        nodes.launchMember(2, members, config, nodes.directory().resolve("new")).awaitReady());
+    signal("CONT", replaced);
+    assertThat(replaced.process().awaitExit(LONG)).isEqualTo(ServerMain.EXIT_CONFIG);
+    assertThat(replaced.process().tail(200)).contains("node node-3 was replaced");
+    assertThat(run(0, "timeline scan chat a")).contains("before");
+    assertThat(cluster).allMatch(ServerProcess::isAlive);
+  }
+
+  private static void signal(String name, ServerProcess node) throws Exception {
+    String command = "kill -" + name + " " + node.process().pid();
+    assertThat(new ProcessBuilder("sh", "-c", command).start().waitFor()).isZero();
   }
 
   private void joinTwo() {

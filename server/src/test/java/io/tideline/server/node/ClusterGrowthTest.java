@@ -30,7 +30,6 @@ import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TransferLeaderRequest;
 import io.tideline.server.FreePorts;
 import io.tideline.server.command.RecordTables;
-import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.tls.TestCertificates;
@@ -59,8 +58,6 @@ final class ClusterGrowthTest {
           .build();
 
   private static final String[] POINTS = {"c", "f", "i", "l", "o", "r"};
-
-  private static final String CLUSTER_ID = "0e0c1a52-7c1b-4b8e-9d55-3f6f4a1b2c3d";
 
   @TempDir private Path directory;
 
@@ -138,32 +135,6 @@ final class ClusterGrowthTest {
       write(third, written);
       assertThat(third.scanned("old", "a")).isEqualTo(1);
       assertThat(third.append("old", "a", "two")).isEqualTo(2);
-    }
-  }
-
-  /** A founder does not ask to join, so nobody refuses the second one of that name. */
-  @Test
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
-  void aNodeWhoseIdRunsOnAnotherDiskStopsAndNoOtherDoes() throws Exception {
-    try (TestCluster cluster = TestCluster.start(directory, 3, null, "cluster.id=" + CLUSTER_ID)) {
-      cluster.node(2).createStore("chat", THREE);
-      int written = write(cluster.node(2), 0);
-      int raft = FreePorts.take();
-      int grpc = FreePorts.take();
-      String members = cluster.config(2).text(ConfigKey.CLUSTER_MEMBERS);
-      cluster.configure(
-          2,
-          "node.data_directory=" + directory.resolve("new-machine"),
-          "raft.port=" + raft,
-          "grpc.port=" + grpc,
-          "cluster.members=" + members.replaceAll("n3=.*", "n3=localhost:" + raft + "/" + grpc));
-      try (TestNode replaced = cluster.node(2)) {
-        cluster.start(2);
-        assertThat(replaced.server().whenFatal().get(1, TimeUnit.MINUTES))
-            .hasMessageContaining("node n3 was replaced");
-      }
-      write(cluster.node(2), written);
-      assertThat(cluster.nodes()).noneMatch(node -> node.server().whenFatal().isDone());
     }
   }
 

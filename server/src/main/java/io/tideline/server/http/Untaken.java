@@ -27,6 +27,7 @@ final class Untaken {
 
   /** Ends a response with this body, and then hands it back to Jetty. */
   void send(byte[] body, Response response, Callback done) {
+    EarlyAnswer.announceClose(response);
     Callback oldest;
     synchronized (waiting) {
       waiting.add(done);

@@ -72,6 +72,22 @@ final class FrontDoorTest {
     }
   }
 
+  /** Else a client sends its next call over the connection that is being closed, and loses it. */
+  @Test
+  void aRefusalBeforeTheBodySaysThatTheConnectionOfHttp1Ends() throws Exception {
+    for (String wrong : List.of("Content-Encoding: gzip", "Origin: http://elsewhere")) {
+      try (Socket socket = http.connect()) {
+        String head = Caller.head("ListStores") + wrong + "\r\nContent-Length: 2\r\n\r\n";
+        socket.getOutputStream().write(bytes(head));
+        assertThat(new String(socket.getInputStream().readAllBytes(), ISO_8859_1))
+            .contains("Connection: close");
+      }
+    }
+    HttpResponse<String> whole = http.send(http.json("Append", "{}"));
+    assertThat(whole.statusCode()).isEqualTo(400);
+    assertThat(whole.headers().firstValue("Connection")).isEmpty();
+  }
+
   @Test
   void whatNodesCallOfEachOtherIsNotThere() throws Exception {
     for (String path :

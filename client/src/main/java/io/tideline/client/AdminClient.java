@@ -335,7 +335,7 @@ public final class AdminClient {
   }
 
   /**
-   * Takes a node out of the cluster that has no copies any more; then it can be stopped. Returns
+   * Takes a node out of the cluster that has no copies any more; it then stops by itself. Returns
    * the ids of those that are left. A node that is not there is no error. Errors: OUT_OF_RANGE if
    * it has copies, or is the last one.
    */

@@ -19,7 +19,8 @@ public interface Joins {
   static String removed(String nodeId) {
     return "node "
         + nodeId
-        + " was removed from the cluster. Delete its data directory; to add it again, start it"
-        + " with cluster.join and an empty one";
+        + " was removed from the cluster. If nobody removed it, the others have begun the cluster anew:"
+        + " keep its files, they may be the only copies. Else delete its data directory; to add it"
+        + " again, start it with cluster.join and an empty one";
   }
 }

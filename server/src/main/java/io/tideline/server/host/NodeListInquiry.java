@@ -60,7 +60,7 @@ final class NodeListInquiry {
             .anyMatch(node -> node.getNodeId().equals(self) && node.getLeaving());
     // Whoever answers may itself be behind for a moment.
     if (isGone && (wasLeaving || goneTold > 1)) {
-      throw new IOException(Joins.removed(self));
+      throw new NotAMemberException(Joins.removed(self));
     }
   }
 

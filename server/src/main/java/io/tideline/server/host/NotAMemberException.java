@@ -4,13 +4,13 @@ import java.io.IOException;
 
 /**
  * The cluster does not count this node: a new one names members that are a cluster without it, or
- * it was removed or replaced while it ran. The message says what to do.
+ * it was removed or replaced. The message says what to do.
  */
 public final class NotAMemberException extends IOException {
 
   private static final long serialVersionUID = 1L;
 
-  NotAMemberException(String message) {
+  public NotAMemberException(String message) {
     super(message);
   }
 }

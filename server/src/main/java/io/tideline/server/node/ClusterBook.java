@@ -4,8 +4,10 @@ import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.JoinRequest;
 import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.server.cluster.JoinCall;
+import io.tideline.server.cluster.Joins;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.MemberBook;
+import io.tideline.server.host.NotAMemberException;
 import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.util.List;
@@ -76,11 +78,7 @@ final class ClusterBook implements MemberBook {
       // At the first start of all members nobody may be there yet.
       Optional<JoinResponse> changed = call.askOnce(others, request);
       if (changed.isPresent() && !changed.get().getNodesList().stream().anyMatch(this::isSelf)) {
-        throw new IOException(
-            "node "
-                + identity.nodeId()
-                + " was removed from the cluster; to add it again, set cluster.join and start with an"
-                + " empty data directory");
+        throw new NotAMemberException(Joins.removed(identity.nodeId()));
       }
       if (changed.isEmpty()) {
         return changed;

@@ -31,6 +31,7 @@ import io.tideline.proto.v1.TransferLeaderRequest;
 import io.tideline.server.FreePorts;
 import io.tideline.server.command.RecordTables;
 import io.tideline.server.config.NodeConfig;
+import io.tideline.server.host.NotAMemberException;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.tls.TestCertificates;
 import java.nio.file.Files;
@@ -94,6 +95,7 @@ final class ClusterGrowthTest {
       write(cluster.node(4), written);
       assertThatThrownBy(() -> cluster.start(0))
           .isInstanceOf(ExecutionException.class)
+          .hasCauseInstanceOf(NotAMemberException.class)
           .hasMessageContaining("was removed from the cluster");
     }
   }

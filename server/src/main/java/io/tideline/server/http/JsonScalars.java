@@ -58,7 +58,7 @@ final class JsonScalars {
       case SINT32 -> wire.number(field, zigZag(whole(json, SIGNED_32, path)));
       case SINT64 -> wire.number(field, zigZag(whole(json, SIGNED_64, path)));
       case DOUBLE -> wire.number(field, Double.doubleToLongBits(real(json, path)));
-      case FLOAT -> wire.number(field, Float.floatToIntBits((float) real(json, path)));
+      case FLOAT -> wire.number(field, Float.floatToIntBits(single(json, path)));
       case MESSAGE, GROUP -> throw new IllegalArgumentException(field + " is no scalar");
     }
   }
@@ -149,6 +149,14 @@ final class JsonScalars {
       throw outOfRange(json, path, -Double.MAX_VALUE + ".." + Double.MAX_VALUE);
     }
     return number;
+  }
+
+  private static float single(JsonParser json, FieldPath path) throws IOException {
+    double number = real(json, path);
+    if (Double.isFinite(number) && Float.isInfinite((float) number)) {
+      throw outOfRange(json, path, -Float.MAX_VALUE + ".." + Float.MAX_VALUE);
+    }
+    return (float) number;
   }
 
   /** A number may stand in quotes: JavaScript's own have only 53 bits. */

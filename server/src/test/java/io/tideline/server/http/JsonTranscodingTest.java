@@ -12,6 +12,7 @@ import com.google.protobuf.util.JsonFormat;
 import io.grpc.Status;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.MetaHit;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.SessionToken;
@@ -125,6 +126,15 @@ final class JsonTranscodingTest {
     assertThat(failure.reason().name()).isEqualTo("ERROR_REASON_" + reason);
     assertThat(failure.field()).isEqualTo(field);
     assertThat(failure.message()).contains(advice).doesNotContain("`");
+  }
+
+  @Test
+  void aFloatIsNotRoundedToInfinity() throws IOException {
+    Descriptor hit = MetaHit.getDescriptor();
+    assertThat(read(hit, "{\"score\":3.4028235E38}").toByteString())
+        .isEqualTo(MetaHit.newBuilder().setScore(Float.MAX_VALUE).build().toByteString());
+    assertThat(refusal(hit, "{\"score\":3.5E38}".getBytes(UTF_8)).reason())
+        .isEqualTo(ErrorReason.ERROR_REASON_OUT_OF_RANGE);
   }
 
   @Test

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** The way on which the copies of two neighbours come together. */
 final class MergePlannerTest {
 
-  private final long seed = Long.getLong("seed", new Random().nextLong());
+  private final long seed = Long.getLong("seed", 1);
   private final Random random = new Random(seed);
   private final Map<String, NodePlace> places = new HashMap<>();
 

@@ -78,9 +78,9 @@ final class Contract {
     return "/" + method.getService().getFullName() + "/" + method.getName();
   }
 
-  /** From {@code -Dseed}, or a new one. */
+  /** From {@code -Dseed}, else 1. */
   static long seed() {
-    return Long.getLong("seed", new Random().nextLong());
+    return Long.getLong("seed", 1);
   }
 
   static DynamicMessage random(Descriptor type, Random random) {

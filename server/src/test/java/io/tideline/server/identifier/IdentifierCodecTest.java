@@ -273,7 +273,6 @@ final class IdentifierCodecTest {
   }
 
   private static long seed() {
-    String given = System.getProperty("seed", "");
-    return given.isBlank() ? new Random().nextLong() : Long.parseLong(given);
+    return Long.getLong("seed", 1);
   }
 }

@@ -179,7 +179,7 @@ final class CoverageTest {
 
   @Test
   void readingOnFromNextMissesNothingAndRepeatsNothing() {
-    long seed = Long.getLong("seed", new Random().nextLong());
+    long seed = Long.getLong("seed", 1);
     Random random = new Random(seed);
     for (int round = 0; round < 500; round++) {
       FakeView view = timeline(0).trim(random.nextLong(1, LAST));

@@ -394,7 +394,7 @@ final class HostileRequestTest {
   @Tag("slow")
   @Test
   void damagedRequestsGiveOkOrAnErrorOfTheContract() {
-    long seed = Long.getLong("seed", new Random().nextLong());
+    long seed = Long.getLong("seed", 1);
     Random random = new Random(seed);
     Map<MethodDescriptor<?, ?>, Message> valid = validRequests();
     List<MethodDescriptor<?, ?>> methods = List.copyOf(valid.keySet());

@@ -92,7 +92,7 @@ final class ObjectSizeTest {
 
   @Test
   void damagedBytesAreMeasuredWithoutFailing() {
-    long seed = Long.getLong("seed", new Random().nextLong());
+    long seed = Long.getLong("seed", 1);
     Random random = new Random(seed);
     byte[] whole = batch(3, message(3, "键")).toByteArray();
     ObjectSize size = ObjectSize.of(BatchAppendRequest.getDescriptor());

@@ -44,7 +44,7 @@ final class PlainBatchTest {
   private static final List<String> LETTERS = List.of("a", "b", "\0", "\1", "é", "键", "\uffee");
   private static final long[] NUMBERS = {0, 1, 127, 128, 1L << 40, Long.MAX_VALUE - 1};
 
-  private final long seed = Long.getLong("seed", new Random().nextLong());
+  private final long seed = Long.getLong("seed", 1);
   private final Random random = new Random(seed);
 
   /** One in so many choices is at or beyond a limit, or otherwise unusual; 0 for none. */

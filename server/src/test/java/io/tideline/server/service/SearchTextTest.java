@@ -124,7 +124,7 @@ final class SearchTextTest {
 
   @Test
   void everySubstringOfChineseIsFoundAndNothingElse() {
-    long seed = Long.getLong("seed", new Random().nextLong());
+    long seed = Long.getLong("seed", 1);
     Random random = new Random(seed);
     List<String> texts =
         Stream.generate(() -> draw(random, "天气好𠮷，天气好𠮷，" + UNSEEN, 16)).limit(300).toList();

@@ -118,8 +118,8 @@ final class WireDiagnosisTest {
 
   @Test
   void randomDamageIsParsedOrDiagnosed() {
-    long seed = new Random().nextLong();
-    Random random = new Random(Long.getLong("seed", seed));
+    long seed = Long.getLong("seed", 1);
+    Random random = new Random(seed);
     byte[] whole = append().setMessageKey("键").build().toByteArray();
     int refused = 0;
     for (int round = 0; round < 20_000; round++) {

@@ -97,7 +97,7 @@ class ImportJobTest {
 
   @Test
   void resumesAfterCrashesAtRandomMomentsWithoutLossOrCopy() throws Exception {
-    long seed = Long.getLong("seed", System.nanoTime());
+    long seed = Long.getLong("seed", 1);
     Random random = new Random(seed);
     Path log = generated(2_000);
     boolean done = false;

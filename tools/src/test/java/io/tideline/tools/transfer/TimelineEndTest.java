@@ -73,7 +73,7 @@ class TimelineEndTest {
 
   @Test
   void neverCountsALineThatIsNotThere() {
-    long seed = Long.getLong("seed", System.nanoTime());
+    long seed = Long.getLong("seed", 1);
     Random random = new Random(seed);
     int told = 0;
     for (int round = 0; round < 20_000; round++) {

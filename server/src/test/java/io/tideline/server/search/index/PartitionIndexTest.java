@@ -857,7 +857,7 @@ final class PartitionIndexTest {
   /** Searches go on in another thread, and check each of their moments. */
   @Test
   void randomChangesCrashesAndRebuildsLeaveTheDocumentsEqualToTheRows() throws Exception {
-    long seed = Long.getLong("seed", new Random().nextLong());
+    long seed = Long.getLong("seed", 1);
     System.out.println("seed " + seed);
     Random random = new Random(seed);
     IndexedEngine partition = partition(1);

@@ -75,6 +75,9 @@ final class NodeJoins implements Joins {
       return answer.build();
     }
     if (request.getConfigured()) {
+      if (request.getBegins() && request.getClusterId().equals(members.clusterId())) {
+        requireNotRunning(request.getNode());
+      }
       // One that is behind must not say that a node is gone.
       if (replica.image().nodes().getNodesCount() > 0
           && known(request.getNode().getNodeId()).isEmpty()
@@ -124,7 +127,13 @@ final class NodeJoins implements Joins {
       int last = Math.max(list.getLastIncarnation(), GroupMembers.FIRST_INCARNATION);
       return node.getIncarnation() <= last ? Optional.of(Joins.removed(id)) : Optional.empty();
     }
-    String newest = catalog.stored().diskOf(id);
+    // One that has joined under its id after it was removed may not have told of its disk yet.
+    String newest =
+        known(id)
+            .filter(listed -> listed.getIncarnation() > node.getIncarnation())
+            .map(ClusterNode::getDataId)
+            .filter(disk -> !disk.isEmpty() && !disk.equals(node.getDataId()))
+            .orElseGet(() -> catalog.stored().diskOf(id));
     if (newest.isEmpty() || node.getDataId().isEmpty() || newest.equals(node.getDataId())) {
       return Optional.empty();
     }

@@ -11,6 +11,8 @@ import io.tideline.lsm.EngineState;
 import io.tideline.lsm.KeyRange;
 import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.fs.RealFileSystem;
+import io.tideline.proto.internal.v1.JoinRequest;
+import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.DrainNodeRequest;
@@ -29,19 +31,25 @@ import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TransferLeaderRequest;
 import io.tideline.server.FreePorts;
+import io.tideline.server.cluster.JoinCall;
+import io.tideline.server.cluster.Member;
 import io.tideline.server.command.RecordTables;
+import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.host.NotAMemberException;
 import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.tls.PeerTransport;
 import io.tideline.server.tls.TestCertificates;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Tag;
@@ -59,6 +67,8 @@ final class ClusterGrowthTest {
           .build();
 
   private static final String[] POINTS = {"c", "f", "i", "l", "o", "r"};
+
+  private static final String CLUSTER_ID = "6f1c2a34-0b5d-4e7f-8a90-123456789abc";
 
   @TempDir private Path directory;
 
@@ -443,6 +453,72 @@ final class ClusterGrowthTest {
       }
       assertThat(nodes(cluster.node(0))).hasSize(1);
     }
+  }
+
+  /** On a machine of its own, as the new address in its list of members says. */
+  @Tag("slow")
+  @Test
+  void aFounderOnAnEmptyDiskDoesNotTakeThePlaceOfOneThatRuns() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 3, null, "cluster.id=" + CLUSTER_ID)) {
+      cluster.node(0).createStore("chat", THREE);
+      int raft = FreePorts.take();
+      int grpc = FreePorts.take();
+      String members =
+          cluster
+              .config(2)
+              .text(ConfigKey.CLUSTER_MEMBERS)
+              .replaceFirst("n3=.*", "n3=127.0.0.1:" + raft + "/" + grpc);
+      cluster.configure(
+          2,
+          "node.data_directory=" + directory.resolve("new-disk"),
+          "cluster.members=" + members,
+          "raft.port=" + raft,
+          "grpc.port=" + grpc);
+      assertThatThrownBy(() -> TidelineServer.start(cluster.config(2)).close())
+          .isInstanceOf(StartException.class)
+          .hasMessageContainingAll("the cluster has a node n3", "another node.id");
+      int written = write(cluster.node(2), 0);
+
+      cluster.stop(2);
+      cluster.start(2);
+      write(cluster.node(2), written);
+    }
+  }
+
+  /** The test speaks for the other nodes, so that none of them gets as far as to tell its disk. */
+  @Tag("slow")
+  @Test
+  void aNodeIsToldToStopIfItWasRemovedWhoeverHasItsIdNow() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 1)) {
+      JoinCall call = new JoinCall(PeerTransport.PLAIN);
+      List<String> founder = List.of(cluster.grpcAddress(0));
+      Function<JoinRequest, Optional<String>> dismissal = asks -> call.dismissal(founder, asks);
+      JoinRequest first = joinedAsOther(call, founder);
+      assertThat(dismissal.apply(first)).isEmpty();
+
+      remove(cluster.node(0), "other");
+      await(Duration.ofSeconds(30)).until(() -> dismissal.apply(first).isPresent());
+      assertThat(dismissal.apply(first).orElseThrow()).contains("was removed");
+      JoinRequest.Builder neverKnown = first.toBuilder();
+      neverKnown.getNodeBuilder().setIncarnation(first.getNode().getIncarnation() + 1);
+      assertThat(dismissal.apply(neverKnown.build())).as("of an earlier catalog").isEmpty();
+
+      JoinRequest second = joinedAsOther(call, founder);
+      assertThat(dismissal.apply(second)).isEmpty();
+      assertThat(dismissal.apply(first)).get().asString().contains("was replaced");
+    }
+  }
+
+  /** Joins with a new disk; returns the question whether that node is still a member. */
+  private static JoinRequest joinedAsOther(JoinCall call, List<String> asked) throws Exception {
+    Member other =
+        new Member("other", "127.0.0.1:" + FreePorts.take(), "127.0.0.1:" + FreePorts.take());
+    JoinResponse told = call.ask(asked, ClusterBook.request("", other, DataDirectory.newDataId()));
+    return JoinRequest.newBuilder()
+        .setServing(true)
+        .setClusterId(told.getClusterId())
+        .setNode(told.getNodesList().getLast())
+        .build();
   }
 
   private static ConditionFactory await(Duration atMost) {

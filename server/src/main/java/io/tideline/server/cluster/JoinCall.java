@@ -61,7 +61,7 @@ public final class JoinCall {
             last += " (" + tls.getMessage() + ")";
           }
           if (status.getCode() == Status.Code.FAILED_PRECONDITION) {
-            throw cannotJoin(e);
+            throw new IOException("cannot join the cluster: " + status.getDescription(), e);
           }
           LOG.info("not joined yet: {}", last);
         }
@@ -91,31 +91,6 @@ public final class JoinCall {
       }
     }
     return Optional.empty();
-  }
-
-  /**
-   * Asks each address once whether a member may begin on an empty disk. Silence is no objection: at
-   * the first start of a cluster nobody is there.
-   *
-   * @throws IOException with a text for the operator if a node with its id runs
-   */
-  public void requireNoNamesake(List<String> addresses, JoinRequest request) throws IOException {
-    JoinRequest question = request.toBuilder().setConfigured(true).setBegins(true).build();
-    for (String address : addresses) {
-      try {
-        var _ = ask(address, question, QUESTION_MILLIS);
-      } catch (StatusRuntimeException e) {
-        if (e.getStatus().getCode() == Status.Code.FAILED_PRECONDITION) {
-          throw cannotJoin(e);
-        }
-        LOG.debug("{} does not say whether this node's id is taken", address, e);
-      }
-    }
-  }
-
-  private static IOException cannotJoin(StatusRuntimeException refusal) {
-    return new IOException(
-        "cannot join the cluster: " + refusal.getStatus().getDescription(), refusal);
   }
 
   /** Asks each address once, until a node of its cluster says why the asking one must stop. */

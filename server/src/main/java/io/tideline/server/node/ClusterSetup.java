@@ -148,8 +148,7 @@ final class ClusterSetup {
    * The identity of a node that begins, or joins a running cluster; that blocks until it may.
    *
    * @param members as configured
-   * @throws StartException if it cannot join, a node with its id runs, or it might found a cluster
-   *     for the second time
+   * @throws StartException if it cannot join, or might found a cluster for the second time
    */
   static NodeIdentity begin(NodeConfig config, List<Member> members, PeerTransport transport)
       throws StartException, InterruptedException {
@@ -158,23 +157,15 @@ final class ClusterSetup {
     String dataId = DataDirectory.newDataId();
     Optional<String> clusterId =
         transport.tls().map(tls -> tls.identity().clusterId()).or(config::clusterId);
-    if (members.isEmpty()) {
+    if (config.joinAddresses().isEmpty()) {
       return NodeIdentity.first(
           clusterId.orElseGet(() -> newClusterId(members)), nodeId, dataId, members);
     }
     Member self = members.stream().filter(m -> m.nodeId().equals(nodeId)).findFirst().orElseThrow();
-    JoinCall call = new JoinCall(transport);
     try {
-      if (config.joinAddresses().isEmpty()) {
-        String founded = clusterId.orElseGet(() -> newClusterId(members));
-        // Before it tells anybody its address: they would take it for a member that has moved.
-        call.requireNoNamesake(
-            members.stream().filter(m -> !m.equals(self)).map(Member::grpcAddress).toList(),
-            ClusterBook.request(founded, self, dataId));
-        return NodeIdentity.first(founded, nodeId, dataId, members);
-      }
       JoinResponse joined =
-          call.ask(config.joinAddresses(), ClusterBook.request(clusterId.orElse(""), self, dataId));
+          new JoinCall(transport)
+              .ask(config.joinAddresses(), ClusterBook.request(clusterId.orElse(""), self, dataId));
       return NodeIdentity.first(joined.getClusterId(), nodeId, dataId, members)
           .withNodes(
               joined.getNodesList().stream()

@@ -369,8 +369,8 @@ public final class NodeCommands {
       description = "Empty a node and take it out of the cluster.",
       footer = {
         "",
-        "Moves all copies away first, as 'node drain' does. The node then stops by itself: delete its",
-        "data directory. It may be down already: the others make its copies anew.",
+        "Moves all copies away first, as 'node drain' does. The node then stops by itself: disable its",
+        "service and delete its data directory. It may be down already: the others make its copies anew.",
         "",
         "Examples:",
         "  tideline node remove node-5",
@@ -406,7 +406,8 @@ public final class NodeCommands {
         ObjectNode json = Json.object().put("node", nodeId);
         client.admin().removeNode(nodeId).forEach(json.putArray("nodes_left")::add);
         output.done(
-            nodeId + " is no longer in the cluster. It stops by itself; delete its data directory.",
+            nodeId
+                + " is no longer in the cluster. It stops by itself; disable its service, then delete its data directory.",
             json);
       }
       return ExitCode.OK;

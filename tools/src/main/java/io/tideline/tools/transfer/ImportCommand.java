@@ -171,7 +171,7 @@ public final class ImportCommand implements Callable<Integer> {
           context
               .err()
               .println(
-                  "Leave those lines as they are in this file, or later ones may be written twice. Import corrections from a file of their own.");
+                  "Leave those lines as they are in this file, or later ones may be written twice. Import corrections from a file of their own; they reach the inboxes of those who speak in that file.");
         }
       }
       output.done(summary.sentence(), summary.toJson());

@@ -213,7 +213,10 @@ final class ImportJob {
           malformed);
     }
     if (badLines.size() < BAD_LINES_SHOWN) {
-      badLines.add(described);
+      badLines.add(
+          reader.lineIsOpen()
+              ? described + " (unfinished: the next run reads it again)"
+              : described);
     }
   }
 

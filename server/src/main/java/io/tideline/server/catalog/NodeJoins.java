@@ -49,11 +49,6 @@ final class NodeJoins implements Joins {
 
   private static final long LOOK_MILLIS = 50;
 
-  /** What a call to a node that is down ends with; the last, if another one has its address. */
-  private static final Set<Status.Code> SILENT =
-      Set.of(
-          Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED, Status.Code.FAILED_PRECONDITION);
-
   private static final Logger LOG = LoggerFactory.getLogger(NodeJoins.class);
 
   private final StoreCatalog catalog;
@@ -69,15 +64,16 @@ final class NodeJoins implements Joins {
   @Override
   public JoinResponse join(JoinRequest request) throws StatusException, InterruptedException {
     Members members = peers.members();
-    if (request.getServing()) {
+    if (request.getServing() || request.getStarting()) {
       JoinResponse.Builder answer = JoinResponse.newBuilder().setClusterId(members.clusterId());
-      dismissal(request.getNode()).ifPresent(answer::setDismissal);
+      Optional<String> why =
+          request.getServing()
+              ? dismissal(request.getNode())
+              : running(request.getNode().getNodeId()).map(NodeJoins::runsAlready);
+      why.ifPresent(answer::setDismissal);
       return answer.build();
     }
     if (request.getConfigured()) {
-      if (request.getBegins() && request.getClusterId().equals(members.clusterId())) {
-        requireNotRunning(request.getNode());
-      }
       // One that is behind must not say that a node is gone.
       if (replica.image().nodes().getNodesCount() > 0
           && known(request.getNode().getNodeId()).isEmpty()
@@ -130,9 +126,8 @@ final class NodeJoins implements Joins {
     // One that has joined under its id after it was removed may not have told of its disk yet.
     String newest =
         known(id)
-            .filter(listed -> listed.getIncarnation() > node.getIncarnation())
+            .filter(listed -> Joins.hasSucceeded(listed, node.getIncarnation(), node.getDataId()))
             .map(ClusterNode::getDataId)
-            .filter(disk -> !disk.isEmpty() && !disk.equals(node.getDataId()))
             .orElseGet(() -> catalog.stored().diskOf(id));
     if (newest.isEmpty() || node.getDataId().isEmpty() || newest.equals(node.getDataId())) {
       return Optional.empty();
@@ -190,24 +185,34 @@ final class NodeJoins implements Joins {
 
   /** One that answers has not lost its data: another node was given its name. */
   private void requireNotRunning(ClusterNode node) throws StatusException, InterruptedException {
-    Optional<Member> namesake = peers.members().byId(node.getNodeId());
-    if (namesake.isEmpty()) {
-      return;
-    }
-    boolean runs = namesake.get().equals(peers.members().self());
-    try {
-      // Also a node that still starts answers this.
-      var _ = peers.offers().unfitToLead(namesake.get(), PartitionHost.CATALOG_PARTITION).get();
-      runs = true;
-    } catch (ExecutionException e) {
-      // A machine that is off does not even refuse the connection.
-      runs |= !SILENT.contains(Status.fromThrowable(e).getCode());
-      LOG.debug("node {} does not say how it is", node.getNodeId(), e);
-    }
-    if (runs) {
+    Optional<Member> namesake = running(node.getNodeId());
+    if (namesake.isPresent()) {
       throw refusal(
           "the cluster has a node %s, which runs at %s; give this one another node.id"
               .formatted(node.getNodeId(), namesake.get().grpcAddress()));
+    }
+  }
+
+  private static String runsAlready(Member namesake) {
+    return ("node %s runs already, at %s. If this one is new, give it another node.id and an empty data directory. If that"
+            + " one has replaced it, do not start it again. If this is the right one, stop that one first")
+        .formatted(namesake.nodeId(), namesake.grpcAddress());
+  }
+
+  /** The member of that id, if it answers where it is known to be. */
+  private Optional<Member> running(String nodeId) throws InterruptedException {
+    Optional<Member> member = peers.members().byId(nodeId);
+    if (member.isEmpty() || member.get().equals(peers.members().self())) {
+      return member;
+    }
+    try {
+      // Also a node that still starts answers this.
+      var _ = peers.offers().unfitToLead(member.get(), PartitionHost.CATALOG_PARTITION).get();
+      return member;
+    } catch (ExecutionException e) {
+      LOG.debug("node {} does not say how it is", nodeId, e);
+      // So says one whose catalog is being repaired. Anything else may be another program's answer.
+      return Status.fromThrowable(e).getCode() == Status.Code.NOT_FOUND ? member : Optional.empty();
     }
   }
 

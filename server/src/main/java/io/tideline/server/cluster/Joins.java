@@ -1,6 +1,7 @@
 package io.tideline.server.cluster;
 
 import io.grpc.StatusException;
+import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.JoinRequest;
 import io.tideline.proto.internal.v1.JoinResponse;
 
@@ -14,6 +15,16 @@ public interface Joins {
    * @throws StatusException UNAVAILABLE if it may be tried again; any other says why it cannot join
    */
   JoinResponse join(JoinRequest request) throws StatusException, InterruptedException;
+
+  /**
+   * Whether the listed node has joined under an id after the node with this incarnation and data
+   * was removed.
+   */
+  static boolean hasSucceeded(ClusterNode listed, int incarnation, String dataId) {
+    return listed.getIncarnation() > incarnation
+        && !listed.getDataId().isEmpty()
+        && !listed.getDataId().equals(dataId);
+  }
 
   /** What the operator of a node that was removed is told. */
   static String removed(String nodeId) {

@@ -115,6 +115,14 @@ public final class Peers implements AutoCloseable {
   }
 
   /**
+   * Why this node must not start: another one with its id runs. The first member that answers
+   * decides. Empty also if none does within some seconds, for all may be starting.
+   */
+  public Optional<String> namesake() {
+    return Namesakes.ask(members, channels);
+  }
+
+  /**
    * Has a clock judged by those of the other nodes.
    *
    * @param dataId names this node's data; empty if it has no name

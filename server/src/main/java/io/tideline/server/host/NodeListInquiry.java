@@ -1,6 +1,7 @@
 package io.tideline.server.host;
 
 import io.tideline.manager.CatalogImage;
+import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.JoinRequest;
 import io.tideline.proto.internal.v1.JoinResponse;
@@ -28,13 +29,15 @@ final class NodeListInquiry {
   private static final Logger LOG = LoggerFactory.getLogger(NodeListInquiry.class);
 
   private final Members members;
+  private final String dataId;
   private final Supplier<CatalogImage> image;
   private final Executor answers;
 
   /** How often in turn the others have said that this node is not in the cluster. */
   private int goneTold;
 
-  NodeListInquiry(Members members, Supplier<CatalogImage> image, Executor answers) {
+  NodeListInquiry(Members members, String dataId, Supplier<CatalogImage> image, Executor answers) {
+    this.dataId = dataId;
     this.members = members;
     this.image = image;
     this.answers = answers;
@@ -50,9 +53,7 @@ final class NodeListInquiry {
     String self = members.self().nodeId();
     boolean isGone =
         askForNodes(List.of())
-            .filter(
-                told ->
-                    told.getNodesList().stream().noneMatch(node -> node.getNodeId().equals(self)))
+            .filter(told -> told.getNodesList().stream().noneMatch(this::isSelf))
             .isPresent();
     goneTold = isGone ? goneTold + 1 : 0;
     boolean wasLeaving =
@@ -62,6 +63,11 @@ final class NodeListInquiry {
     if (isGone && (wasLeaving || goneTold > 1)) {
       throw new NotAMemberException(Joins.removed(self));
     }
+  }
+
+  private boolean isSelf(ClusterNode listed) {
+    return listed.getNodeId().equals(members.self().nodeId())
+        && !Joins.hasSucceeded(listed, members.incarnation(), dataId);
   }
 
   /** A node without any past that finds only another cluster would wait for ever. */
@@ -117,9 +123,7 @@ final class NodeListInquiry {
                 JoinRequest.getDefaultInstance())
             .filter(told -> told.getClusterId().equals(members.clusterId()));
     boolean isIn =
-        answer.stream()
-            .flatMap(told -> told.getNodesList().stream())
-            .anyMatch(node -> node.getNodeId().equals(members.self().nodeId()));
+        answer.stream().flatMap(told -> told.getNodesList().stream()).anyMatch(this::isSelf);
     // Once the catalog tells of changes here, it knows better.
     if (isIn && image.get().nodes().equals(before)) {
       members.recall(ClusterNodes.newBuilder().addAllNodes(answer.get().getNodesList()).build());

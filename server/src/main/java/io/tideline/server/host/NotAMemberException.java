@@ -3,8 +3,8 @@ package io.tideline.server.host;
 import java.io.IOException;
 
 /**
- * The cluster does not count this node: a new one names members that are a cluster without it, or
- * it was removed or replaced. The message says what to do.
+ * The cluster does not count this node: a new one names members that are a cluster without it, it
+ * was removed or replaced, or another one has its id. The message says what to do.
  */
 public final class NotAMemberException extends IOException {
 

@@ -161,6 +161,12 @@ public final class ReplicaHost implements AutoCloseable {
             NodeIndexes.Budget.of(Runtime.getRuntime().maxMemory(), settings.diskReserveBytes()),
             MonotonicClock.MILLIS);
     this.peers = new Peers(settings.members());
+    Optional<String> namesake = peers.namesake();
+    if (namesake.isPresent()) {
+      peers.close();
+      stopThreads();
+      throw new NotAMemberException(namesake.get());
+    }
     this.clock = clock;
     this.clocks = peers.clocks(clock, settings.dataId());
     // Before this node can lead: a wrong clock must not stamp a single entry.
@@ -250,7 +256,8 @@ public final class ReplicaHost implements AutoCloseable {
                 new DamageLog(settings.dataDirectory()));
         follower.onFollowed(() -> upkeep.handOverToFirsts(partitions.replicas()));
         this.logWatch = new LogWatch(admission, groups::logHungMillis, upkeep::handOverIfRoomLacks);
-        this.inquiry = new NodeListInquiry(settings.members(), stores::image, answers);
+        this.inquiry =
+            new NodeListInquiry(settings.members(), settings.dataId(), stores::image, answers);
         this.membership = new MembershipWatch(settings, stores, stores.joins(), answers, fatal);
         this.warnings =
             new HostWarnings(
@@ -591,8 +598,8 @@ public final class ReplicaHost implements AutoCloseable {
           settings.dataDirectory().resolve(LOG_DIRECTORY),
           -1,
           "this member's newest data",
-          "an old copy; the other members know newer data. Was a disk not mounted for a while?"
-              + " Then "
+          "an old copy; the other members know newer data. If another machine has this id now, do"
+              + " not start this one again. Was a disk not mounted for a while? Then "
               + RecoveryAdvice.startWith("--rejoin", settings.dataDirectory()));
     }
   }

@@ -458,14 +458,14 @@ final class ClusterGrowthTest {
   /** On a machine of its own, as the new address in its list of members says. */
   @Tag("slow")
   @Test
-  void aFounderOnAnEmptyDiskDoesNotTakeThePlaceOfOneThatRuns() throws Exception {
+  void neitherANewNorAnOldDiskTakesThePlaceOfAFounderThatRuns() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 3, null, "cluster.id=" + CLUSTER_ID)) {
       cluster.node(0).createStore("chat", THREE);
       int raft = FreePorts.take();
       int grpc = FreePorts.take();
+      NodeConfig replaced = cluster.config(2);
       String members =
-          cluster
-              .config(2)
+          replaced
               .text(ConfigKey.CLUSTER_MEMBERS)
               .replaceFirst("n3=.*", "n3=127.0.0.1:" + raft + "/" + grpc);
       cluster.configure(
@@ -475,13 +475,35 @@ final class ClusterGrowthTest {
           "raft.port=" + raft,
           "grpc.port=" + grpc);
       assertThatThrownBy(() -> TidelineServer.start(cluster.config(2)).close())
-          .isInstanceOf(StartException.class)
-          .hasMessageContainingAll("the cluster has a node n3", "another node.id");
+          .hasMessageContainingAll("node n3 runs already", "another node.id");
       int written = write(cluster.node(2), 0);
 
       cluster.stop(2);
       cluster.start(2);
+      written = write(cluster.node(2), written);
+      assertThatThrownBy(() -> TidelineServer.start(replaced, Recovery.REJOIN).close())
+          .isInstanceOf(NotAMemberException.class)
+          .hasMessageContainingAll("node n3 runs already", "do not start it again");
       write(cluster.node(2), written);
+    }
+  }
+
+  /** The others have restarted, and so forgotten which disks they have seen it with. */
+  @Test
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void aRemovedNodeDoesNotStartAgainWhenAnotherOneHasItsId() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 1)) {
+      cluster.join(0);
+      cluster.stop(1);
+      remove(cluster.node(0), "n2");
+      cluster.join(0, "node.id=n2");
+      cluster.stop(2, 0);
+      cluster.start(0, 2);
+      assertThatThrownBy(() -> cluster.start(1)).hasMessageContaining("node n2 runs already");
+      cluster.stop(2);
+      assertThatThrownBy(() -> cluster.start(1)).hasMessageContaining("was removed");
+      cluster.start(2);
+      assertThat(nodes(cluster.node(2))).hasSize(2);
     }
   }
 

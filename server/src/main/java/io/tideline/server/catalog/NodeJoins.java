@@ -20,7 +20,6 @@ import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.Peers;
 import io.tideline.server.failpoint.Failpoint;
-import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.GroupMembers;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.WriteOutcome;
@@ -184,7 +183,7 @@ final class NodeJoins implements Joins {
   }
 
   /** One that answers has not lost its data: another node was given its name. */
-  private void requireNotRunning(ClusterNode node) throws StatusException, InterruptedException {
+  private void requireNotRunning(ClusterNode node) throws StatusException {
     Optional<Member> namesake = running(node.getNodeId());
     if (namesake.isPresent()) {
       throw refusal(
@@ -199,21 +198,8 @@ final class NodeJoins implements Joins {
         .formatted(namesake.nodeId(), namesake.grpcAddress());
   }
 
-  /** The member of that id, if it answers where it is known to be. */
-  private Optional<Member> running(String nodeId) throws InterruptedException {
-    Optional<Member> member = peers.members().byId(nodeId);
-    if (member.isEmpty() || member.get().equals(peers.members().self())) {
-      return member;
-    }
-    try {
-      // Also a node that still starts answers this.
-      var _ = peers.offers().unfitToLead(member.get(), PartitionHost.CATALOG_PARTITION).get();
-      return member;
-    } catch (ExecutionException e) {
-      LOG.debug("node {} does not say how it is", nodeId, e);
-      // So says one whose catalog is being repaired. Anything else may be another program's answer.
-      return Status.fromThrowable(e).getCode() == Status.Code.NOT_FOUND ? member : Optional.empty();
-    }
+  private Optional<Member> running(String nodeId) {
+    return peers.members().byId(nodeId).filter(peers::runs);
   }
 
   private void add(ClusterNode node) throws StatusException, InterruptedException {

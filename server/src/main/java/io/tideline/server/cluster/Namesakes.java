@@ -1,6 +1,10 @@
 package io.tideline.server.cluster;
 
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.tideline.proto.internal.v1.ClusterNode;
+import io.tideline.proto.internal.v1.FitToLeadRequest;
 import io.tideline.proto.internal.v1.JoinRequest;
 import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
@@ -19,6 +23,12 @@ final class Namesakes {
   /** The first call of a cold JVM, and that of the asked member to a machine that may be off. */
   private static final long ANSWER_MILLIS = 3_000;
 
+  /** After the first "no", for the others: that member may only be unable to reach the node. */
+  private static final long REST_MILLIS = 300;
+
+  /** For a node that runs, even on a busy machine; less than the one that asks waits. */
+  private static final long PROBE_MILLIS = 2_000;
+
   private static final Logger LOG = LoggerFactory.getLogger(Namesakes.class);
 
   private Namesakes() {}
@@ -31,7 +41,7 @@ final class Namesakes {
             .setNode(ClusterNode.newBuilder().setNodeId(members.self().nodeId()))
             .build();
     long millis = ANSWER_MILLIS + members.transport().handshakeMillis();
-    CompletableFuture<String> first = new CompletableFuture<>();
+    CompletableFuture<String> verdict = new CompletableFuture<>();
     CompletableFuture<?>[] calls =
         members.others().stream()
             .map(
@@ -41,14 +51,42 @@ final class Namesakes {
                                 .withDeadlineAfter(millis, TimeUnit.MILLISECONDS)
                                 .join(question),
                             JoinResponse::getDismissal)
-                        .thenAccept(first::complete)
+                        .thenAccept(why -> note(why, verdict))
                         .exceptionally(
                             error -> {
                               LOG.debug("{} does not say who runs", member.nodeId(), error);
                               return null;
                             }))
             .toArray(CompletableFuture<?>[]::new);
-    var _ = CompletableFuture.allOf(calls).thenRun(() -> first.complete(""));
-    return Optional.of(first.join()).filter(why -> !why.isEmpty());
+    var _ = CompletableFuture.allOf(calls).thenRun(() -> verdict.complete(""));
+    return Optional.of(verdict.join()).filter(why -> !why.isEmpty());
+  }
+
+  private static void note(String why, CompletableFuture<String> verdict) {
+    if (why.isEmpty()) {
+      var _ = verdict.completeOnTimeout(why, REST_MILLIS, TimeUnit.MILLISECONDS);
+    } else {
+      verdict.complete(why);
+    }
+  }
+
+  /** As {@link Peers#runs}. */
+  static boolean runs(Member member, Members members, PeerChannels channels) {
+    ManagedChannel channel = channels.openForOneCall(member);
+    try {
+      // Of partition 0, the catalog, which every node has.
+      var _ =
+          ReplicaServiceGrpc.newBlockingStub(channel)
+              .withDeadlineAfter(
+                  PROBE_MILLIS + members.transport().handshakeMillis(), TimeUnit.MILLISECONDS)
+              .fitToLead(FitToLeadRequest.getDefaultInstance());
+      return true;
+    } catch (StatusRuntimeException e) {
+      LOG.debug("node {} does not say how it is", member.nodeId(), e);
+      // So says one whose catalog is being repaired. Anything else may be another program's answer.
+      return e.getStatus().getCode() == Status.Code.NOT_FOUND;
+    } finally {
+      channel.shutdownNow();
+    }
   }
 }

@@ -4,6 +4,7 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -93,12 +94,18 @@ final class PeerChannels implements AutoCloseable {
             .channel();
   }
 
+  /** A channel that knows nothing of earlier failures, and whose own hold up no other call. */
+  ManagedChannel openForOneCall(Member member) {
+    return builder(member, member.grpcAddress()).build();
+  }
+
+  private NettyChannelBuilder builder(Member member, String address) {
+    return members.transport().toNode(member.nodeId(), address).intercept(boundTo(member));
+  }
+
   private ManagedChannel open(Member member, String address) {
     ManagedChannel channel =
-        members
-            .transport()
-            .toNode(member.nodeId(), address)
-            .intercept(boundTo(member))
+        builder(member, address)
             .maxInboundMessageSize(MESSAGE_BYTES_MAX)
             .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)

@@ -115,11 +115,16 @@ public final class Peers implements AutoCloseable {
   }
 
   /**
-   * Why this node must not start: another one with its id runs. The first member that answers
-   * decides. Empty also if none does within some seconds, for all may be starting.
+   * Why this node must not start: another one with its id runs. Empty also if no member answers
+   * within some seconds, for all may be starting.
    */
   public Optional<String> namesake() {
     return Namesakes.ask(members, channels);
+  }
+
+  /** Whether a member answers where it is known to be, also if it still starts. Blocks. */
+  public boolean runs(Member member) {
+    return member.equals(members.self()) || Namesakes.runs(member, members, channels);
   }
 
   /**

@@ -161,11 +161,12 @@ public final class ReplicaHost implements AutoCloseable {
             NodeIndexes.Budget.of(Runtime.getRuntime().maxMemory(), settings.diskReserveBytes()),
             MonotonicClock.MILLIS);
     this.peers = new Peers(settings.members());
-    Optional<String> namesake = peers.namesake();
-    if (namesake.isPresent()) {
+    try {
+      requireNoNamesake(peers);
+    } catch (NotAMemberException e) {
       peers.close();
       stopThreads();
-      throw new NotAMemberException(namesake.get());
+      throw e;
     }
     this.clock = clock;
     this.clocks = peers.clocks(clock, settings.dataId());
@@ -451,6 +452,10 @@ public final class ReplicaHost implements AutoCloseable {
     if (settings.members().isAlone()) {
       FlushedOnly.goOn(settings, resources, lacksDisks, why);
     } else {
+      // First: under a new name of its data nobody would know it for an old copy any more.
+      try (Peers others = new Peers(settings.members())) {
+        requireNoNamesake(others);
+      }
       LostLog.giveUp(
           resources.fileSystem(),
           settings.dataDirectory(),
@@ -589,6 +594,13 @@ public final class ReplicaHost implements AutoCloseable {
   private List<PartitionReplica> allReplicas() {
     return Stream.concat(catalogReplica.replica().stream(), partitions.replicas().stream())
         .toList();
+  }
+
+  private static void requireNoNamesake(Peers peers) throws NotAMemberException {
+    Optional<String> why = peers.namesake();
+    if (why.isPresent()) {
+      throw new NotAMemberException(why.get());
+    }
   }
 
   /** As of a disk that was not mounted while this member began anew, voted and acknowledged. */

@@ -484,6 +484,12 @@ final class ClusterGrowthTest {
       assertThatThrownBy(() -> TidelineServer.start(replaced, Recovery.REJOIN).close())
           .isInstanceOf(NotAMemberException.class)
           .hasMessageContainingAll("node n3 runs already", "do not start it again");
+      Path old = replaced.dataDirectory();
+      Files.move(old.resolve("log"), directory.resolve("lost"));
+      String identity = Files.readString(old.resolve("IDENTITY"));
+      assertThatThrownBy(() -> TidelineServer.start(replaced, Recovery.REJOIN).close())
+          .hasMessageContaining("node n3 runs already");
+      assertThat(old.resolve("IDENTITY")).hasContent(identity);
       write(cluster.node(2), written);
     }
   }

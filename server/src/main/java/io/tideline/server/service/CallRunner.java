@@ -342,8 +342,7 @@ public final class CallRunner {
 
     @Override
     public void onHalfClose() {
-      if (arriving != null && arriving.isRefused()) {
-        // Its last bytes were the ones that did not fit: the caller was told that nothing was done.
+      if (arriving != null && !arriving.begins()) {
         return;
       }
       requestSize = sizeOf(request);
@@ -611,7 +610,7 @@ public final class CallRunner {
 
     @Override
     public void onHalfClose() {
-      if (arriving.isRefused()) {
+      if (!arriving.begins()) {
         return;
       }
       requestSize = sizeOf(request);

@@ -216,11 +216,11 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
         .withRetryAfterMillis(RETRY_AFTER_MILLIS);
   }
 
-  private void resetUnended() {
+  private void refuseUnended() {
     unended.forEach(
         (call, due) -> {
-          if (due.isExpired() && unended.remove(call, due)) {
-            call.reset();
+          if (due.isExpired()) {
+            call.giveUpUnended();
           }
         });
   }
@@ -436,10 +436,10 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
       }
       refusal.run();
       endRefused();
-      resetUnended();
+      refuseUnended();
     }
 
-    /** A request has been read; until {@link #ended} the call waits for its caller. */
+    /** A request has been read; until it {@link #begins}, the call waits for its caller. */
     synchronized void awaitsEnd() {
       if (isTracked()) {
         isUnended = true;
@@ -448,8 +448,33 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
       }
     }
 
-    /** The caller has said that no more comes. */
-    synchronized void ended() {
+    /**
+     * On any thread. By name, for its caller may have ended it long ago: a busy node hears of that
+     * late.
+     */
+    private void giveUpUnended() {
+      synchronized (this) {
+        if (!isUnended) {
+          return;
+        }
+        failure = full(limitBytes);
+        release();
+      }
+      refusal.run();
+      // Whatever he says he is: some listeners keep the request as long as the stream.
+      reset();
+    }
+
+    /**
+     * The caller has said that no more comes. Whether the call may run; if not, he was told that
+     * nothing was done.
+     */
+    synchronized boolean begins() {
+      ended();
+      return !isRefused();
+    }
+
+    private synchronized void ended() {
       if (isUnended) {
         isUnended = false;
         unended.remove(this);

@@ -73,8 +73,7 @@ public final class InboundGuard implements ServerInterceptor {
 
       @Override
       public void onHalfClose() {
-        if (!arriving.isRefused()) {
-          arriving.ended();
+        if (arriving.begins()) {
           super.onHalfClose();
         }
       }

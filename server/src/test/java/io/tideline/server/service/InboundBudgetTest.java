@@ -130,6 +130,25 @@ final class InboundBudgetTest {
   }
 
   @Test
+  void aRequestThatIsNotEndedIsRefusedOnlyBeforeItsCallHasBegun() {
+    InboundBudget.Arriving begun = sending(200_000);
+    InboundBudget.Arriving waiting = sending(200_000);
+    for (InboundBudget.Arriving call : List.of(begun, waiting)) {
+      call.inboundMessageRead(0, 200_000, -1);
+      call.awaitsEnd();
+    }
+    nanos += TimeUnit.MILLISECONDS.toNanos(InboundBudget.ARRIVAL_MILLIS_MAX);
+    assertThat(begun.begins()).isTrue();
+
+    assertThat(sending(200_000).isRefused()).isTrue();
+
+    assertThat(begun.isRefused()).isFalse();
+    assertThat(waiting.begins()).isFalse();
+    assertThat(waiting.failure().reason()).isEqualTo(ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES);
+    assertThat(budget.usedBytes()).isEqualTo(200_000);
+  }
+
+  @Test
   void manySmallPartsAreGivenUpToo() {
     List<InboundBudget.Arriving> small = Stream.generate(() -> sending(1_000)).limit(625).toList();
     assertThat(sending(1_000).isRefused()).isTrue();

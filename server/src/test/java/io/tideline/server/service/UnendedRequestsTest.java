@@ -8,12 +8,15 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TailRequest;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,24 +28,27 @@ final class UnendedRequestsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"append", "tail"})
-  void theyMakeRoomForOthers(String method, @TempDir Path directory) throws Exception {
+  void theyMakeRoomForOthersAndAreToldWhy(String method, @TempDir Path directory) throws Exception {
     try (TestNode node = TestNode.start(directory)) {
       node.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE);
       int bytes =
           Math.toIntExact(metric(node, "tideline_calls_arriving_limit_bytes") / CALLS) - 100;
       String large = "x".repeat(bytes);
+      CompletableFuture<Status> first = new CompletableFuture<>();
       for (int i = 0; i < CALLS; i++) {
         switch (method) {
           case "append" ->
               begin(
                   node,
                   TimelineServiceGrpc.getAppendMethod(),
-                  AppendRequest.newBuilder().setStore(large).build());
+                  AppendRequest.newBuilder().setStore(large).build(),
+                  first);
           case "tail" ->
               begin(
                   node,
                   TimelineServiceGrpc.getTailMethod(),
-                  TailRequest.newBuilder().setStore(large).build());
+                  TailRequest.newBuilder().setStore(large).build(),
+                  first);
           default -> throw new IllegalArgumentException(method);
         }
       }
@@ -53,17 +59,28 @@ final class UnendedRequestsTest {
       await()
           .ignoreExceptions()
           .untilAsserted(() -> assertThat(node.append("im", "a", text)).isOne());
+      // An honest caller looks the same while his call waits for a thread.
+      assertThat(first.get(30, TimeUnit.SECONDS).getCode())
+          .isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
     }
   }
 
-  private static <Q, R> void begin(TestNode node, MethodDescriptor<Q, R> method, Q request) {
+  private static <Q, R> void begin(
+      TestNode node, MethodDescriptor<Q, R> method, Q request, CompletableFuture<Status> end) {
     // Of a method with one request, gRPC would send that together with the end.
     ClientCall<Q, R> call =
         node.channel()
             .newCall(
                 method.toBuilder().setType(MethodDescriptor.MethodType.BIDI_STREAMING).build(),
                 CallOptions.DEFAULT);
-    call.start(new ClientCall.Listener<>() {}, new Metadata());
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            end.complete(status);
+          }
+        },
+        new Metadata());
     call.sendMessage(request);
   }
 }

@@ -1,5 +1,7 @@
 package io.tideline.server.cluster;
 
+import io.grpc.ConnectivityState;
+import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -70,23 +72,38 @@ final class Namesakes {
     }
   }
 
-  /** As {@link Peers#runs}. */
+  /**
+   * As {@link Peers#runs}. Over a new connection, for the usual one may wait to be made again; and
+   * over that if it stands, for the member's name may lead to another machine by now.
+   */
   static boolean runs(Member member, Members members, PeerChannels channels) {
-    ManagedChannel channel = channels.openForOneCall(member);
+    long millis = PROBE_MILLIS + members.transport().handshakeMillis();
+    ManagedChannel usual = channels.to(member);
+    ManagedChannel fresh = channels.openForOneCall(member);
+    // The end of the call that asks says nothing about the member.
+    Context own = Context.current().fork();
+    Context asking = own.attach();
+    try {
+      return (usual.getState(false) == ConnectivityState.READY && answers(member, usual, millis))
+          || answers(member, fresh, millis);
+    } finally {
+      own.detach(asking);
+      fresh.shutdownNow();
+    }
+  }
+
+  private static boolean answers(Member member, ManagedChannel channel, long millis) {
     try {
       // Of partition 0, the catalog, which every node has.
       var _ =
           ReplicaServiceGrpc.newBlockingStub(channel)
-              .withDeadlineAfter(
-                  PROBE_MILLIS + members.transport().handshakeMillis(), TimeUnit.MILLISECONDS)
+              .withDeadlineAfter(millis, TimeUnit.MILLISECONDS)
               .fitToLead(FitToLeadRequest.getDefaultInstance());
       return true;
     } catch (StatusRuntimeException e) {
       LOG.debug("node {} does not say how it is", member.nodeId(), e);
       // So says one whose catalog is being repaired. Anything else may be another program's answer.
       return e.getStatus().getCode() == Status.Code.NOT_FOUND;
-    } finally {
-      channel.shutdownNow();
     }
   }
 }

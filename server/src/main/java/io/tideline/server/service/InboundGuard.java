@@ -1,6 +1,7 @@
 package io.tideline.server.service;
 
 import io.grpc.BindableService;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.Marshaller;
@@ -9,12 +10,14 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tideline.server.cluster.PeerCalls;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Refuses what {@link InboundBudget} does not let in, for the services that are not run by {@link
@@ -51,7 +54,8 @@ public final class InboundGuard implements ServerInterceptor {
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+      ServerCall<Q, R> given, Metadata headers, ServerCallHandler<Q, R> next) {
+    ServerCall<Q, R> call = new ClosedOnce<>(given);
     ServerCall.Listener<Q> listener = next.startCall(call, headers);
     InboundBudget.Arriving arriving = InboundBudget.current();
     if (arriving == null) {
@@ -84,5 +88,21 @@ public final class InboundGuard implements ServerInterceptor {
     StatusRuntimeException status = ErrorMapper.toStatus(failure);
     Metadata trailers = status.getTrailers();
     call.close(status.getStatus(), trailers == null ? new Metadata() : trailers);
+  }
+
+  /** Its service may have ended a call that the budget refuses; gRPC would throw at the second. */
+  private static final class ClosedOnce<Q, R> extends SimpleForwardingServerCall<Q, R> {
+    private final AtomicBoolean isClosed = new AtomicBoolean();
+
+    ClosedOnce(ServerCall<Q, R> call) {
+      super(call);
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      if (!isClosed.getAndSet(true)) {
+        super.close(status, trailers);
+      }
+    }
   }
 }

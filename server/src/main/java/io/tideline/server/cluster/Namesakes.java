@@ -4,7 +4,6 @@ import io.grpc.ConnectivityState;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.FitToLeadRequest;
 import io.tideline.proto.internal.v1.JoinRequest;
@@ -13,6 +12,7 @@ import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,6 +40,8 @@ final class Namesakes {
     JoinRequest question =
         JoinRequest.newBuilder()
             .setStarting(true)
+            // So a build that does not know this question only answers, and enters no node.
+            .setConfigured(true)
             .setNode(ClusterNode.newBuilder().setNodeId(members.self().nodeId()))
             .build();
     long millis = ANSWER_MILLIS + members.transport().handshakeMillis();
@@ -84,26 +86,33 @@ final class Namesakes {
     Context own = Context.current().fork();
     Context asking = own.attach();
     try {
-      return (usual.getState(false) == ConnectivityState.READY && answers(member, usual, millis))
-          || answers(member, fresh, millis);
+      CompletableFuture<Boolean> anew = answers(member, fresh, millis);
+      if (usual.getState(false) != ConnectivityState.READY) {
+        return anew.join();
+      }
+      CompletableFuture<Boolean> standing = answers(member, usual, millis);
+      return anew.applyToEither(standing, Function.identity()).join()
+          || anew.join()
+          || standing.join();
     } finally {
       own.detach(asking);
       fresh.shutdownNow();
     }
   }
 
-  private static boolean answers(Member member, ManagedChannel channel, long millis) {
-    try {
-      // Of partition 0, the catalog, which every node has.
-      var _ =
-          ReplicaServiceGrpc.newBlockingStub(channel)
-              .withDeadlineAfter(millis, TimeUnit.MILLISECONDS)
-              .fitToLead(FitToLeadRequest.getDefaultInstance());
-      return true;
-    } catch (StatusRuntimeException e) {
-      LOG.debug("node {} does not say how it is", member.nodeId(), e);
-      // So says one whose catalog is being repaired. Anything else may be another program's answer.
-      return e.getStatus().getCode() == Status.Code.NOT_FOUND;
-    }
+  private static CompletableFuture<Boolean> answers(
+      Member member, ManagedChannel channel, long millis) {
+    // Of partition 0, the catalog, which every node has.
+    return Answers.of(
+            ReplicaServiceGrpc.newFutureStub(channel)
+                .withDeadlineAfter(millis, TimeUnit.MILLISECONDS)
+                .fitToLead(FitToLeadRequest.getDefaultInstance()),
+            _ -> true)
+        .exceptionally(
+            error -> {
+              LOG.debug("node {} does not say how it is", member.nodeId(), error);
+              // So says one whose catalog is being repaired. Anything else may be another program.
+              return Status.fromThrowable(error).getCode() == Status.Code.NOT_FOUND;
+            });
   }
 }

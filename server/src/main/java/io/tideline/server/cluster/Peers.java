@@ -122,7 +122,7 @@ public final class Peers implements AutoCloseable {
     return Namesakes.ask(members, channels);
   }
 
-  /** Whether a member answers where it is known to be, also if it still starts. Blocks. */
+  /** Whether a member answers where it is known to be, also if it does not serve yet. Blocks. */
   public boolean runs(Member member) {
     return member.equals(members.self()) || Namesakes.runs(member, members, channels);
   }

@@ -48,7 +48,8 @@ import picocli.CommandLine.Option;
       "Examples:",
       "  tideline server --data /var/lib/tideline",
       "  tideline server --config conf/tideline.yaml --set grpc.port=7430",
-      "  tideline server --data ./data --set node.id=node-4 --join 127.0.0.1:7420",
+      "  tideline server --data ./data --set node.id=node-4 --join 127.0.0.1:7420 \\",
+      "      --set grpc.port=7450 --set raft.port=7451 --set http.port=7452",
       "  TIDELINE_GRPC_PORT=7430 tideline server --data ./data",
     })
 public final class ServerCommand implements Callable<Integer> {

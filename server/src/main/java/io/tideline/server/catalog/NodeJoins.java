@@ -87,9 +87,19 @@ final class NodeJoins implements Joins {
     }
     ClusterNode node = request.getNode();
     Optional<ClusterNode> known = known(node.getNodeId());
+    if (known.isEmpty() && node.getIncarnation() > 0) {
+      // Its directory has been a member's: only an empty one may return.
+      Optional<String> why = dismissalAsKnown(node);
+      if (why.isPresent()) {
+        return JoinResponse.newBuilder()
+            .setClusterId(members.clusterId())
+            .setDismissal(why.get())
+            .build();
+      }
+    }
     if (known.isEmpty() || !known.get().getDataId().equals(node.getDataId())) {
       requireNotRunning(node);
-      add(node);
+      add(node.toBuilder().clearIncarnation().build());
       Failpoint.JOIN_RECORDED.pass();
       if (known(node.getNodeId()).filter(n -> n.getDataId().equals(node.getDataId())).isEmpty()) {
         throw Status.UNAVAILABLE

@@ -187,6 +187,7 @@ public final class ReplicaHost implements AutoCloseable {
       this.log = openLog(fileSystem);
     } catch (IOException | RuntimeException e) {
       transfers.close();
+      peers.close();
       stopThreads();
       throw e;
     }
@@ -269,6 +270,7 @@ public final class ReplicaHost implements AutoCloseable {
       }
     } catch (IOException | RuntimeException e) {
       transfers.close();
+      peers.close();
       stopThreads();
       closeLog();
       throw e;

@@ -85,8 +85,15 @@ final class ClusterBook implements MemberBook {
       }
       // Whoever answered may be behind, and who votes must be known for sure.
     }
-    return noted(
-        call.ask(Stream.concat(joinAddresses.stream(), others.stream()).toList(), request));
+    JoinRequest.Builder asAMember = request.toBuilder();
+    asAMember.getNodeBuilder().setIncarnation(identity.incarnation());
+    JoinResponse told =
+        call.ask(
+            Stream.concat(joinAddresses.stream(), others.stream()).toList(), asAMember.build());
+    if (!told.getDismissal().isEmpty()) {
+      throw new NotAMemberException(told.getDismissal());
+    }
+    return noted(told);
   }
 
   /** Before the group is opened: the node must find its name in it also after a crash. */

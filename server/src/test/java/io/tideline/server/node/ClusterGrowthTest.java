@@ -513,6 +513,23 @@ final class ClusterGrowthTest {
     }
   }
 
+  /** A start that is refused for its disk leaves a directory so, and so does an early kill. */
+  @Tag("slow")
+  @Test
+  void aRemovedNodeWithoutACatalogDoesNotJoinAgainByItself() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 1)) {
+      cluster.join(0);
+      cluster.stop(1);
+      remove(cluster.node(0), "n2");
+      new DataParts(new RealFileSystem(), cluster.config(1).dataDirectory()).deleteCatalog();
+
+      assertThatThrownBy(() -> TidelineServer.start(cluster.config(1)).close())
+          .isInstanceOf(NotAMemberException.class)
+          .hasMessageContaining("node n2 was removed");
+      assertThat(nodes(cluster.node(0))).hasSize(1);
+    }
+  }
+
   /** The test speaks for the other nodes, so that none of them gets as far as to tell its disk. */
   @Tag("slow")
   @Test

@@ -9,7 +9,6 @@ import io.tideline.proto.internal.v1.AddNode;
 import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.CatalogOutcome;
 import io.tideline.proto.internal.v1.ClusterNode;
-import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.JoinRequest;
 import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.proto.internal.v1.LabelNode;
@@ -74,9 +73,7 @@ final class NodeJoins implements Joins {
     }
     if (request.getConfigured()) {
       // One that is behind must not say that a node is gone.
-      if (replica.image().nodes().getNodesCount() > 0
-          && known(request.getNode().getNodeId()).isEmpty()
-          && !isCurrent()) {
+      if (isUnlisted(request.getNode().getNodeId()) && !isCurrent()) {
         throw Status.UNAVAILABLE.withDescription("this node may be behind").asException();
       }
       return answer();
@@ -87,15 +84,12 @@ final class NodeJoins implements Joins {
     }
     ClusterNode node = request.getNode();
     Optional<ClusterNode> known = known(node.getNodeId());
-    if (known.isEmpty() && node.getIncarnation() > 0) {
+    if (node.getIncarnation() > 0 && wasRemoved(node)) {
       // Its directory has been a member's: only an empty one may return.
-      Optional<String> why = dismissalAsKnown(node);
-      if (why.isPresent()) {
-        return JoinResponse.newBuilder()
-            .setClusterId(members.clusterId())
-            .setDismissal(why.get())
-            .build();
-      }
+      return JoinResponse.newBuilder()
+          .setClusterId(members.clusterId())
+          .setDismissal(Joins.removed(node.getNodeId()))
+          .build();
     }
     if (known.isEmpty() || !known.get().getDataId().equals(node.getDataId())) {
       requireNotRunning(node);
@@ -126,11 +120,8 @@ final class NodeJoins implements Joins {
 
   private Optional<String> dismissalAsKnown(ClusterNode node) {
     String id = node.getNodeId();
-    ClusterNodes list = replica.image().nodes();
-    if (list.getNodesCount() > 0 && known(id).isEmpty()) {
-      // A catalog that founders have begun anew never had it, and its data may be all there is.
-      int last = Math.max(list.getLastIncarnation(), GroupMembers.FIRST_INCARNATION);
-      return node.getIncarnation() <= last ? Optional.of(Joins.removed(id)) : Optional.empty();
+    if (isUnlisted(id)) {
+      return wasRemoved(node) ? Optional.of(Joins.removed(id)) : Optional.empty();
     }
     // One that has joined under its id after it was removed may not have told of its disk yet.
     String newest =
@@ -145,6 +136,20 @@ final class NodeJoins implements Joins {
         ("node %s was replaced: its id has run on another disk since (data id %s, here %s). Do not start it again;"
                 + " keep its files if they had the only copy of a partition")
             .formatted(id, newest, node.getDataId()));
+  }
+
+  /** While the catalog has no list, the nodes are those of the configuration. */
+  private boolean isUnlisted(String nodeId) {
+    return replica.image().nodes().getNodesCount() > 0 && known(nodeId).isEmpty();
+  }
+
+  /**
+   * Not one that a catalog which founders have begun anew never had: its data may be all there is.
+   */
+  private boolean wasRemoved(ClusterNode node) {
+    int last =
+        Math.max(replica.image().nodes().getLastIncarnation(), GroupMembers.FIRST_INCARNATION);
+    return isUnlisted(node.getNodeId()) && node.getIncarnation() <= last;
   }
 
   private static void requireReachable(JoinRequest request, Members members)

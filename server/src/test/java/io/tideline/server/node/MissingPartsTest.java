@@ -262,6 +262,26 @@ final class MissingPartsTest {
     }
   }
 
+  /** The catalog has no list of nodes then, and knows the member by its last disk. */
+  @Tag("slow")
+  @Test
+  void aFounderRejoinsAlsoWithAnAddressToJoin() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 3)) {
+      cluster.node(0).createStore("chat", SequenceMode.SEQUENCE_MODE_DENSE);
+      appendAll(cluster.node(0));
+      cluster.stop(2);
+      delete(directory.resolve("n3").resolve("log"));
+      cluster.configure(2, "cluster.join=" + cluster.grpcAddress(0));
+
+      TestNode third = cluster.beginStart(2, Recovery.REJOIN).get();
+
+      Awaitility.await()
+          .atMost(Duration.ofSeconds(60))
+          .ignoreExceptions()
+          .until(() -> third.scanned("chat", "a") == ENTRIES);
+    }
+  }
+
   /** Meanwhile the member has voted and acknowledged with what it copied from the others. */
   @Test
   void aDirectoryThatWasNotMountedForOneStartIsAnOldCopy() throws Exception {

@@ -84,7 +84,13 @@ final class NodeJoins implements Joins {
     }
     ClusterNode node = request.getNode();
     Optional<ClusterNode> known = known(node.getNodeId());
-    if (node.getIncarnation() > 0 && wasRemoved(node)) {
+    // The first incarnation is also that of a directory that has not been told its own yet.
+    boolean isSucceeded =
+        node.getIncarnation() > GroupMembers.FIRST_INCARNATION
+            && known
+                .filter(n -> Joins.hasSucceeded(n, node.getIncarnation(), node.getDataId()))
+                .isPresent();
+    if (isSucceeded || (node.getIncarnation() > 0 && wasRemoved(node))) {
       // Its directory has been a member's: only an empty one may return.
       return JoinResponse.newBuilder()
           .setClusterId(members.clusterId())

@@ -52,7 +52,7 @@ final class NodeListInquiry {
     requireOwnCluster();
     String self = members.self().nodeId();
     boolean isGone =
-        askForNodes(List.of())
+        askForNodes(List.of(), JoinRequest.getDefaultInstance())
             .filter(told -> told.getNodesList().stream().noneMatch(this::isSelf))
             .isPresent();
     goneTold = isGone ? goneTold + 1 : 0;
@@ -102,8 +102,12 @@ final class NodeListInquiry {
                 answers.execute(
                     () -> {
                       LOG.debug("{} is not known here: asking who is in the cluster", stranger);
-                      // It may be the only one left.
-                      var _ = askForNodes(List.of(stranger));
+                      // By name: then also a node answers whose catalog has no majority without
+                      // this one.
+                      JoinRequest.Builder question = JoinRequest.newBuilder();
+                      question.getNodeBuilder().setNodeId(members.self().nodeId());
+                      // The stranger may be the only one left.
+                      var _ = askForNodes(List.of(stranger), question.build());
                     }));
   }
 
@@ -112,7 +116,7 @@ final class NodeListInquiry {
    *
    * @param more nodes to ask if none of those that are known answers
    */
-  private Optional<JoinResponse> askForNodes(List<Member> more) {
+  private Optional<JoinResponse> askForNodes(List<Member> more, JoinRequest question) {
     ClusterNodes before = image.get().nodes();
     Optional<JoinResponse> answer =
         new JoinCall(members.transport())
@@ -120,7 +124,7 @@ final class NodeListInquiry {
                 Stream.concat(members.others().stream(), more.stream())
                     .map(Member::grpcAddress)
                     .toList(),
-                JoinRequest.getDefaultInstance())
+                question)
             .filter(told -> told.getClusterId().equals(members.clusterId()));
     boolean isIn =
         answer.stream().flatMap(told -> told.getNodesList().stream()).anyMatch(this::isSelf);

@@ -263,6 +263,17 @@ final class ClusterGrowthTest {
   @Tag("slow")
   @Test
   void aNodeThatWasAwayStartsThoughOneLeadsThatHasJoinedMeanwhile() throws Exception {
+    returnAfterTwoHaveJoined();
+  }
+
+  /** Nobody can read the catalog until it has those files. */
+  @Test
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void aNodeThatWasAwayMakesAMajorityWithThoseThatHaveJoinedMeanwhile() throws Exception {
+    returnAfterTwoHaveJoined(0, 1);
+  }
+
+  private void returnAfterTwoHaveJoined(int... stopped) throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 3)) {
       cluster.stop(2);
       TestNode fourth = cluster.join(0);
@@ -284,7 +295,8 @@ final class ClusterGrowthTest {
                           TransferLeaderRequest.newBuilder().setTargetNodeId("n4").build())
                       .getLeaderNodeId()
                       .equals("n4"));
-      cluster.start(2);
+      cluster.stop(stopped);
+      var _ = cluster.beginStart(2).get(90, TimeUnit.SECONDS);
       assertThat(nodes(cluster.node(2))).hasSize(5);
     }
   }
@@ -507,6 +519,8 @@ final class ClusterGrowthTest {
       cluster.start(0, 2);
       assertThatThrownBy(() -> cluster.start(1)).hasMessageContaining("node n2 runs already");
       cluster.stop(2);
+      assertThatThrownBy(() -> cluster.start(1)).hasMessageContaining("was removed");
+      new DataParts(new RealFileSystem(), cluster.config(1).dataDirectory()).deleteCatalog();
       assertThatThrownBy(() -> cluster.start(1)).hasMessageContaining("was removed");
       cluster.start(2);
       assertThat(nodes(cluster.node(2))).hasSize(2);

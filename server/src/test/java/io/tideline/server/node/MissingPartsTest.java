@@ -269,6 +269,7 @@ final class MissingPartsTest {
     try (TestCluster cluster = TestCluster.start(directory, 3)) {
       cluster.node(0).createStore("chat", SequenceMode.SEQUENCE_MODE_DENSE);
       appendAll(cluster.node(0));
+      awaitDiskIsKnown(directory.resolve("n3"));
       cluster.stop(2);
       delete(directory.resolve("n3").resolve("log"));
       cluster.configure(2, "cluster.join=" + cluster.grpcAddress(0));
@@ -310,9 +311,7 @@ final class MissingPartsTest {
       cluster.node(2).append("chat", "a", "first");
       Awaitility.await().until(() -> !cluster.node(2).partitions("chat").isEmpty());
       Path third = directory.resolve("n3");
-      // The catalog is told of a node's first disk some time after the start.
-      String first = IdentityFile.read(new RealFileSystem(), third).dataId();
-      Awaitility.await().until(() -> isInLog("n1", first) && isInLog("n2", first));
+      awaitDiskIsKnown(third);
       cluster.stop(2, 1, 0);
       Path old = Files.move(third, directory.resolve("old"));
       cluster.start(0, 1);
@@ -325,8 +324,18 @@ final class MissingPartsTest {
       delete(third);
       Files.move(elsewhere, third);
       cluster.start(2);
-      assertThat(cluster.node(2).scanned("chat", "a")).isEqualTo(1);
+      // UNAVAILABLE until its copy is a member of the group again.
+      Awaitility.await()
+          .atMost(Duration.ofSeconds(60))
+          .ignoreExceptions()
+          .until(() -> cluster.node(2).scanned("chat", "a") == 1);
     }
+  }
+
+  /** The catalog is told of a node's first disk some time after the start. */
+  private void awaitDiskIsKnown(Path data) throws Exception {
+    String id = IdentityFile.read(new RealFileSystem(), data).dataId();
+    Awaitility.await().until(() -> isInLog("n1", id) && isInLog("n2", id));
   }
 
   private boolean isInLog(String node, String text) throws IOException {

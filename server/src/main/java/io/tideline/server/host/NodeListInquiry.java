@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,6 +37,9 @@ final class NodeListInquiry {
   /** How often in turn the others have said that this node is not in the cluster. */
   private int goneTold;
 
+  /** The last one that has called; null if none has. */
+  private volatile @Nullable Member lastStranger;
+
   NodeListInquiry(Members members, String dataId, Supplier<CatalogImage> image, Executor answers) {
     this.dataId = dataId;
     this.members = members;
@@ -51,10 +55,12 @@ final class NodeListInquiry {
   void requireMember() throws IOException {
     requireOwnCluster();
     String self = members.self().nodeId();
+    Optional<JoinResponse> answer = askForNodes(List.of());
+    if (answer.isEmpty()) {
+      askStranger();
+    }
     boolean isGone =
-        askForNodes(List.of(), JoinRequest.getDefaultInstance())
-            .filter(told -> told.getNodesList().stream().noneMatch(this::isSelf))
-            .isPresent();
+        answer.filter(told -> told.getNodesList().stream().noneMatch(this::isSelf)).isPresent();
     goneTold = isGone ? goneTold + 1 : 0;
     boolean wasLeaving =
         image.get().nodes().getNodesList().stream()
@@ -102,29 +108,41 @@ final class NodeListInquiry {
                 answers.execute(
                     () -> {
                       LOG.debug("{} is not known here: asking who is in the cluster", stranger);
-                      // By name: then also a node answers whose catalog has no majority without
-                      // this one.
-                      JoinRequest.Builder question = JoinRequest.newBuilder();
-                      question.getNodeBuilder().setNodeId(members.self().nodeId());
-                      // The stranger may be the only one left.
-                      var _ = askForNodes(List.of(stranger), question.build());
+                      lastStranger = stranger;
+                      // It may be the only one left.
+                      var _ = askForNodes(List.of(stranger));
                     }));
   }
 
   /**
-   * Asks who is in the cluster, and takes note of nodes that have joined.
+   * For a start that waits: the stranger may have no majority without this node, and is not sure of
+   * its list then. It tells it all the same to a node that is on it.
+   */
+  private void askStranger() {
+    Member stranger = lastStranger;
+    if (stranger != null && members.byId(stranger.nodeId()).isEmpty()) {
+      JoinRequest.Builder byName = JoinRequest.newBuilder();
+      byName.getNodeBuilder().setNodeId(members.self().nodeId());
+      var _ = askForNodes(Stream.of(stranger), byName.build());
+    }
+  }
+
+  /**
+   * Asks who is in the cluster, and takes note of nodes that have joined. Only those answer whose
+   * catalog is current.
    *
    * @param more nodes to ask if none of those that are known answers
    */
-  private Optional<JoinResponse> askForNodes(List<Member> more, JoinRequest question) {
+  private Optional<JoinResponse> askForNodes(List<Member> more) {
+    return askForNodes(
+        Stream.concat(members.others().stream(), more.stream()), JoinRequest.getDefaultInstance());
+  }
+
+  private Optional<JoinResponse> askForNodes(Stream<Member> asked, JoinRequest question) {
     ClusterNodes before = image.get().nodes();
     Optional<JoinResponse> answer =
         new JoinCall(members.transport())
-            .askOnce(
-                Stream.concat(members.others().stream(), more.stream())
-                    .map(Member::grpcAddress)
-                    .toList(),
-                question)
+            .askOnce(asked.map(Member::grpcAddress).toList(), question)
             .filter(told -> told.getClusterId().equals(members.clusterId()));
     boolean isIn =
         answer.stream().flatMap(told -> told.getNodesList().stream()).anyMatch(this::isSelf);

@@ -296,7 +296,11 @@ final class ClusterGrowthTest {
                       .getLeaderNodeId()
                       .equals("n4"));
       cluster.stop(stopped);
-      var _ = cluster.beginStart(2).get(90, TimeUnit.SECONDS);
+      if (stopped.length > 0) {
+        // A leader that is still in office would answer as soon as the node is back.
+        await(Duration.ofSeconds(30)).until(() -> !leadsTheCatalog(fourth));
+      }
+      var _ = cluster.beginStart(2).get(60, TimeUnit.SECONDS);
       assertThat(nodes(cluster.node(2))).hasSize(5);
     }
   }
@@ -591,6 +595,17 @@ final class ClusterGrowthTest {
       await(Duration.ofSeconds(30)).until(() -> node.scanned("chat", conversation) == before + 1);
     }
     return before + 1;
+  }
+
+  private static boolean leadsTheCatalog(TestNode node) {
+    return node
+        .admin()
+        .listPartitions(ListPartitionsRequest.getDefaultInstance())
+        .getPartitionsList()
+        .stream()
+        .anyMatch(
+            replica ->
+                replica.getPartition().getPartitionId() == 0 && replica.getRole().equals("LEADER"));
   }
 
   private static List<NodeDescriptor> nodes(TestNode asked) {

@@ -84,7 +84,7 @@ final class NodeJoins implements Joins {
     }
     ClusterNode node = request.getNode();
     Optional<ClusterNode> known = known(node.getNodeId());
-    // The first incarnation is also that of a directory that has not been told its own yet.
+    // The first incarnation is also that of a founder on an empty disk, who may be the listed one.
     boolean isSucceeded =
         node.getIncarnation() > GroupMembers.FIRST_INCARNATION
             && known

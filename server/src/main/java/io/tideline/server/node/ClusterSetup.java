@@ -1,8 +1,10 @@
 package io.tideline.server.node;
 
 import com.google.common.net.InetAddresses;
+import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.server.cluster.JoinCall;
+import io.tideline.server.cluster.Joins;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.MemberBook;
 import io.tideline.server.cluster.Members;
@@ -166,7 +168,13 @@ final class ClusterSetup {
       JoinResponse joined =
           new JoinCall(transport)
               .ask(config.joinAddresses(), ClusterBook.request(clusterId.orElse(""), self, dataId));
+      ClusterNode listed =
+          joined.getNodesList().stream()
+              .filter(n -> n.getNodeId().equals(nodeId))
+              .findFirst()
+              .orElseThrow(() -> new IOException(Joins.removed(nodeId)));
       return NodeIdentity.first(joined.getClusterId(), nodeId, dataId, members)
+          .withIncarnation(listed.getIncarnation())
           .withNodes(
               joined.getNodesList().stream()
                   .map(n -> new Member(n.getNodeId(), n.getRaftAddress(), n.getGrpcAddress()))

@@ -40,6 +40,8 @@ import io.tideline.server.host.NotAMemberException;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.tls.PeerTransport;
 import io.tideline.server.tls.TestCertificates;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -545,6 +547,20 @@ final class ClusterGrowthTest {
           .isInstanceOf(NotAMemberException.class)
           .hasMessageContaining("node n2 was removed");
       assertThat(nodes(cluster.node(0))).hasSize(1);
+    }
+  }
+
+  /** By its incarnation it is told from a node that is given its id later. */
+  @Tag("slow")
+  @Test
+  void aNodeWhoseFirstStartFailsKnowsAsWhichMemberItHasJoined() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 1);
+        ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      assertThatThrownBy(() -> cluster.join(0, "raft.port=" + taken.getLocalPort()))
+          .hasMessageContaining("in use");
+
+      assertThat(IdentityFile.read(new RealFileSystem(), directory.resolve("n2")).incarnation())
+          .isEqualTo(2);
     }
   }
 

@@ -34,6 +34,9 @@ public final class Members {
   private final PeerTransport transport;
   private volatile List<Member> all;
 
+  /** Whether the last list was one that may be old. Guarded by this. */
+  private boolean isRecalled;
+
   /** The last one that has called and is not known; null if there is none. */
   private final AtomicReference<@Nullable Member> stranger = new AtomicReference<>();
 
@@ -125,11 +128,27 @@ public final class Members {
    * @param nodes as the catalog says; none if they are those of the configuration
    */
   public void follow(ClusterNodes nodes) {
+    take(nodes, false);
+  }
+
+  /**
+   * Forgets the nodes that only an old list has named, unless the catalog has spoken since.
+   *
+   * @param current of a catalog that was found current
+   */
+  public synchronized void settle(ClusterNodes current) {
+    if (isRecalled) {
+      follow(current);
+    }
+  }
+
+  private void take(ClusterNodes nodes, boolean mayBeOld) {
     if (nodes.getNodesCount() == 0) {
       return;
     }
     List<Member> now;
     synchronized (this) {
+      isRecalled = mayBeOld;
       now =
           nodes.getNodesList().stream()
               .map(
@@ -175,7 +194,7 @@ public final class Members {
                 .setGrpcAddress(member.grpcAddress()));
       }
     }
-    follow(known.build());
+    take(known.build(), true);
   }
 
   /** Takes note of where another member says that it is, if that can be. */

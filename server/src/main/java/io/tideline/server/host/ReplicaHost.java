@@ -349,6 +349,8 @@ public final class ReplicaHost implements AutoCloseable {
         throw new IOException("the node failed while it started: " + cause.getMessage(), cause);
       }
       if (catalogReplica.isReady() && isCurrent()) {
+        // A removed node that has called meanwhile may have told of itself.
+        settings.members().settle(stores.image().nodes());
         return;
       }
       repair.look();

@@ -50,6 +50,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -547,6 +548,27 @@ final class ClusterGrowthTest {
           .isInstanceOf(NotAMemberException.class)
           .hasMessageContaining("node n2 was removed");
       assertThat(nodes(cluster.node(0))).hasSize(1);
+    }
+  }
+
+  /** While it waits for a majority, a node believes the list of any that calls. */
+  @Test
+  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  void aRemovedNodeThatCallsDuringAStartIsForgottenAfterIt() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 3)) {
+      cluster.join(0);
+      cluster.stop(3);
+      remove(cluster.node(0), "n4");
+      await(Duration.ofSeconds(30)).until(() -> nodes(cluster.node(0)).size() == 3);
+      cluster.stop(2, 1, 0);
+      Future<TestNode> first = cluster.beginStart(0);
+      var _ = cluster.beginStart(3);
+      Path identity = directory.resolve("n1").resolve("IDENTITY");
+      await(Duration.ofMinutes(1)).until(() -> Files.readString(identity).contains("n4="));
+
+      cluster.start(1, 2);
+
+      assertThat(nodes(first.get())).hasSize(3);
     }
   }
 

@@ -60,7 +60,7 @@ final class RaftHostProcess implements AutoCloseable {
   /** Its connections stay and nothing moves in it any more. */
   void hang() throws IOException, InterruptedException {
     int exitCode =
-        new ProcessBuilder("kill", "-STOP", Long.toString(process.pid())).start().waitFor();
+        new ProcessBuilder("/bin/sh", "-c", "kill -s STOP " + process.pid()).start().waitFor();
     if (exitCode != 0) {
       throw new IOException("kill -STOP " + process.pid() + " failed: " + exitCode);
     }

@@ -59,8 +59,10 @@ public final class EnduranceCommand extends LabCommand {
   @Option(
       names = "--minutes",
       paramLabel = "N",
-      defaultValue = "60",
-      description = "No round begins after so many minutes (default: ${DEFAULT-VALUE}).")
+      defaultValue = "120",
+      description =
+          "No round begins after so many minutes (default: ${DEFAULT-VALUE}). Caches fill for an"
+              + " hour, which a shorter run than the default takes for growth.")
   private int minutes;
 
   @Option(

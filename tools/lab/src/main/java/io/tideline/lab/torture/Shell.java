@@ -51,8 +51,8 @@ final class Shell {
     }
   }
 
-  /** Sends a signal to a process. */
+  /** Sends a signal to a process, by the shell: a minimal system has no program {@code kill}. */
   static void signal(long pid, String signal) throws IOException, InterruptedException {
-    run("kill", "-" + signal, Long.toString(pid));
+    run("/bin/sh", "-c", "kill -s " + signal + " " + pid);
   }
 }

@@ -27,6 +27,8 @@ public final class WorkDirectory implements AutoCloseable {
   /** Of each server process. */
   public static final String NODE_HEAP = "1g";
 
+  private static final String PREFIX = "tideline-bench-";
+
   private final ToolContext context;
   private final Path path;
   private final @Nullable Thread removalHook;
@@ -35,16 +37,35 @@ public final class WorkDirectory implements AutoCloseable {
    * @param given by the user, made if it is not there; null for a temporary one
    */
   public WorkDirectory(ToolContext context, @Nullable Path given) throws IOException {
+    this(context, given == null ? Files.createTempDirectory(PREFIX) : made(given), given == null);
+  }
+
+  private WorkDirectory(ToolContext context, Path path, boolean temporary) {
     this.context = context;
-    if (given != null) {
-      path = Files.createDirectories(given.toAbsolutePath());
-      removalHook = null;
-    } else {
-      path = Files.createTempDirectory("tideline-bench-");
+    this.path = path;
+    if (temporary) {
       removalHook =
           new Thread(() -> FileTrees.deleteTreeAtLast(path, context), "tideline-bench-remove");
       Runtime.getRuntime().addShutdownHook(removalHook);
+    } else {
+      removalHook = null;
     }
+  }
+
+  /**
+   * A temporary one.
+   *
+   * @param parent made if it is not there, and stays; null for the system's temporary directory
+   */
+  public static WorkDirectory temporaryIn(ToolContext context, @Nullable Path parent)
+      throws IOException {
+    return parent == null
+        ? new WorkDirectory(context, null)
+        : new WorkDirectory(context, Files.createTempDirectory(made(parent), PREFIX), true);
+  }
+
+  private static Path made(Path directory) throws IOException {
+    return Files.createDirectories(directory.toAbsolutePath());
   }
 
   public Path path() {

@@ -36,6 +36,16 @@ class WorkDirectoryTest {
   }
 
   @Test
+  void aTemporaryOneInAGivenPlaceLeavesOnlyThatPlace() throws Exception {
+    Path parent = temporary.resolve("disk");
+    try (WorkDirectory directory = WorkDirectory.temporaryIn(surroundings.context(), parent)) {
+      assertThat(directory.path()).hasParent(parent);
+      Files.writeString(directory.path().resolve("log"), "text");
+    }
+    assertThat(parent).isEmptyDirectory();
+  }
+
+  @Test
   void whatWouldNotFitIsRefusedWithWhatIsThere() throws Exception {
     try (WorkDirectory directory = new WorkDirectory(surroundings.context(), temporary)) {
       assertThatCode(() -> directory.requireRoom(1)).doesNotThrowAnyException();

@@ -7,9 +7,9 @@ import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.lab.LabCommand;
 import io.tideline.lab.bench.ProcessSample;
+import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
-import io.tideline.tools.cli.FileTrees;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
@@ -121,28 +121,18 @@ public final class IdleBenchCommand extends LabCommand {
           "this system has no /proc to read threads and memory of a process from",
           "Run it on Linux.");
     }
-    Path directory = workDirectory();
-    try (LocalCluster cluster =
-        new LocalCluster(
-            JavaLaunch.likeThisProcess(MAIN_CLASS, HEAP),
-            directory,
-            LocalCluster.Hosts.loopback(nodes),
-            NodePorts.free(nodes),
-            List.of(),
-            context.nanoClock())) {
+    try (WorkDirectory where = WorkDirectory.temporaryIn(context, dir);
+        LocalCluster cluster =
+            new LocalCluster(
+                JavaLaunch.likeThisProcess(MAIN_CLASS, HEAP),
+                where.path(),
+                LocalCluster.Hosts.loopback(nodes),
+                NodePorts.free(nodes),
+                List.of(),
+                context.nanoClock())) {
       output().record(columns(), run(cluster));
-    } finally {
-      FileTrees.deleteTree(directory);
     }
     return ExitCode.OK;
-  }
-
-  private Path workDirectory() throws IOException {
-    if (dir == null) {
-      return Files.createTempDirectory("tideline-bench-");
-    }
-    Files.createDirectories(dir);
-    return Files.createTempDirectory(dir.toAbsolutePath(), "tideline-bench-");
   }
 
   private ObjectNode run(LocalCluster cluster) throws IOException, InterruptedException {

@@ -1,0 +1,43 @@
+package io.tideline.tools.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class FileTreesTest {
+
+  private static final int FILES = 2_000;
+
+  @TempDir private Path temporary;
+
+  /** Ctrl-C reaches a benchmark and its nodes at once, and a node that stops removes files. */
+  @Test
+  void filesThatAnotherRemovesMeanwhileAreNoFailure() throws Exception {
+    Path tree = Files.createDirectory(temporary.resolve("tree"));
+    List<File> files = new ArrayList<>();
+    for (int i = 0; i < FILES; i++) {
+      files.add(Files.createFile(tree.resolve("file-" + i)).toFile());
+    }
+    CompletableFuture<Void> other = CompletableFuture.runAsync(() -> files.forEach(File::delete));
+
+    FileTrees.deleteTree(tree);
+
+    other.join();
+    assertThat(tree).doesNotExist();
+  }
+
+  @Test
+  void aTreeThatIsNotThereIsAFailure() {
+    assertThatThrownBy(() -> FileTrees.deleteTree(temporary.resolve("mistyped")))
+        .isInstanceOf(NoSuchFileException.class);
+  }
+}

@@ -24,10 +24,20 @@ final class LoggedErrors {
               "No space left on device",
               "Fail to init sending channel",
               "Fail to add a replicator",
-              "start the learner replicator failed",
+              "start the (learner )?replicator failed",
+              "Heartbeat timeout! The address is",
               "Fail to check install snapshot connection",
               "Invoke send failed",
               "Rpc response send failed"));
+
+  /**
+   * What JRaft throws if a group ends, as after a split, while it asks for votes or is asked for
+   * one. No vote is given then.
+   */
+  private static final Pattern ENDED_IN_ELECTION =
+      Pattern.compile(
+          "(Client service is uninitialized\\.|Node is shutting down)\\s+at \\S+\\s+at \\S+\\.NodeImpl"
+              + "\\.(preVote|handlePreVoteRequest|handleRequestVoteRequest)\\(");
 
   private static final Pattern NUMBER = Pattern.compile("\\b[0-9a-f]{8}\\b|\\d+");
 
@@ -49,7 +59,9 @@ final class LoggedErrors {
       return Optional.of(deadly.group());
     }
     Matcher error = ERROR.matcher(event);
-    return error.find() && !EXPLAINED.matcher(event).find()
+    return error.find()
+            && !EXPLAINED.matcher(event).find()
+            && !ENDED_IN_ELECTION.matcher(event).find()
         ? Optional.of(error.group(1))
         : Optional.empty();
   }

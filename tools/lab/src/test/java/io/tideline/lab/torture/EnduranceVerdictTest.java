@@ -102,6 +102,21 @@ class EnduranceVerdictTest {
   }
 
   @Test
+  void aGroupThatEndsExcusesOnlyWhatItsElectionThrows() {
+    String output =
+        """
+        2026-01-01T00:00:00.000Z ERROR [raft-closure] RepeatedTimer: Run timer failed.
+        java.lang.IllegalStateException: Client service is uninitialized.
+            at com.alipay.sofa.jraft.rpc.impl.AbstractClientService.connect(AbstractClientService.java:139)
+            at com.alipay.sofa.jraft.core.NodeImpl.preVote(NodeImpl.java:2821)
+        """;
+
+    assertThat(LoggedErrors.in(output)).isEmpty();
+    assertThat(LoggedErrors.in(output.replace("preVote", "becomeLeader"))).hasSize(1);
+    assertThat(LoggedErrors.in(output.replace("is uninitialized", "is broken"))).hasSize(1);
+  }
+
+  @Test
   void aClockThatIsSetRightKeepsTheIdleHours(@TempDir Path directory) throws IOException {
     Path first = directory.resolve("node-1/data");
     Path second = directory.resolve("node-2/data");

@@ -1,6 +1,7 @@
 package io.tideline.tools.cli;
 
 import java.io.IOException;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -11,6 +12,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Directories with everything in them. */
 public final class FileTrees {
+
+  /** Nodes are killed at the same time, and may make files until they are dead. */
+  private static final int ATTEMPTS_AT_LAST = 5;
+
   private FileTrees() {}
 
   /**
@@ -51,10 +56,16 @@ public final class FileTrees {
 
   /** As {@link #deleteTree} while the process ends: a failure is only told. */
   public static void deleteTreeAtLast(Path directory, ToolContext context) {
-    try {
-      deleteTree(directory);
-    } catch (IOException left) {
-      context.err().println("could not remove " + directory + ": " + left);
+    for (int attempt = 1; ; attempt++) {
+      try {
+        deleteTree(directory);
+        return;
+      } catch (IOException left) {
+        if (!(left instanceof DirectoryNotEmptyException) || attempt == ATTEMPTS_AT_LAST) {
+          context.err().println("could not remove " + directory + ": " + left);
+          return;
+        }
+      }
     }
   }
 }

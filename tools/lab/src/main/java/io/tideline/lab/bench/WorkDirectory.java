@@ -40,7 +40,11 @@ public final class WorkDirectory implements AutoCloseable {
     this(context, given == null ? Files.createTempDirectory(PREFIX) : made(given), given == null);
   }
 
-  private WorkDirectory(ToolContext context, Path path, boolean temporary) {
+  /**
+   * @param path of a directory that is there
+   * @param temporary whether it is removed in the end
+   */
+  public WorkDirectory(ToolContext context, Path path, boolean temporary) {
     this.context = context;
     this.path = path;
     if (temporary) {
@@ -130,9 +134,17 @@ public final class WorkDirectory implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    if (removalHook != null) {
-      var _ = Runtime.getRuntime().removeShutdownHook(removalHook);
+    if (removalHook != null && forget(removalHook)) {
       FileTrees.deleteTree(path);
+    }
+  }
+
+  /** Takes a shutdown hook back; false if it is running already. */
+  private static boolean forget(Thread hook) {
+    try {
+      return Runtime.getRuntime().removeShutdownHook(hook);
+    } catch (IllegalStateException shuttingDown) {
+      return false;
     }
   }
 }

@@ -62,7 +62,7 @@ public final class EnduranceCommand extends LabCommand {
       defaultValue = "120",
       description =
           "No round begins after so many minutes (default: ${DEFAULT-VALUE}). Caches fill for an"
-              + " hour, which a shorter run than the default takes for growth.")
+              + " hour, which a shorter run than the default may take for growth.")
   private int minutes;
 
   @Option(

@@ -2,8 +2,8 @@ package io.tideline.lab.bench.engine;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.cli.ExitCode;
-import io.tideline.tools.cli.FileTrees;
 import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolContext;
@@ -226,10 +226,8 @@ public final class EngineBenchCommand extends LabCommand {
     List<RoundSpec> specs = specs();
     List<String> systems = systems();
     Pace pace = pace();
-    Path directory = workDirectory();
-    Thread interrupted = new Thread(() -> deleteAtLast(directory), "tideline-bench-clean-up");
-    Runtime.getRuntime().addShutdownHook(interrupted);
-    try {
+    try (WorkDirectory where = new WorkDirectory(context, workDirectory(), !keep)) {
+      Path directory = where.path();
       for (RoundSpec spec : specs) {
         checkRoom(directory, spec);
       }
@@ -237,30 +235,8 @@ public final class EngineBenchCommand extends LabCommand {
       List<Cell> cells = runAll(specs, systems, pace, directory);
       surroundings.put("load_average_after", load());
       new Report(cells, surroundings).print(output());
-    } finally {
-      if (forget(interrupted) && !keep) {
-        FileTrees.deleteTree(directory);
-      }
     }
     return ExitCode.OK;
-  }
-
-  /** Takes a shutdown hook back; false if it is running already. */
-  private static boolean forget(Thread hook) {
-    try {
-      return Runtime.getRuntime().removeShutdownHook(hook);
-    } catch (IllegalStateException shuttingDown) {
-      return false;
-    }
-  }
-
-  /** After Ctrl-C, which ends the systems' processes too. */
-  private void deleteAtLast(Path directory) {
-    try {
-      FileTrees.deleteTree(directory);
-    } catch (IOException failure) {
-      tell("left behind: " + directory + " (" + failure + ")");
-    }
   }
 
   private List<Cell> runAll(List<RoundSpec> specs, List<String> systems, Pace pace, Path directory)

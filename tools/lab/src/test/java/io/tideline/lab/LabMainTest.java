@@ -9,10 +9,14 @@ import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.HelpCheck;
 import io.tideline.tools.cli.TestSurroundings;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -31,6 +35,37 @@ class LabMainTest {
     TestSurroundings surroundings = new TestSurroundings();
 
     HelpCheck.check(commandLine(surroundings), path, surroundings);
+  }
+
+  static Stream<List<String>> commandsWithADirectory() {
+    CommandLine all = commandLine(new TestSurroundings());
+    return labCommands()
+        .filter(
+            path -> {
+              CommandLine command = all;
+              for (String name : path) {
+                command = command.getSubcommands().get(name);
+              }
+              return command.getCommandSpec().findOption("--directory") != null;
+            });
+  }
+
+  /** They lay their nodes out as {@code tideline dev} does, and some wipe one. */
+  @ParameterizedTest
+  @MethodSource("commandsWithADirectory")
+  @Timeout(30)
+  void noCommandWorksWhereSomethingIsAlready(List<String> path, @TempDir Path directory)
+      throws IOException {
+    Path data = Files.createDirectory(directory.resolve("node-2"));
+    TestSurroundings surroundings = new TestSurroundings();
+    String[] arguments =
+        Stream.concat(path.stream(), Stream.of("--directory=" + directory)).toArray(String[]::new);
+
+    assertThat(commandLine(surroundings).execute(arguments)).isEqualTo(ExitCode.USAGE);
+
+    assertThat(surroundings.err()).contains(directory + " is not empty");
+    assertThat(directory.toFile().list()).containsExactly("node-2");
+    assertThat(data).isEmptyDirectory();
   }
 
   @ParameterizedTest
@@ -55,7 +90,6 @@ class LabMainTest {
         "peers --peers redis,none | --peers redis,none is neither none nor some of",
         "peers --entries 19 | --entries 19 is below the 20 of a pull",
         "peers --timelines 49 | --timelines 49 is outside 50..",
-        "peers --directory . | --directory . is not empty",
         "search --messages 999 | --messages 999 is outside 1000..",
         "search --seconds 0 | --seconds 0.0 is not above 0",
         "search --baseline missing | --baseline missing is no directory",

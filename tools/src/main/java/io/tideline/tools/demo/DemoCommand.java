@@ -14,6 +14,7 @@ import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.OutputOptions;
 import io.tideline.tools.cli.PathHint;
+import io.tideline.tools.cli.ShutdownHooks;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.node.JavaLaunch;
@@ -126,7 +127,7 @@ public final class DemoCommand implements Callable<Integer> {
       try {
         report = new DemoScript(context, narrator, node, expected, seed).run();
       } finally {
-        forget(onSignal);
+        var _ = ShutdownHooks.forget(onSignal);
       }
       finish(node, home, narrator, report);
     }
@@ -134,15 +135,6 @@ public final class DemoCommand implements Callable<Integer> {
       output.done("", report);
     }
     return report.path("ok").asBoolean() ? ExitCode.OK : ExitCode.FAILED;
-  }
-
-  private static void forget(Thread hook) {
-    try {
-      Runtime.getRuntime().removeShutdownHook(hook);
-    } catch (IllegalStateException shuttingDown) {
-      // The signal came first: the hook does its work now.
-      hook.setName(hook.getName() + "-fired");
-    }
   }
 
   /** A signal ended the demo before it was over: leaves neither its node nor its temporary data. */

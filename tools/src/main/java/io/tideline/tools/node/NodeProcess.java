@@ -3,6 +3,7 @@ package io.tideline.tools.node;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineClientBuilder;
 import io.tideline.client.TidelineException;
+import io.tideline.tools.cli.ShutdownHooks;
 import io.tideline.tools.data.Reachability;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -159,12 +160,7 @@ public final class NodeProcess implements AutoCloseable {
   }
 
   private void forgetHook() {
-    try {
-      Runtime.getRuntime().removeShutdownHook(killHook);
-    } catch (IllegalStateException shuttingDown) {
-      // The hook runs or has run: the child is dead or about to be, which is what it is for.
-      killHook.setName(killHook.getName() + "-fired");
-    }
+    var _ = ShutdownHooks.forget(killHook);
   }
 
   /** Kills it unless it was released. */

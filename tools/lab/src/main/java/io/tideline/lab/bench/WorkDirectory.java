@@ -4,6 +4,7 @@ import io.tideline.lab.LabMain;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.FileTrees;
 import io.tideline.tools.cli.Humans;
+import io.tideline.tools.cli.ShutdownHooks;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.node.JavaLaunch;
@@ -17,8 +18,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a benchmark keeps its nodes' data: a directory that was given and stays, or a temporary one
- * that is removed in the end, also after Ctrl-C.
+ * Where a benchmark keeps its nodes' data: an empty directory that was given and stays, or a
+ * temporary one that is removed in the end, also after Ctrl-C.
  *
  * <p>Lifetime: close it when the nodes are gone.
  */
@@ -29,15 +30,19 @@ public final class WorkDirectory implements AutoCloseable {
 
   private static final String PREFIX = "tideline-bench-";
 
+  /** What the root of an empty file system has. */
+  private static final String OF_EVERY_DISK = "lost+found";
+
   private final ToolContext context;
   private final Path path;
   private final @Nullable Thread removalHook;
 
   /**
    * @param given by the user, made if it is not there; null for a temporary one
+   * @throws ToolException as {@link #unused}
    */
   public WorkDirectory(ToolContext context, @Nullable Path given) throws IOException {
-    this(context, given == null ? Files.createTempDirectory(PREFIX) : made(given), given == null);
+    this(context, given == null ? Files.createTempDirectory(PREFIX) : unused(given), given == null);
   }
 
   /**
@@ -66,6 +71,25 @@ public final class WorkDirectory implements AutoCloseable {
     return parent == null
         ? new WorkDirectory(context, null)
         : new WorkDirectory(context, Files.createTempDirectory(made(parent), PREFIX), true);
+  }
+
+  /**
+   * The directory of {@code --directory}, made if it is not there.
+   *
+   * @throws ToolException if something is in it: that may be a cluster's data, on which nodes would
+   *     be started, and wiped
+   */
+  public static Path unused(Path given) throws IOException {
+    Path directory = made(given);
+    try (Stream<Path> files = Files.list(directory)) {
+      if (files.anyMatch(file -> !file.endsWith(OF_EVERY_DISK))) {
+        throw new ToolException(
+            ExitCode.USAGE,
+            "--directory " + given + " is not empty",
+            "Name a new or an empty one: what is in it could be changed or deleted.");
+      }
+    }
+    return directory;
   }
 
   private static Path made(Path directory) throws IOException {
@@ -134,17 +158,8 @@ public final class WorkDirectory implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    if (removalHook != null && forget(removalHook)) {
+    if (removalHook != null && ShutdownHooks.forget(removalHook)) {
       FileTrees.deleteTree(path);
-    }
-  }
-
-  /** Takes a shutdown hook back; false if it is running already. */
-  private static boolean forget(Thread hook) {
-    try {
-      return Runtime.getRuntime().removeShutdownHook(hook);
-    } catch (IllegalStateException shuttingDown) {
-      return false;
     }
   }
 }

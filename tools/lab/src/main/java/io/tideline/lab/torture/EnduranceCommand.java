@@ -3,12 +3,12 @@ package io.tideline.lab.torture;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.ToolContext;
-import io.tideline.tools.node.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -82,7 +82,8 @@ public final class EnduranceCommand extends LabCommand {
   @Option(
       names = "--directory",
       paramLabel = "DIR",
-      description = "A new directory for data, logs and samples (default: a temporary one).")
+      description =
+          "A new or empty directory for data, logs and samples (default: a temporary one).")
   private @Nullable Path directory;
 
   public EnduranceCommand(ToolContext context) {
@@ -94,11 +95,11 @@ public final class EnduranceCommand extends LabCommand {
     require(nodes == 3 || nodes == 5, "--nodes " + nodes + " is neither 3 nor 5");
     requireInRange("--minutes", minutes, 1, MINUTES_MAX);
     requireInRange("--round-seconds", roundSeconds, 1, ROUND_SECONDS_MAX);
-    require(
-        directory == null || !Files.exists(directory.resolve(LocalCluster.nodeId(0))),
-        "--directory " + directory + " is of another run; name a new one");
     Output output = output();
-    Path where = directory == null ? Files.createTempDirectory("tideline-endurance-") : directory;
+    Path where =
+        directory == null
+            ? Files.createTempDirectory("tideline-endurance-")
+            : WorkDirectory.unused(directory);
     List<Fault> faults = faults(output);
     Network network = Network.readyFor(faults, nodes, output::warn);
     if (!network.canCut()) {
@@ -115,7 +116,7 @@ public final class EnduranceCommand extends LabCommand {
         new TortureCluster(
             where, nodes, network, faults, Endurance.SETTINGS, Pace.STEADY, context.nanoClock())) {
       CountDownLatch endEarly = new CountDownLatch(1);
-      Signals.onStop(() -> onSignal(endEarly, cluster));
+      Signals.onStop(() -> onSignal(endEarly, cluster, where));
       Tally tally = new Tally(this::diary);
       List<Sample> samples =
           new Endurance(cluster, plan, tally, this::diary, endEarly, context.nanoClock()).run();
@@ -146,7 +147,7 @@ public final class EnduranceCommand extends LabCommand {
     tell(Instant.ofEpochMilli(context.nowMillis()) + " " + line);
   }
 
-  private void onSignal(CountDownLatch endEarly, TortureCluster cluster) {
+  private void onSignal(CountDownLatch endEarly, TortureCluster cluster, Path where) {
     if (endEarly.getCount() > 0) {
       diary("the run ends once this round is healed and judged; a second signal ends it at once");
       endEarly.countDown();
@@ -157,6 +158,7 @@ public final class EnduranceCommand extends LabCommand {
     } catch (IOException left) {
       tell("not everything was removed: " + left.getMessage());
     }
+    tell("Logs and samples are in " + where + ".");
     System.exit(ExitCode.FAILED);
   }
 

@@ -3,12 +3,14 @@ package io.tideline.lab.torture;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.FileTrees;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.Progress;
+import io.tideline.tools.cli.ShutdownHooks;
 import io.tideline.tools.cli.ToolContext;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -128,7 +130,7 @@ public final class TortureCommand extends LabCommand {
       names = "--directory",
       paramLabel = "DIR",
       description =
-          "Where the nodes keep data and logs (default: a temporary one, removed if all was well).")
+          "A new or empty directory for data and logs (default: a temporary one, removed if all was well).")
   private @Nullable Path directory;
 
   public TortureCommand(ToolContext context) {
@@ -142,14 +144,17 @@ public final class TortureCommand extends LabCommand {
     requireInRange("--changes", changes, 0, CHANGES_MAX);
     Output output = output();
     List<Fault> faults = faults(output);
-    Path where = directory == null ? Files.createTempDirectory("tideline-torture-") : directory;
+    Path where =
+        directory == null
+            ? Files.createTempDirectory("tideline-torture-")
+            : WorkDirectory.unused(directory);
     Torture.Result result;
     try (TortureCluster cluster = cluster(where, faults, output)) {
-      Thread onSignal = new Thread(() -> closeInterrupted(cluster), "torture-stop");
-      Runtime.getRuntime().addShutdownHook(onSignal);
-      if (!cluster.network().canCut()) {
-        faults.remove(Fault.CUT);
+      if (!cluster.network().canCut() && faults.remove(Fault.CUT)) {
+        require(!faults.isEmpty(), "--faults: nothing is left that can be done on this machine");
       }
+      Thread onSignal = new Thread(() -> closeInterrupted(cluster, where), "torture-stop");
+      Runtime.getRuntime().addShutdownHook(onSignal);
       try {
         result = run(cluster, faults);
       } catch (RuntimeException unexplained) {
@@ -161,7 +166,7 @@ public final class TortureCommand extends LabCommand {
       if (!result.isGood()) {
         keepData(cluster);
       }
-      var _ = Runtime.getRuntime().removeShutdownHook(onSignal);
+      var _ = ShutdownHooks.forget(onSignal);
     }
     report(output, result, where);
     return ExitCode.okIf(result.isGood());
@@ -177,12 +182,13 @@ public final class TortureCommand extends LabCommand {
   }
 
   /** Ctrl-C must not leave processes, networks and mounts behind. */
-  private void closeInterrupted(TortureCluster cluster) {
+  private void closeInterrupted(TortureCluster cluster, Path where) {
     try {
       cluster.close();
     } catch (IOException left) {
       context.err().println("not everything was removed: " + left.getMessage());
     }
+    context.err().println("Logs are kept in " + where + ".");
   }
 
   private Torture.Result run(TortureCluster cluster, List<Fault> faults)

@@ -5,9 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.tools.cli.TestSurroundings;
+import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
+import io.tideline.tools.node.JavaLaunch;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,6 +29,13 @@ class WorkDirectoryTest {
       Files.writeString(directory.path().resolve("log"), "text");
     }
     assertThat(given.resolve("log")).exists();
+  }
+
+  @Test
+  void theRootOfANewDiskCountsAsEmpty() throws Exception {
+    Files.createDirectory(temporary.resolve("lost+found"));
+
+    assertThat(WorkDirectory.unused(temporary)).isEqualTo(temporary);
   }
 
   @Test
@@ -43,6 +56,42 @@ class WorkDirectoryTest {
       Files.writeString(directory.path().resolve("log"), "text");
     }
     assertThat(parent).isEmptyDirectory();
+  }
+
+  /** After Ctrl-C a benchmark fails for its dead nodes, and closes what it has open. */
+  @Tag("slow")
+  @Test
+  void oneThatIsClosedWhileTheProcessEndsIsRemovedAllTheSame() throws Exception {
+    JavaLaunch launch = JavaLaunch.likeThisProcess(Interrupted.class.getName(), "64m");
+    Process process =
+        new ProcessBuilder(launch.command(List.of(temporary.toString())))
+            .redirectErrorStream(true)
+            .start();
+
+    assertThat(process.inputReader().lines()).contains("closed");
+    assertThat(process.waitFor()).isZero();
+    assertThat(temporary).isEmptyDirectory();
+  }
+
+  /** A process that closes its directory when its end has begun. */
+  static final class Interrupted {
+    private Interrupted() {}
+
+    static void main(String[] arguments) throws IOException {
+      ToolContext context = ToolContext.ofProcess();
+      WorkDirectory directory = WorkDirectory.temporaryIn(context, Path.of(arguments[0]));
+      Files.writeString(directory.path().resolve("log"), "text");
+      Runtime.getRuntime().addShutdownHook(new Thread(() -> close(directory, context)));
+    }
+
+    private static void close(WorkDirectory directory, ToolContext context) {
+      try {
+        directory.close();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      context.err().println("closed");
+    }
   }
 
   @Test

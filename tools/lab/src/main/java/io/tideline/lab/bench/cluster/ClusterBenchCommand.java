@@ -158,7 +158,8 @@ public final class ClusterBenchCommand extends LabCommand {
   @Option(
       names = "--directory",
       paramLabel = "DIR",
-      description = "Where the nodes keep their data (default: a temporary one, removed).")
+      description =
+          "A new or empty directory for data and logs (default: a temporary one, removed).")
   private @Nullable Path directory;
 
   @Option(

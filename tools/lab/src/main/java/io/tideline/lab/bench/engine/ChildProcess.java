@@ -3,6 +3,7 @@ package io.tideline.lab.bench.engine;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
+import io.tideline.tools.cli.ShutdownHooks;
 import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.node.JavaLaunch;
 import java.io.BufferedReader;
@@ -47,10 +48,14 @@ final class ChildProcess implements Closeable {
   private final PrintStream requests;
   private final BufferedReader answers;
 
+  /** Else it would end its round when this process is gone, and leave the files of it. */
+  private final Thread killHook;
+
   private ChildProcess(String system, Path log, Process process) {
     this.system = system;
     this.log = log;
     this.process = process;
+    killHook = new Thread(() -> process.destroyForcibly().onExit().join(), "tideline-bench-kill");
     requests = new PrintStream(process.getOutputStream(), true, StandardCharsets.UTF_8);
     answers =
         new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
@@ -74,7 +79,9 @@ final class ChildProcess implements Closeable {
         new ProcessBuilder(launch.command(List.of()))
             .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
             .start();
-    return new ChildProcess(system, log, process);
+    ChildProcess child = new ChildProcess(system, log, process);
+    Runtime.getRuntime().addShutdownHook(child.killHook);
+    return child;
   }
 
   String system() {
@@ -170,5 +177,6 @@ final class ChildProcess implements Closeable {
       process.destroyForcibly();
       Thread.currentThread().interrupt();
     }
+    var _ = ShutdownHooks.forget(killHook);
   }
 }

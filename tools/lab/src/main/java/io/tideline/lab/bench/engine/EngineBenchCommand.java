@@ -205,7 +205,7 @@ public final class EngineBenchCommand extends LabCommand {
       names = "--dir",
       paramLabel = "DIR",
       description =
-          "Where to work; emptied afterwards (default: the directory for temporary files).")
+          "Where to make a directory to work in (default: the directory for temporary files).")
   private @Nullable Path dir;
 
   @Option(names = "--keep", description = "Leave the last round's files and the logs there.")
@@ -228,6 +228,9 @@ public final class EngineBenchCommand extends LabCommand {
     Pace pace = pace();
     try (WorkDirectory where = new WorkDirectory(context, workDirectory(), !keep)) {
       Path directory = where.path();
+      if (keep) {
+        tell("files and logs are kept in " + directory);
+      }
       for (RoundSpec spec : specs) {
         checkRoom(directory, spec);
       }

@@ -9,7 +9,6 @@ import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.ToolContext;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,7 +16,6 @@ import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -199,7 +197,7 @@ public final class PeersBenchCommand extends LabCommand {
       names = "--directory",
       paramLabel = "DIR",
       description =
-          "Where the servers keep data and logs; must be empty (default: a temporary one, removed).")
+          "A new or empty directory for data and logs (default: a temporary one, removed).")
   private @Nullable Path directory;
 
   public PeersBenchCommand(ToolContext context) {
@@ -236,7 +234,7 @@ public final class PeersBenchCommand extends LabCommand {
     return ExitCode.OK;
   }
 
-  private void checkOptions() throws IOException {
+  private void checkOptions() {
     require(
         peerNames.equals(List.of("none")) || PEERS.containsAll(peerNames),
         "--peers " + String.join(",", peerNames) + " is neither none nor some of " + PEERS);
@@ -253,11 +251,6 @@ public final class PeersBenchCommand extends LabCommand {
     requireInRange("--calls", batches, 1, Math.min(IN_FLIGHT_MAX, timelines));
     requireInRange("--batch", batchAppends, 1, BATCH_MAX);
     requireInRange("--partitions", partitions, 1, Math.min(PARTITIONS_MAX, timelines));
-    if (directory != null && Files.isDirectory(directory)) {
-      try (Stream<Path> files = Files.list(directory)) {
-        require(files.findAny().isEmpty(), "--directory " + directory + " is not empty");
-      }
-    }
   }
 
   private Map<String, Peer> installedPeers(Output output, Report report) throws IOException {

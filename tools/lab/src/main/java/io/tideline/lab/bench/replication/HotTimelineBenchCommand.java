@@ -89,7 +89,8 @@ public final class HotTimelineBenchCommand extends LabCommand {
   @Option(
       names = "--directory",
       paramLabel = "DIR",
-      description = "Where the nodes keep data and logs (default: a temporary one, removed).")
+      description =
+          "A new or empty directory for data and logs (default: a temporary one, removed).")
   private @Nullable Path directory;
 
   private long wrong;
@@ -107,8 +108,9 @@ public final class HotTimelineBenchCommand extends LabCommand {
         limits.stream().allMatch(limit -> limit >= 0 && limit <= 1_000_000_000),
         "--limits " + limits + " has one outside 0..1000000000");
     List<ObjectNode> measured = new ArrayList<>();
+    Path all = directory == null ? null : WorkDirectory.unused(directory);
     for (long limit : limits) {
-      measured.add(measure(limit));
+      measured.add(measure(limit, all == null ? null : all.resolve("limit-" + limit)));
     }
     if (output().isJson()) {
       ObjectNode json = Json.object();
@@ -121,8 +123,8 @@ public final class HotTimelineBenchCommand extends LabCommand {
     return ExitCode.okIf(wrong == 0);
   }
 
-  private ObjectNode measure(long limit) throws IOException, InterruptedException {
-    Path where = directory == null ? null : directory.resolve("limit-" + limit);
+  private ObjectNode measure(long limit, @Nullable Path where)
+      throws IOException, InterruptedException {
     try (WorkDirectory work = new WorkDirectory(context, where);
         LocalCluster cluster =
             work.cluster(nodes, List.of("partition.timeline_entries_max=" + limit))) {

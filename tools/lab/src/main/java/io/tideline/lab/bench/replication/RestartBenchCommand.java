@@ -104,7 +104,8 @@ public final class RestartBenchCommand extends LabCommand {
   @Option(
       names = "--directory",
       paramLabel = "DIR",
-      description = "Where the node keeps its data and log (default: a temporary one, removed).")
+      description =
+          "A new or empty directory for data and logs (default: a temporary one, removed).")
   private @Nullable Path directory;
 
   public RestartBenchCommand(ToolContext context) {

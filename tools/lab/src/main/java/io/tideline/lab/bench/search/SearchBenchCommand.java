@@ -120,7 +120,8 @@ public final class SearchBenchCommand extends LabCommand {
   @Option(
       names = "--directory",
       paramLabel = "DIR",
-      description = "Where data and logs are kept (default: a temporary one, removed in the end).")
+      description =
+          "A new or empty directory for data and logs (default: a temporary one, removed in the end).")
   private @Nullable Path directory;
 
   public SearchBenchCommand(ToolContext context) {

@@ -113,7 +113,8 @@ public final class SecurityBenchCommand extends LabCommand {
   @Option(
       names = "--directory",
       paramLabel = "DIR",
-      description = "Where the nodes keep data and logs (default: a temporary one, removed).")
+      description =
+          "A new or empty directory for data and logs (default: a temporary one, removed).")
   private @Nullable Path directory;
 
   @Mixin private JitOption jit;

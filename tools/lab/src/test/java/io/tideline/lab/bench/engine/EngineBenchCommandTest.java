@@ -1,19 +1,27 @@
 package io.tideline.lab.bench.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.lab.LabMain;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.TestSurroundings;
+import io.tideline.tools.node.JavaLaunch;
 import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 class EngineBenchCommandTest {
@@ -44,6 +52,38 @@ class EngineBenchCommandTest {
     }
     try (Stream<Path> left = Files.list(directory)) {
       assertThat(left).isEmpty();
+    }
+  }
+
+  @Tag("slow")
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRunThatIsInterruptedLeavesItsFilesOnlyIfTheyAreToBeKept(boolean keep) throws Exception {
+    List<String> arguments =
+        List.of("bench", "engine", "--scale=full", "--keep=" + keep, "--dir=" + directory);
+    Process bench =
+        new ProcessBuilder(
+                JavaLaunch.likeThisProcess(LabMain.class.getName(), "256m").command(arguments))
+            .redirectOutput(Redirect.DISCARD)
+            .redirectError(Redirect.DISCARD)
+            .start();
+    List<ProcessHandle> systems;
+    try {
+      await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(this::hasAnEngine);
+      systems = bench.descendants().toList();
+    } finally {
+      // Ctrl-C would reach the systems too, and kill does not.
+      bench.toHandle().destroy();
+    }
+
+    assertThat(bench.waitFor(1, TimeUnit.MINUTES)).isTrue();
+    assertThat(systems).isNotEmpty().noneMatch(ProcessHandle::isAlive);
+    assertThat(directory.toFile().list()).hasSize(keep ? 1 : 0);
+  }
+
+  private boolean hasAnEngine() throws IOException {
+    try (Stream<Path> files = Files.walk(directory)) {
+      return files.anyMatch(file -> directory.relativize(file).getNameCount() > 2);
     }
   }
 }

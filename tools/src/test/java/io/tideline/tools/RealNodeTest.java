@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
+import io.tideline.client.AppendItem;
 import io.tideline.client.Message;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
@@ -17,6 +18,7 @@ import io.tideline.tools.chat.ChatMessage;
 import io.tideline.tools.chat.ChatShape;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Humans;
+import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.TestSurroundings;
 import io.tideline.tools.transfer.Participants;
 import java.io.IOException;
@@ -32,11 +34,14 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -545,6 +550,82 @@ class RealNodeTest {
     Path exported = directory.resolve("out.jsonl");
     run(ExitCode.OK, "export", exported.toString(), "-o", "json");
     assertThat(byConversation(exported)).isEqualTo(byConversation(log));
+  }
+
+  /** Follows the steps of docs/replication.md. */
+  @Tag("slow")
+  @Test
+  void allThatCanBeReadOfADamagedOnlyCopyIsSaved() throws Exception {
+    int entries = 400;
+    int timelines = 120;
+    run(ExitCode.OK, "store", "create", "only", "--id", "name");
+    Random random = new Random(1);
+    List<AppendItem> items = new ArrayList<>();
+    for (int i = 0; i < entries + timelines - 1; i++) {
+      byte[] noise = new byte[i < entries ? 500 : 1];
+      random.nextBytes(noise);
+      TimelineKey timeline = TimelineKey.of("only", i < entries ? "long" : "short" + i);
+      items.add(AppendItem.of(timeline, Message.builder().put("noise", noise).build()));
+    }
+    try (TidelineClient client = TidelineClient.connect(endpoint)) {
+      var _ = client.appendAll(items);
+      var _ = client.admin().flushPartitions();
+    }
+    server.stop();
+    Path table = first("partitions/1", ".sst");
+    startNode(0);
+    flipByte(table, Files.size(table) / 2);
+
+    assertThat(run(ExitCode.OK, "timeline", "list", "only", "--limit", "0", "-o", "json"))
+        .hasLineCount(timelines);
+    assertThat(scan("--limit", "0").err()).contains("CORRUPTION");
+    List<Long> older = closeIn(entries, ids -> List.of("--from", "" + (ids.size() + 1)));
+    List<Long> newer =
+        closeIn(entries, ids -> List.of("--backward", "--to", "" + (entries + 1 - ids.size())));
+
+    assertThat(older).hasSizeGreaterThan(100).isSorted().startsWith(1L);
+    assertThat(newer.reversed()).hasSizeGreaterThan(100).isSorted().endsWith((long) entries);
+    try (TidelineClient client = TidelineClient.connect(endpoint)) {
+      TimelineKey damaged = TimelineKey.of("only", "long");
+      assertThat(client.get(damaged, older.getLast() + 1)).isPresent();
+      assertThat(client.get(damaged, newer.getLast() - 1)).isPresent();
+      assertThat(LongStream.range(older.getLast() + 2, newer.getLast() - 1))
+          .as("what was not saved cannot be read")
+          .isNotEmpty()
+          .allSatisfy(
+              id ->
+                  assertThatThrownBy(() -> client.get(damaged, id))
+                      .hasMessageContaining("CORRUPTION"));
+    }
+  }
+
+  /**
+   * The ids that scans with ever smaller pages give, down to one entry.
+   *
+   * @param rest the options for what comes after the ids that were read
+   */
+  private List<Long> closeIn(int firstLimit, Function<List<Long>, List<String>> rest) {
+    List<Long> ids = new ArrayList<>();
+    int limit = firstLimit;
+    while (limit > 0) {
+      List<String> options = new ArrayList<>(rest.apply(ids));
+      options.addAll(List.of("--limit", "" + limit));
+      Result page = scan(options.toArray(String[]::new));
+      page.out()
+          .lines()
+          .map(Json::parseObject)
+          .filter(line -> line.has("sequence_id"))
+          .forEach(entry -> ids.add(entry.get("sequence_id").asLong()));
+      limit = page.exitCode() == ExitCode.OK && ids.size() < firstLimit ? limit : limit / 2;
+    }
+    return ids;
+  }
+
+  private Result scan(String... options) {
+    return run(
+        Stream.concat(
+                Stream.of("timeline", "scan", "only", "long", "-o", "json"), Stream.of(options))
+            .toArray(String[]::new));
   }
 
   @Tag("slow")

@@ -90,10 +90,18 @@ final class HostFixture implements AutoCloseable {
   /** Settings for small tests: small memtables and segments, hardly any reserve. */
   static HostSettings settings(Path directory) throws IOException {
     InetSocketAddress address = FreePorts.takeAddress();
+    return settings(
+        directory,
+        address,
+        Members.alone("cluster", new Member("port-" + address.getPort(), "", "")));
+  }
+
+  /** The same for one of {@code members}. */
+  static HostSettings settings(Path directory, InetSocketAddress address, Members members) {
     return new HostSettings(
         directory,
         address,
-        Members.alone("cluster", new Member("port-" + address.getPort(), "", "")),
+        members,
         Duration.ofSeconds(5),
         EngineOptions.DEFAULTS.withMemtableBytes(256 << 10),
         1 << 20,

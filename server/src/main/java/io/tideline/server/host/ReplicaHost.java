@@ -180,9 +180,15 @@ public final class ReplicaHost implements AutoCloseable {
             settings.logBacklogBytesMax());
     Path partitionsDirectory = settings.dataDirectory().resolve(PARTITIONS);
     FileSystem fileSystem = resources.fileSystem();
-    fileSystem.createDirectories(partitionsDirectory);
-    fileSystem.syncDirectory(settings.dataDirectory());
-    this.transfers = openTransfers(fileSystem);
+    try {
+      fileSystem.createDirectories(partitionsDirectory);
+      fileSystem.syncDirectory(settings.dataDirectory());
+      this.transfers = openTransfers(fileSystem);
+    } catch (IOException | RuntimeException e) {
+      peers.close();
+      stopThreads();
+      throw e;
+    }
     try {
       this.log = openLog(fileSystem);
     } catch (IOException | RuntimeException e) {

@@ -12,12 +12,15 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.tideline.proto.internal.v1.FitToLeadRequest;
 import io.tideline.proto.internal.v1.FitToLeadResponse;
+import io.tideline.proto.internal.v1.JoinRequest;
+import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
 import io.tideline.server.FreePorts;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -30,6 +33,7 @@ final class NamesakesTest {
   private final Member self = new Member("n1", "", "");
   private final Members members = new Members("cluster", self, List.of(self, other));
   private final AtomicBoolean takesConnections = new AtomicBoolean(true);
+  private final List<JoinRequest> questions = new CopyOnWriteArrayList<>();
 
   @AutoClose private final PeerChannels channels = new PeerChannels(members);
 
@@ -52,6 +56,13 @@ final class NamesakesTest {
                 public void fitToLead(
                     FitToLeadRequest request, StreamObserver<FitToLeadResponse> answer) {
                   answer.onNext(FitToLeadResponse.getDefaultInstance());
+                  answer.onCompleted();
+                }
+
+                @Override
+                public void join(JoinRequest request, StreamObserver<JoinResponse> answer) {
+                  questions.add(request);
+                  answer.onNext(JoinResponse.getDefaultInstance());
                   answer.onCompleted();
                 }
               })
@@ -88,6 +99,17 @@ final class NamesakesTest {
 
       assertThat(call.call(this::runs)).isTrue();
     }
+  }
+
+  /** A build that does not know {@code starting} would enter the node, unless it is configured. */
+  @Test
+  void theQuestionAtAStartIsNoRequestToJoinForAnyBuild() throws IOException {
+    node.start();
+
+    assertThat(Namesakes.ask(members, channels)).isEmpty();
+
+    await().until(() -> !questions.isEmpty());
+    assertThat(questions).allMatch(JoinRequest::getStarting).allMatch(JoinRequest::getConfigured);
   }
 
   private boolean runs() {

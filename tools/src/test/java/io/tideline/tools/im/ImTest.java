@@ -7,6 +7,7 @@ import io.tideline.client.AppendItem;
 import io.tideline.client.Identifier;
 import io.tideline.client.InboxState;
 import io.tideline.client.Message;
+import io.tideline.client.ReadConsistency;
 import io.tideline.client.RetryPolicy;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.StoreAlteration;
@@ -237,6 +238,30 @@ class ImTest {
       assertThat(repeated.updates()).hasOnlyElementsOfType(ImUpdate.Changed.class).hasSize(1);
       assertThat(repeated.hasMore()).isTrue();
       assertThat(device.pull().updates()).hasOnlyElementsOfType(ImUpdate.Received.class).hasSize(1);
+    }
+  }
+
+  @Test
+  void aDeviceMissesNothingThoughItsClientMayReadAReplicaThatLags(@TempDir Path own)
+      throws Exception {
+    try (ImNode open = new ImNode(own, Duration.ofDays(1));
+        Relay relay = new Relay(open.endpoint());
+        TidelineClient client = TidelineClient.connect(relay.endpoint())) {
+      String chat = open.im.single("l1", "l2");
+      Im crashing = new Im(client.withRetryPolicy(RetryPolicy.never()));
+      relay.fail("tideline.v1.TimelineService/FanOut");
+      assertThatThrownBy(() -> crashing.send(chat, "l1", "first", Im.newKey()))
+          .isInstanceOf(TidelineException.class);
+      open.im.send(chat, "l1", "second", Im.newKey());
+      relay.lag();
+
+      ImDevice device =
+          new ImReader(client.withReadConsistency(ReadConsistency.SESSION), "l2")
+              .device(InboxState.ofNewDevice());
+
+      assertThat(device.pull().updates())
+          .extracting(update -> ((ImUpdate.Received) update).message().text())
+          .containsExactly("first", "second");
     }
   }
 

@@ -15,6 +15,9 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.tideline.proto.v1.ListMetaResponse;
+import io.tideline.proto.v1.MetaServiceGrpc;
+import io.tideline.proto.v1.ReadConsistency;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -48,6 +51,7 @@ final class Relay extends HandlerRegistry implements AutoCloseable {
   private final AtomicInteger callsBeforeCut = new AtomicInteger(-1);
   private volatile boolean cutCallArrives;
   private volatile String failing = "";
+  private volatile boolean lags;
 
   Relay(String endpoint) throws IOException {
     node = Grpc.newChannelBuilder(endpoint, InsecureChannelCredentials.create()).build();
@@ -65,6 +69,11 @@ final class Relay extends HandlerRegistry implements AutoCloseable {
   /** Calls of this method alone fail from now on; of none if it is empty. */
   void fail(String method) {
     failing = method;
+  }
+
+  /** From now on it lists no meta where a replica may answer, as one that has got none yet. */
+  void lag() {
+    lags = true;
   }
 
   /** One call fails after so many more: it loses its answer if it {@code arrives}, else itself. */
@@ -97,7 +106,10 @@ final class Relay extends HandlerRegistry implements AutoCloseable {
       return;
     }
     try {
-      byte[] reply = ClientCalls.blockingUnaryCall(node, method, CallOptions.DEFAULT, request);
+      byte[] reply =
+          lags && listsMetaOfAnyReplica(method, request)
+              ? ListMetaResponse.getDefaultInstance().toByteArray()
+              : ClientCalls.blockingUnaryCall(node, method, CallOptions.DEFAULT, request);
       if (isCut) {
         throw Status.UNAVAILABLE.asRuntimeException();
       }
@@ -106,6 +118,13 @@ final class Relay extends HandlerRegistry implements AutoCloseable {
     } catch (StatusRuntimeException e) {
       answer.onError(e);
     }
+  }
+
+  private static boolean listsMetaOfAnyReplica(MethodDescriptor<?, ?> method, byte[] request) {
+    var listMeta = MetaServiceGrpc.getListMetaMethod();
+    return method.getFullMethodName().equals(listMeta.getFullMethodName())
+        && listMeta.parseRequest(new ByteArrayInputStream(request)).getRead().getConsistency()
+            == ReadConsistency.READ_CONSISTENCY_SESSION;
   }
 
   @Override

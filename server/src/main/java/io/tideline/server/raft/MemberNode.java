@@ -15,6 +15,7 @@ import com.alipay.sofa.jraft.entity.RaftOutter.EntryMeta;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.error.RemotingException;
 import com.alipay.sofa.jraft.option.NodeOptions;
+import com.alipay.sofa.jraft.option.RaftOptions;
 import com.alipay.sofa.jraft.rpc.Connection;
 import com.alipay.sofa.jraft.rpc.InvokeCallback;
 import com.alipay.sofa.jraft.rpc.RpcContext;
@@ -189,13 +190,33 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
 
   @Override
   public boolean init(NodeOptions options) {
-    boolean runs = super.init(options);
+    boolean runs = initAndElect(options);
     if (runs) {
       WaitingReads.endScanner(this);
       leaveCommitsToLeader();
     }
     votes = !runs || voters().contains(getServerId());
     return runs;
+  }
+
+  /**
+   * An only voter elects itself on the thread that starts it. While other groups apply a long log
+   * that may take longer than an election may, and JRaft throws if the candidate has stepped down
+   * meanwhile. So until it has started, it stands again in a new term instead.
+   */
+  private boolean initAndElect(NodeOptions options) {
+    RaftOptions raft = options.getRaftOptions();
+    raft.setStepDownWhenVoteTimedout(false);
+    try {
+      return super.init(options);
+    } finally {
+      writeLock.lock();
+      try {
+        raft.setStepDownWhenVoteTimedout(true);
+      } finally {
+        writeLock.unlock();
+      }
+    }
   }
 
   /**

@@ -35,11 +35,15 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,6 +61,7 @@ final class JRaftGroupsTest {
   @TempDir Path directory;
   private InetSocketAddress address;
   private FileSystem logDisk = new RealFileSystem();
+  private Duration electionTimeout = Duration.ofSeconds(5);
   private GroupLog log;
   private JRaftGroups groups;
   private FakeState state = new FakeState(EngineState.EMPTY);
@@ -96,7 +101,7 @@ final class JRaftGroupsTest {
         RaftHosts::address,
         address,
         PeerTransport.PLAIN,
-        Duration.ofSeconds(5),
+        electionTimeout,
         false);
   }
 
@@ -116,6 +121,41 @@ final class JRaftGroupsTest {
     restart(EngineState.EMPTY);
     assertThat(Duration.ofNanos(System.nanoTime() - begin)).isLessThan(Duration.ofSeconds(5));
     assertThat(group.role()).isEqualTo(Role.LEADER);
+  }
+
+  /** As when other groups apply a long log: its own vote takes longer than an election may. */
+  @Tag("slow")
+  @RepeatedTest(5)
+  void aGroupOfOneStartsThoughOthersKeepAllProcessorsBusy() throws Exception {
+    propose("kept").get(10, TimeUnit.SECONDS);
+    electionTimeout = Duration.ofMillis(100);
+    restart(EngineState.EMPTY);
+    group.close();
+    state = new FakeState(EngineState.EMPTY);
+    AtomicBoolean isStarting = new AtomicBoolean(true);
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (int i = 0; i < Runtime.getRuntime().availableProcessors(); i++) {
+        threads.execute(() -> workInLongTurns(isStarting));
+      }
+      try {
+        group = groups.open(PARTITION, alone(), false, state);
+      } finally {
+        isStarting.set(false);
+      }
+    }
+
+    assertThat(state.leading.await(20, TimeUnit.SECONDS)).isTrue();
+    assertThat(state.applied).extracting(a -> text(a.payload())).containsExactly("kept");
+  }
+
+  private void workInLongTurns(AtomicBoolean goesOn) {
+    while (goesOn.get()) {
+      long end = System.nanoTime() + electionTimeout.multipliedBy(3).toNanos();
+      while (System.nanoTime() - end < 0) {
+        Thread.onSpinWait();
+      }
+      LockSupport.parkNanos(1);
+    }
   }
 
   @Test

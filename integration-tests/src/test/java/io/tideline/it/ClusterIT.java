@@ -82,6 +82,22 @@ class ClusterIT {
     }
   }
 
+  /** It runs in the command's own process, which has the machine's configuration around it. */
+  @Tag("slow")
+  @Test
+  void aSingleNodeIsConfiguredByItsOptionsAloneToo() {
+    String[] command =
+        "dev --ephemeral --set grpc.port=0 --set raft.port=0 --set http.port=0".split(" ");
+    try (ChildProcess dev = nodes.cli().start(command)) {
+      dev.awaitOutput("Ctrl-C stops it", LONG);
+      assertThat(dev.output().lines().filter(line -> line.startsWith("  tideline ")))
+          .isNotEmpty()
+          .allMatch(line -> line.contains(" --endpoint 127.0.0.1:"));
+      dev.terminate();
+      dev.awaitExit(LONG);
+    }
+  }
+
   private void use(List<Node> cluster) throws Exception {
     run(0, cluster, 0, "store", "create", "chat", "--id", "name:string");
     // One copy of each partition, so that one of them is lost with each node.

@@ -13,8 +13,11 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Commands of a page that the launcher runs: nodes, benchmarks, and what needs a shell. */
 final class Processes {
@@ -74,7 +77,8 @@ final class Processes {
       variables.put(name, environment.getOrDefault(name, "" + FreePorts.take()));
     }
     variables.put("TIDELINE_JAVA_OPTS", "-Xmx512m -XX:+UseSerialGC " + QUICK_COMPILER);
-    ChildProcess process = shell.start("exec env " + command.line(), root(), variables);
+    ChildProcess process =
+        shell.start("exec env " + withPorts(command.line(), variables), root(), variables);
     try {
       if (command.begins("tideline dev")) {
         process.awaitOutput("Ctrl-C stops", Terminal.PATIENCE);
@@ -90,6 +94,23 @@ final class Processes {
       process.close();
       throw e;
     }
+  }
+
+  /** {@code dev} reads no variables, so a single one gets their ports as its first options. */
+  static String withPorts(String line, Map<String, String> variables) {
+    if (line.matches("(?s).* --nodes [35]\\b.*")) {
+      return line;
+    }
+    String ports =
+        Stream.of("grpc", "raft", "http")
+            .map(
+                use ->
+                    " --set %s.port=%s"
+                        .formatted(
+                            use,
+                            variables.get("TIDELINE_" + use.toUpperCase(Locale.ROOT) + "_PORT")))
+            .collect(Collectors.joining());
+    return line.replaceFirst("^\\S*tideline dev\\b", "$0" + ports);
   }
 
   private String dataOf(Command server) {

@@ -210,7 +210,7 @@ final class Reader implements AutoCloseable {
     if (serving.containsKey(program)) {
       stop(serving.remove(program));
     }
-    ChildProcess process = start("exec " + command, machine);
+    ChildProcess process = start("exec " + Processes.withPorts(command, environment), machine);
     serving.put(program, process);
     output = process::output;
     if (command.startsWith("tideline dev")) {

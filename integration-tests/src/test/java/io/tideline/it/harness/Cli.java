@@ -1,8 +1,12 @@
 package io.tideline.it.harness;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -52,14 +56,30 @@ public final class Cli {
     } else if (!NodeConfig.FULL) {
       options.add(NodeConfig.QUICK_COMPILER);
     }
-    Map<String, String> environment =
-        WITH_NODES.contains(arguments[0]) && !NodeConfig.FULL
-            ? Map.of("JAVA_TOOL_OPTIONS", NodeConfig.QUICK_COMPILER)
-            : Map.of();
+    Map<String, String> environment = new HashMap<>();
+    if (WITH_NODES.contains(arguments[0])) {
+      // Their nodes must not look at what configures the machine's own; one that does fails.
+      options.add("-Dtideline.home=" + homeWithAWrongConfiguration());
+      environment.put("TIDELINE_CLUSTER_MEMBERS", "not for this node");
+      if (!NodeConfig.FULL) {
+        environment.put("JAVA_TOOL_OPTIONS", NodeConfig.QUICK_COMPILER);
+      }
+    }
     return ChildProcess.start(
         name,
         Jvm.command(options, List.of(arguments)),
         environment,
         directory.resolve(name + ".out"));
+  }
+
+  private Path homeWithAWrongConfiguration() {
+    Path home = directory.resolve("home");
+    try {
+      Path conf = Files.createDirectories(home.resolve("conf"));
+      Files.writeString(conf.resolve("tideline.yaml"), "not: for this node");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return home;
   }
 }

@@ -71,8 +71,7 @@ public final class LoginCommands {
       output.done(
           "Commands go to " + login + " as " + caller.name() + ", until 'tideline logout'.",
           AccessJson.of(caller).put("endpoint", login.toString()));
-      for (String variable :
-          List.of("TIDELINE_ENDPOINT", "TIDELINE_CERTS", "TIDELINE_CA", "TIDELINE_TOKEN")) {
+      for (String variable : ConnectionOptions.VARIABLES) {
         if (!context.environment().getOrDefault(variable, "").isEmpty()) {
           output.note(variable + " is set, and counts before a login.");
         }

@@ -103,7 +103,10 @@ public final class CertsCommands {
                 if (nodes.isEmpty()) {
                   NodeConfig configured =
                       ServerCommand.configuration(
-                          context, ServerCommand.configurationFile(config), null, List.of());
+                          ServerCommand.configurationFile(config),
+                          context.environment(),
+                          null,
+                          List.of());
                   nodes = Issuing.nodesOf(configured);
                   id = id.isPresent() ? id : SecuritySetup.clusterOf(configured);
                 }

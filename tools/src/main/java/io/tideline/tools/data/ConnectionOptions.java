@@ -15,6 +15,11 @@ import picocli.CommandLine.TypeConversionException;
 
 /** {@code --endpoint}, {@code --timeout} and credentials, for commands that talk to a node. */
 public final class ConnectionOptions {
+
+  /** Those of the environment that say where a command goes, and as whom. */
+  public static final List<String> VARIABLES =
+      List.of("TIDELINE_ENDPOINT", "TIDELINE_CERTS", "TIDELINE_CA", "TIDELINE_TOKEN");
+
   @Option(
       names = {"-e", "--endpoint"},
       paramLabel = "HOST:PORT",

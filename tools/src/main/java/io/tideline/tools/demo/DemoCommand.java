@@ -17,6 +17,7 @@ import io.tideline.tools.cli.PathHint;
 import io.tideline.tools.cli.ShutdownHooks;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
+import io.tideline.tools.node.EndpointHint;
 import io.tideline.tools.node.JavaLaunch;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -233,10 +234,11 @@ public final class DemoCommand implements Callable<Integer> {
             .put("pid", node.pid())
             .put("data", node.data().toString())
             .put("log", node.log().toString()));
-    String option = node.endpoint().endsWith(":7420") ? "" : " --endpoint " + node.endpoint();
+    String option = EndpointHint.option(node.endpoint());
     narrator.say("The node goes on serving on " + node.endpoint() + "; data in " + home + ".");
     narrator.say("Look around:");
     PathHint.lines().forEach(narrator::say);
+    EndpointHint.lines(context.environment()).forEach(narrator::say);
     narrator.say("  tideline store list" + option);
     narrator.say("  tideline meta list conversations -n 10" + option);
     narrator.say("  tideline timeline scan conversations channel:lobby --backward -n 10" + option);

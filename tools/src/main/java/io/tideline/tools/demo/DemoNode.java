@@ -7,6 +7,7 @@ import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.node.JavaLaunch;
 import io.tideline.tools.node.NodePorts;
 import io.tideline.tools.node.NodeProcess;
+import io.tideline.tools.node.ServerCommand;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -77,6 +78,7 @@ final class DemoNode implements AutoCloseable {
             launch,
             List.of(
                 "server",
+                ServerCommand.ONLY_OPTIONS,
                 "--data",
                 data.toString(),
                 "--set",

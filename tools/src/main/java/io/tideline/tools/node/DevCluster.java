@@ -146,10 +146,11 @@ final class DevCluster {
               .formatted(
                   i + 1, cluster.endpoint(i), cluster.pid(i), cluster.data(i), cluster.log(i)));
     }
-    String first = " --endpoint " + cluster.endpoint(0);
-    String second = " --endpoint " + cluster.endpoint(1);
+    String first = EndpointHint.option(cluster.endpoint(0));
+    String second = EndpointHint.option(cluster.endpoint(1));
     text.append("\nIn another terminal:\n");
     PathHint.lines().forEach(line -> text.append(line).append('\n'));
+    EndpointHint.lines(context.environment()).forEach(line -> text.append(line).append('\n'));
     if (secure) {
       Path admin = CertificateFolder.adminFolder(DevDirectory.certificates(directory));
       json.put("certs", admin.toString());

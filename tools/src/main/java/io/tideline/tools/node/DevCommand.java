@@ -13,7 +13,6 @@ import io.tideline.tools.cli.OutputOptions;
 import io.tideline.tools.cli.PathHint;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
-import io.tideline.tools.data.Logins;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -38,7 +37,8 @@ import picocli.CommandLine.Spec;
       "The same node as 'tideline server', with defaults for a laptop: quiet, on localhost only, data",
       "in ./tideline-data. With --nodes 3 or 5 each node is a process of its own, with 512 MiB of heap,",
       "data in DIR/node-N/data, on ports 7420, 7430, ... or free ones. Ctrl-C stops it.",
-      "With --secure the certificates are in DIR/certs.",
+      "With --secure the certificates are in DIR/certs. Only --set configures the nodes: no file and no",
+      "environment variable does.",
       "",
       "Examples:",
       "  tideline dev",
@@ -119,7 +119,7 @@ public final class DevCommand implements Callable<Integer> {
           .run();
       return ExitCode.OK;
     }
-    NodeConfig config = ServerCommand.configuration(context, null, directory, settings);
+    NodeConfig config = ServerCommand.ownConfiguration(directory, settings);
     if (secure) {
       config = closed(directory, config.text(ConfigKey.NODE_ID));
     }
@@ -141,7 +141,7 @@ public final class DevCommand implements Callable<Integer> {
     Issuing.forLoopback(List.of(nodeId), certificates, context);
     List<String> all = new ArrayList<>(settings);
     all.addFirst("tls.directory=" + CertificateFolder.nodeFolder(certificates, nodeId));
-    return ServerCommand.configuration(context, null, DevDirectory.secureData(directory), all);
+    return ServerCommand.ownConfiguration(DevDirectory.secureData(directory), all);
   }
 
   private static TidelineServer start(NodeConfig config) throws IOException, InterruptedException {
@@ -151,7 +151,7 @@ public final class DevCommand implements Callable<Integer> {
       throw new ToolException(
           ExitCode.CONFIG,
           String.valueOf(cannotStart.getMessage()),
-          LeftNodes.at(config.count(ConfigKey.GRPC_PORT))
+          LeftNodes.ofDemo(config.count(ConfigKey.GRPC_PORT))
               .orElse(
                   "'tideline doctor --data "
                       + config.dataDirectory()
@@ -169,12 +169,12 @@ public final class DevCommand implements Callable<Integer> {
 
   private void greet(String endpoint, Path directory) {
     PrintWriter out = context.out();
-    boolean isDefault = endpoint.endsWith(":7420") && !Logins.of(context.environment()).hasAny();
-    String option = isDefault || secure ? "" : " --endpoint " + endpoint;
+    String option = EndpointHint.option(endpoint);
     out.println("Tideline serves on " + endpoint + "; data in " + directory.toAbsolutePath() + ".");
     out.println();
     out.println("In another terminal:");
     PathHint.lines().forEach(out::println);
+    EndpointHint.lines(context.environment()).forEach(out::println);
     if (secure) {
       Path admin = CertificateFolder.adminFolder(DevDirectory.certificates(directory));
       out.println("  tideline login " + endpoint + " --certs " + admin.toAbsolutePath());

@@ -1,6 +1,8 @@
 package io.tideline.tools.node;
 
 import io.tideline.server.node.PortBlock;
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -59,6 +61,7 @@ public record NodePorts(int grpc, int raft, int http) {
    * #usualOrFree}, which are noted.
    *
    * @throws IOException if the file is for another number of nodes, or unreadable
+   * @throws ToolException if a noted one is in use: who answers there would pass for the node
    */
   static List<NodePorts> kept(Path file, int nodes) throws IOException {
     if (Files.exists(file)) {
@@ -70,6 +73,7 @@ public record NodePorts(int grpc, int raft, int http) {
       if (noted.size() != nodes) {
         throw new IOException(file + " is of " + noted.size() + " nodes, not of " + nodes);
       }
+      noted.forEach(one -> one.requireFree(file));
       if (noted.getFirst().grpc() == USUAL_GRPC) {
         var _ = claimUsual(); // If another command has them, the nodes say so when they start.
       }
@@ -102,6 +106,17 @@ public record NodePorts(int grpc, int raft, int http) {
     Optional<ServerSocket> claim = PortBlock.listen(USUAL_CLAIM);
     claim.ifPresent(USUAL_CLAIMED::set);
     return claim.isPresent();
+  }
+
+  private void requireFree(Path file) {
+    if (!areFree()) {
+      throw new ToolException(
+          ExitCode.CONFIG,
+          "one of the ports %d, %d and %d is in use, which %s keeps for a node"
+              .formatted(grpc, raft, http, file),
+          LeftNodes.ofDemo(grpc)
+              .orElse("Do these nodes run already? Else name another directory with --data."));
+    }
   }
 
   private boolean areFree() {

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +54,9 @@ import picocli.CommandLine.Option;
       "  TIDELINE_GRPC_PORT=7430 tideline server --data ./data",
     })
 public final class ServerCommand implements Callable<Integer> {
+  /** The option that the demo starts its node with. */
+  public static final String ONLY_OPTIONS = "--only-options";
+
   private final ToolContext context;
 
   @Option(
@@ -101,10 +105,16 @@ public final class ServerCommand implements Callable<Integer> {
   private boolean acceptLoss;
 
   @Option(
+      names = ONLY_OPTIONS,
+      hidden = true,
+      description = "Read neither the default file nor the environment.")
+  private boolean onlyOptions;
+
+  @Option(
       names = "--parent",
       paramLabel = "PID",
       hidden = true,
-      description = "Stop when this process has ended.")
+      description = "Stop when this process has ended; implies --only-options.")
   private @Nullable Long parent;
 
   public ServerCommand(ToolContext context) {
@@ -119,8 +129,10 @@ public final class ServerCommand implements Callable<Integer> {
           "--rejoin and --accept-loss exclude each other; nothing was done",
           "Give the one that the node has asked for.");
     }
-    // Who starts nodes for a purpose of its own says all that counts.
-    Path file = parent == null ? configurationFile(config) : config;
+    // Who starts nodes for a purpose of its own says all that counts. The default file and the
+    // environment may be those of a cluster's member, whose place such a node would take.
+    boolean isOwn = onlyOptions || parent != null;
+    Path file = isOwn ? config : configurationFile(config);
     if (file != null) {
       context.err().println("configuration file: " + file);
     }
@@ -129,7 +141,8 @@ public final class ServerCommand implements Callable<Integer> {
       all.add("cluster.join=" + String.join(",", join));
     }
     all.addAll(settings);
-    NodeConfig configuration = configuration(context, file, data, all);
+    NodeConfig configuration =
+        configuration(file, isOwn ? Map.of() : context.environment(), data, all);
     if (ownCertificates != null) {
       configuration = Issuing.withOwn(configuration, ownCertificates, context);
     }
@@ -165,20 +178,28 @@ public final class ServerCommand implements Callable<Integer> {
                 stop -> new Thread(stop, "tideline-parent-ended").start());
   }
 
+  /** The configuration of a node that a command starts for itself: only what that says. */
+  public static NodeConfig ownConfiguration(Path data, List<String> settings) {
+    return configuration(null, Map.of(), data, settings);
+  }
+
   /**
    * The configuration from all its sources.
    *
    * @throws ToolException if it is wrong
    */
   public static NodeConfig configuration(
-      ToolContext context, @Nullable Path file, @Nullable Path data, List<String> settings) {
+      @Nullable Path file,
+      Map<String, String> environment,
+      @Nullable Path data,
+      List<String> settings) {
     List<String> all = new ArrayList<>();
     if (data != null) {
       all.add("node.data_directory=" + data);
     }
     all.addAll(settings);
     try {
-      return NodeConfig.load(file, context.environment(), all);
+      return NodeConfig.load(file, environment, all);
     } catch (ConfigException wrong) {
       throw new ToolException(
           ExitCode.CONFIG,

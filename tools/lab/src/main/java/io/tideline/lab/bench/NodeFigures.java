@@ -16,7 +16,8 @@ import java.util.List;
 /** A node's metrics at one moment. */
 public final class NodeFigures {
 
-  private static final Duration SCRAPE_MAX = Duration.ofSeconds(10);
+  /** A node under full load, on a machine that has other work too, has taken more than 10 s. */
+  private static final Duration SCRAPE_MAX = Duration.ofMinutes(1);
 
   private final String httpEndpoint;
   private final List<String> lines;

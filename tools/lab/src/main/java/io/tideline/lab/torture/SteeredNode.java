@@ -49,7 +49,7 @@ public final class SteeredNode {
     aheadMillis = Clocks.aheadMillis(data);
     Thread.ofPlatform().daemon().name("steering").start(this::follow);
     InstantSource clock = () -> Instant.ofEpochMilli(context.nowMillis() + aheadMillis);
-    return ServerMain.run(ServerCommand.configuration(context, null, data, settings), clock);
+    return ServerMain.run(ServerCommand.ownConfiguration(data, settings), clock);
   }
 
   /** Until the parent is gone, which cannot stop its nodes if it is killed. */

@@ -144,15 +144,14 @@ public final class TortureCommand extends LabCommand {
     requireInRange("--changes", changes, 0, CHANGES_MAX);
     Output output = output();
     List<Fault> faults = faults(output);
-    Path where =
-        directory == null
-            ? Files.createTempDirectory("tideline-torture-")
-            : WorkDirectory.unused(directory);
+    Path given = directory == null ? null : WorkDirectory.unused(directory);
+    Network network = Network.readyFor(faults, nodes, output::note);
+    if (!network.canCut() && faults.remove(Fault.CUT)) {
+      require(!faults.isEmpty(), "--faults: nothing is left that can be done on this machine");
+    }
+    Path where = given == null ? Files.createTempDirectory("tideline-torture-") : given;
     Torture.Result result;
-    try (TortureCluster cluster = cluster(where, faults, output)) {
-      if (!cluster.network().canCut() && faults.remove(Fault.CUT)) {
-        require(!faults.isEmpty(), "--faults: nothing is left that can be done on this machine");
-      }
+    try (TortureCluster cluster = cluster(where, network, faults)) {
       Thread onSignal = new Thread(() -> closeInterrupted(cluster, where), "torture-stop");
       Runtime.getRuntime().addShutdownHook(onSignal);
       try {
@@ -239,12 +238,12 @@ public final class TortureCommand extends LabCommand {
     return faults;
   }
 
-  private TortureCluster cluster(Path where, List<Fault> faults, Output output)
+  private TortureCluster cluster(Path where, Network network, List<Fault> faults)
       throws IOException, InterruptedException {
     return new TortureCluster(
         where,
         nodes,
-        Network.readyFor(faults, nodes, output::note),
+        network,
         faults,
         // A second, so that a run sees many elections.
         List.of("raft.election_timeout_ms=1s", "raft.lease_reads=" + leaseReads),

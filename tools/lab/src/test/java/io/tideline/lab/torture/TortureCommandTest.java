@@ -37,6 +37,7 @@ final class TortureCommandTest {
 
     assertThat(printedInTheEnd()).contains("--faults: nothing is left");
     assertThat(torture.exitValue()).isEqualTo(ExitCode.USAGE);
+    assertThat(directory.resolve("run").toFile().list()).isNullOrEmpty();
   }
 
   @Test

@@ -110,7 +110,8 @@ public final class HotTimelineBenchCommand extends LabCommand {
     List<ObjectNode> measured = new ArrayList<>();
     Path all = directory == null ? null : WorkDirectory.unused(directory);
     for (long limit : limits) {
-      measured.add(measure(limit, all == null ? null : all.resolve("limit-" + limit)));
+      String name = "run-" + (measured.size() + 1) + "-limit-" + limit;
+      measured.add(measure(limit, all == null ? null : all.resolve(name)));
     }
     if (output().isJson()) {
       ObjectNode json = Json.object();

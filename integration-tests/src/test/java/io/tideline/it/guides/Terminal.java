@@ -333,8 +333,7 @@ final class Terminal implements AutoCloseable {
       String port = endpoints.get(i).substring(endpoints.get(i).indexOf(':'));
       text = text.replaceAll("(localhost|127\\.0\\.0\\.1)" + port + "\\b", onPage(i));
     }
-    // Hints name an endpoint only if it is not the usual one.
-    return text.replace(" --endpoint " + onPage(0), "");
+    return text;
   }
 
   private static String onPage(int node) {

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
@@ -63,9 +64,17 @@ final class Torture {
           && replicaMismatches == 0
           && wrongAnswers == 0
           && unexpectedExits == 0
-          && acknowledged > 0
-          && reads > 0
-          && searches.checked() > 0;
+          && whyInconclusive().isEmpty();
+    }
+
+    /** For people; empty if it has checked something of each kind. */
+    Optional<String> whyInconclusive() {
+      return acknowledged > 0 && reads > 0 && searches.checked() > 0
+          ? Optional.empty()
+          : Optional.of(
+              ("The run proves too little to pass, with %d appends, %d entries read and %d searches"
+                      + " checked. On a busy machine, give it more --seconds.")
+                  .formatted(acknowledged, reads, searches.checked()));
     }
   }
 

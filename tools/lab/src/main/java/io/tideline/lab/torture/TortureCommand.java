@@ -291,6 +291,7 @@ public final class TortureCommand extends LabCommand {
       result.findings().forEach(finding -> context.out().println(finding));
     }
     output.record(COLUMNS, json);
+    result.whyInconclusive().ifPresent(output::warn);
     if (!result.isGood()) {
       output.note("Data and logs are kept in " + where + ".");
     } else if (directory == null) {

@@ -291,7 +291,9 @@ public final class TortureCommand extends LabCommand {
       result.findings().forEach(finding -> context.out().println(finding));
     }
     output.record(COLUMNS, json);
-    result.whyInconclusive().ifPresent(output::warn);
+    if (result.findings().isEmpty() && result.unexpectedExits() == 0) {
+      result.whyInconclusive().ifPresent(output::warn);
+    }
     if (!result.isGood()) {
       output.note("Data and logs are kept in " + where + ".");
     } else if (directory == null) {

@@ -51,6 +51,7 @@ class TortureIT {
 
     assertThat(torture.exitCode()).as(torture.output()).isZero();
     String[] lines = torture.output().strip().split("\n");
+    assertThat(lines).filteredOn(line -> line.startsWith("torture  100%")).hasSizeLessThan(2);
     JsonNode result = new ObjectMapper().readTree(lines[lines.length - 1]);
     assertThat(result.path("acked").asLong()).as(torture.output()).isPositive();
     assertThat(result.path("faults").asInt()).isPositive();

@@ -8,6 +8,8 @@ import java.io.StringWriter;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /** A {@link ToolContext} whose output can be read and whose clocks stand still until moved. */
 public final class TestSurroundings {
@@ -56,6 +58,16 @@ public final class TestSurroundings {
 
   /** For what measures real time. */
   public ToolContext contextWithRunningClock() {
+    return contextWith(System::nanoTime);
+  }
+
+  /** A minute passes whenever the clock is read, so that all progress is shown. */
+  public ToolContext contextWithHastyClock() {
+    AtomicLong minutes = new AtomicLong();
+    return contextWith(() -> Duration.ofMinutes(minutes.incrementAndGet()).toNanos());
+  }
+
+  private ToolContext contextWith(LongSupplier nanoClock) {
     return new ToolContext(
         context.in(),
         context.rawOut(),
@@ -65,7 +77,7 @@ public final class TestSurroundings {
         context.columns(),
         context.environment(),
         context.wallClock(),
-        System::nanoTime);
+        nanoClock);
   }
 
   public void advance(Duration duration) {

@@ -105,8 +105,13 @@ final class Reshaping implements AutoCloseable {
 
   /** Whether more is to be done, and something was done in the last minutes. */
   synchronized boolean goesOn() {
-    return done.values().stream().mapToInt(Integer::intValue).sum() < wanted
-        && nanoClock.getAsLong() - lastDone < IDLE_NANOS_MAX;
+    return fractionDone() < 1 && nanoClock.getAsLong() - lastDone < IDLE_NANOS_MAX;
+  }
+
+  /** Of the changes that are wanted, 0 to 1; 1 if none is. */
+  synchronized double fractionDone() {
+    int doneInAll = done.values().stream().mapToInt(Integer::intValue).sum();
+    return doneInAll >= wanted ? 1 : (double) doneInAll / wanted;
   }
 
   /** Waits for the change under way. */

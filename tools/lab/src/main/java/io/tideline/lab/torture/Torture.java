@@ -156,7 +156,9 @@ final class Torture {
           var _ = endEarly.await(pace.calmMillis(), TimeUnit.MILLISECONDS);
         }
         passed = nanoClock.getAsLong() - begun;
-        progress.at(history.acknowledged(), Math.min(1, (double) passed / length.toNanos()));
+        progress.at(
+            history.acknowledged(),
+            Math.min((double) passed / length.toNanos(), reshaping.fractionDone()));
       }
       diary.accept("all is healed; the writers finish");
       reshaping.stop();

@@ -93,45 +93,42 @@ final class Tournament implements Closeable {
    */
   Cell run(RoundSpec spec, int rounds, Pace pace, long deadlineNanos) throws IOException {
     Cell cell = Cell.empty(spec);
-    try (Progress progress = new Progress(context, cell.title(), "turns")) {
+    takeTurns(
+        cell,
+        cell.title(),
+        rounds,
+        deadlineNanos,
+        (child, home, phases) -> child.round(spec, spec.rows(), home, phases));
+    OptionalDouble rate = pace.rate(cell);
+    if (rate.isPresent()) {
       takeTurns(
           cell,
+          cell.title() + ", paced",
           rounds,
           deadlineNanos,
-          progress,
-          (child, home, phases) -> child.round(spec, spec.rows(), home, phases));
-      OptionalDouble rate = pace.rate(cell);
-      if (rate.isPresent()) {
-        takeTurns(
-            cell,
-            rounds,
-            deadlineNanos,
-            progress,
-            (child, home, phases) -> child.pacedRound(spec, rate.getAsDouble(), home, phases));
-      }
+          (child, home, phases) -> child.pacedRound(spec, rate.getAsDouble(), home, phases));
     }
     return cell;
   }
 
-  private void takeTurns(Cell cell, int rounds, long deadlineNanos, Progress progress, Turn turn)
+  private void takeTurns(Cell cell, String title, int rounds, long deadlineNanos, Turn turn)
       throws IOException {
     int turns = rounds * children.size();
     int done = 0;
-    for (int round = 0; round < rounds; round++) {
-      if (round > 0 && !isBefore(deadlineNanos)) {
-        break;
-      }
-      for (ChildProcess child : children) {
-        int before = done;
-        Path home = freshHome(child);
-        cell.add(
-            child.system(),
-            turn.run(
-                child, home, (phase, part) -> progress.update(before, (before + part) / turns)));
-        if (!keep) {
-          FileTrees.deleteTree(home);
+    try (Progress progress = new Progress(context, title, "turns")) {
+      for (int round = 0; round < rounds && (round == 0 || isBefore(deadlineNanos)); round++) {
+        for (ChildProcess child : children) {
+          int before = done;
+          Path home = freshHome(child);
+          cell.add(
+              child.system(),
+              turn.run(
+                  child, home, (phase, part) -> progress.update(before, (before + part) / turns)));
+          if (!keep) {
+            FileTrees.deleteTree(home);
+          }
+          done++;
         }
-        done++;
       }
     }
   }

@@ -32,11 +32,11 @@ class EngineBenchCommandTest {
   @Test
   void bothSystemsAreMeasuredAndNothingIsLeftBehind() throws IOException {
     String arguments =
-        "--peer rocksdb --peer-config skiplist+tiered --workload cold --rows 2000"
+        "--peer rocksdb --peer-config skiplist+tiered --workload cold --rows 10000"
             + " --timelines 500 --reads 50 --rounds 1 --warm-up 0 --store-shape long-lived --rate auto --output json --dir "
             + directory;
     int exitCode =
-        new CommandLine(new EngineBenchCommand(surroundings.context()))
+        new CommandLine(new EngineBenchCommand(surroundings.contextWithHastyClock()))
             .setCaseInsensitiveEnumValuesAllowed(true)
             .setErr(surroundings.context().err())
             .execute(arguments.split(" "));
@@ -50,6 +50,10 @@ class EngineBenchCommandTest {
       assertThat(json.at("/cells/0/systems/" + system + "/paced.batch_p999_us/median").asDouble())
           .isPositive();
     }
+    assertThat(surroundings.err().lines().filter(line -> line.contains("  0 turns")))
+        .as("the paced rounds count from 0 again, so they have a bar and an estimate of their own")
+        .anyMatch(line -> line.startsWith("cold 200 B  "))
+        .anyMatch(line -> line.startsWith("cold 200 B, paced  "));
     try (Stream<Path> left = Files.list(directory)) {
       assertThat(left).isEmpty();
     }

@@ -14,7 +14,7 @@ public final class BenchCommands {
         "",
         "Examples:",
         "  tideline bench engine --peer rocksdb --scale smoke",
-        "  tideline bench engine --peer rocksdb --scale full --output json",
+        "  tideline bench engine --peer rocksdb --output json",
         "  tideline bench idle --partitions 1000",
         "  tideline bench cluster --nodes 3 --partitions 30",
         "  tideline bench fanout",

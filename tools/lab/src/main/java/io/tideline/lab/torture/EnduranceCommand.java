@@ -36,8 +36,8 @@ import picocli.CommandLine.Option;
       "Exit code 0 says that nothing was found and, after 12 rounds or more, that nothing grew.",
       "",
       "Examples:",
-      "  tideline torture endurance --minutes 180",
-      "  tideline torture endurance --nodes 5 --minutes 180 --directory run --output json",
+      "  tideline torture endurance",
+      "  tideline torture endurance --nodes 5 --directory run --output json",
     })
 public final class EnduranceCommand extends LabCommand {
 

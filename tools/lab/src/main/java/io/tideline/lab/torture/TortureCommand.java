@@ -47,7 +47,7 @@ import picocli.CommandLine.Option;
       "  tideline torture --seconds 60",
       "  tideline torture --seconds 300 --lease-reads --faults kill,pause,slow",
       "  tideline torture --nodes 3 --seconds 600 --faults kill,pause,cut --seed 7 --output json",
-      "  tideline torture --nodes 5 --faults kill --changes 200",
+      "  tideline torture --nodes 5 --faults kill --changes 20",
     })
 public final class TortureCommand extends LabCommand {
 

@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
       "",
       "Examples:",
       "  tideline bench engine --peer rocksdb --scale smoke",
-      "  tideline bench engine --peer rocksdb --scale full --workload all --value 100,200,1024,4096",
+      "  tideline bench engine --peer rocksdb --workload all --value 100,200,1024,4096",
       "  tideline bench engine --scale full --workload log --data chat.jsonl.gz --compression zstd",
       "  tideline bench engine --peer rocksdb --scale full --workload cold --rate 100000",
       "  tideline bench engine --workload cold --timelines 10000000 --rows 20000000 --rounds 1",

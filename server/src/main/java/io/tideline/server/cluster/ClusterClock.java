@@ -18,8 +18,10 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>{@link #millis}, which is written with entries, is the best guess;
  *   <li>{@link #passed}, by which they expire, is never ahead of that, and behind it while nobody
- *       knows: whichever is right, everything lives as long as it was promised.
+ *       knows which of two times is right.
  * </ul>
+ *
+ * <p>What is written while the best guess is behind expires so much earlier.
  *
  * <p><b>With other members</b> a clock is judged by all of theirs. If it differs by more than
  * {@link #DIFFERENCE_MILLIS_MAX} from the middle one, that one counts. One that steps between two

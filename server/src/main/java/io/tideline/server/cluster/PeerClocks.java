@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 public final class PeerClocks {
 
   /** A clock that goes wrong slowly is off by less than what is allowed until the next look. */
-  private static final int LOOKS_PER_ROUND = 10;
+  static final int LOOKS_PER_ROUND = 10;
 
   /** It is answered from memory. */
   private static final long ANSWER_MILLIS = 500;
@@ -69,7 +69,9 @@ public final class PeerClocks {
 
   /** Called every second or so: asks if it is due. Returns at once. */
   public void look() {
-    boolean due = looks++ % LOOKS_PER_ROUND == 0 || !allAnswered || clock.isInDoubt();
+    // A clock that was overruled may only have been the first to be corrected.
+    boolean unsettled = clock.isInDoubt() || clock.aheadMillis() != 0;
+    boolean due = looks++ % LOOKS_PER_ROUND == 0 || !allAnswered || unsettled;
     if (due && !members.isAlone() && asking.compareAndSet(false, true)) {
       var _ = ask().whenComplete((done, error) -> asking.set(false));
     }

@@ -59,6 +59,12 @@ final class Endurance {
   private static final int IDLE_HOURS = 12;
   private static final Duration IDLE_HOUR_TAKES = Duration.ofSeconds(1);
 
+  /**
+   * Nodes follow a step when they have asked each other, after a second or two; what is written
+   * before is an hour old at once. Shorter than the 10 s between their usual questions.
+   */
+  private static final Duration IDLE_HOURS_SETTLE = Duration.ofSeconds(4);
+
   /** After so many rounds in a row that broke off the cluster will not recover. */
   private static final int BROKEN_ROUNDS_MAX = 3;
 
@@ -192,6 +198,7 @@ final class Endurance {
         cluster.clocks().skip(Duration.ofHours(1));
         Thread.sleep(IDLE_HOUR_TAKES);
       }
+      Thread.sleep(IDLE_HOURS_SETTLE);
       tally.add("idle_hours", IDLE_HOURS);
       chat.awaitExpiry();
     }

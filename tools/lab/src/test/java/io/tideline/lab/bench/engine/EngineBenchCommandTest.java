@@ -31,6 +31,7 @@ class EngineBenchCommandTest {
   @Tag("slow")
   @Test
   void bothSystemsAreMeasuredAndNothingIsLeftBehind() throws IOException {
+    // So many rows that a paced round tells of its progress.
     String arguments =
         "--peer rocksdb --peer-config skiplist+tiered --workload cold --rows 10000"
             + " --timelines 500 --reads 50 --rounds 1 --warm-up 0 --store-shape long-lived --rate auto --output json --dir "

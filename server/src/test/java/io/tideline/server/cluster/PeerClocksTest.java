@@ -1,0 +1,89 @@
+package io.tideline.server.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.grpc.Server;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
+import io.tideline.proto.internal.v1.TellTimeRequest;
+import io.tideline.proto.internal.v1.TellTimeResponse;
+import io.tideline.server.FreePorts;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Clocks that are corrected do not all step at one moment. */
+final class PeerClocksTest {
+
+  private final int port = FreePorts.take();
+  private final Member self = new Member("n1", "", "");
+  private final Members members =
+      new Members(
+          "cluster",
+          self,
+          List.of(
+              self,
+              new Member("n2", "", "127.0.0.1:" + port),
+              new Member("n3", "", "127.0.0.1:" + port)));
+  private final AtomicLong ownStep = new AtomicLong();
+  private final AtomicLong othersStep = new AtomicLong();
+  private final ClusterClock clock =
+      ClusterClock.of(() -> InstantSource.system().instant().plusMillis(ownStep.get()), false);
+
+  @AutoClose private final PeerChannels channels = new PeerChannels(members);
+
+  @AutoClose("shutdownNow")
+  private final Server others =
+      NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", port))
+          .addService(
+              new ReplicaServiceGrpc.ReplicaServiceImplBase() {
+                @Override
+                public void tellTime(
+                    TellTimeRequest request, StreamObserver<TellTimeResponse> answer) {
+                  long now = InstantSource.system().millis() + othersStep.get();
+                  answer.onNext(TellTimeResponse.newBuilder().setTimeMs(now).build());
+                  answer.onCompleted();
+                }
+              })
+          .build();
+
+  /** What it writes with their former time expires early, or late, by the whole step. */
+  @ParameterizedTest
+  @ValueSource(longs = {3_600_000, -3_600_000})
+  void aNodeThatWasOverruledFollowsTheOthersBeforeItsNextRound(long step) throws Exception {
+    others.start();
+    PeerClocks clocks = new PeerClocks(members, "data", channels, clock);
+    clocks.awaitAnswer();
+    clocks.look();
+    ownStep.set(step);
+    await()
+        .until(
+            () -> {
+              clocks.ask().join();
+              return !clock.isInDoubt();
+            });
+    assertThat(clock.aheadMillis()).isNotZero();
+
+    othersStep.set(step);
+
+    AtomicInteger looks = new AtomicInteger();
+    await()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(600))
+        .until(
+            () -> {
+              looks.incrementAndGet();
+              clocks.look();
+              return clock.aheadMillis() == 0;
+            });
+    assertThat(looks).hasValueLessThan(PeerClocks.LOOKS_PER_ROUND);
+  }
+}

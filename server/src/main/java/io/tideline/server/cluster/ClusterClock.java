@@ -151,6 +151,11 @@ public final class ClusterClock implements InstantSource {
     readMillis = now;
     readAtMonotonic = monotonic;
     if (alone.getAsBoolean()) {
+      if (Math.abs(step) > DIFFERENCE_MILLIS_MAX) {
+        // What former members have said of the clock was said of it before it was set.
+        step += aheadMillis;
+        aheadMillis = 0;
+      }
       readAlone(passed, step);
     } else if (Math.abs(step) > DIFFERENCE_MILLIS_MAX) {
       aheadMillis += step;

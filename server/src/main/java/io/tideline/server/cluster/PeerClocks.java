@@ -134,10 +134,10 @@ public final class PeerClocks {
             () -> {
               List<Long> differences =
                   answers.stream().map(CompletableFuture::join).filter(Objects::nonNull).toList();
-              answered |= !differences.isEmpty();
               allAnswered = differences.size() == answers.size();
               if (clock.steps() == steps) {
                 clock.judge(differences);
+                answered |= !differences.isEmpty();
               }
             });
   }

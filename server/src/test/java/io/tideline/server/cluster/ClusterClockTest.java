@@ -6,7 +6,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ClusterClockTest {
 
@@ -141,6 +144,27 @@ final class ClusterClockTest {
     assertThat(clock.lagMillis()).isEqualTo(MONTH);
     pass(Duration.ofHours(63).toMillis());
     assertThat(clock.lagMillis()).as("left as it is").isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"PT12H", "-PT12H", "P31D", "-P31D"})
+  void aNodeThatIsLeftAloneKeepsTheOthersTimeUntilItsClockIsSetRight(Duration wrong) {
+    long error = wrong.toMillis();
+    AtomicBoolean alone = new AtomicBoolean();
+    machine += error;
+    ClusterClock clock =
+        new ClusterClock(() -> Instant.ofEpochMilli(machine), () -> monotonic, alone::get);
+    clock.judge(List.of(-error, -error));
+
+    alone.set(true);
+    pass(1_000);
+    assertThat(clock.millis()).isEqualTo(START + 1_000);
+
+    machine -= error;
+    pass(1_000);
+    assertThat(clock.millis()).isEqualTo(START + 2_000);
+    assertThat(clock.passed().toEpochMilli()).isEqualTo(START + 2_000);
+    assertThat(clock.aheadMillis()).isZero();
   }
 
   /** Sleeps and clocks that are wrong for a while, in any order. */

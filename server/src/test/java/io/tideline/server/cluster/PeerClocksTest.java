@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -38,6 +39,8 @@ final class PeerClocksTest {
   private final ClusterClock clock =
       ClusterClock.of(() -> InstantSource.system().instant().plusMillis(ownStep.get()), false);
 
+  private volatile Runnable whenAsked = () -> {};
+
   @AutoClose private final PeerChannels channels = new PeerChannels(members);
 
   @AutoClose("shutdownNow")
@@ -48,12 +51,31 @@ final class PeerClocksTest {
                 @Override
                 public void tellTime(
                     TellTimeRequest request, StreamObserver<TellTimeResponse> answer) {
+                  whenAsked.run();
                   long now = InstantSource.system().millis() + othersStep.get();
                   answer.onNext(TellTimeResponse.newBuilder().setTimeMs(now).build());
                   answer.onCompleted();
                 }
               })
           .build();
+
+  /** As when a time daemon corrects the clock with which a machine has booted. */
+  @Test
+  void aStartDoesNotGoOnWithAnswersThatCameAcrossAStep() throws Exception {
+    others.start();
+    PeerClocks clocks = new PeerClocks(members, "data", channels, clock);
+    long month = Duration.ofDays(31).toMillis();
+    othersStep.set(-month);
+    whenAsked =
+        () -> {
+          ownStep.set(-month);
+          var _ = clock.millis();
+        };
+
+    clocks.awaitAnswer();
+
+    assertThat(clock.aheadMillis()).isZero();
+  }
 
   /** What it writes with their former time expires early, or late, by the whole step. */
   @ParameterizedTest

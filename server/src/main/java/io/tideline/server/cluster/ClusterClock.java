@@ -151,12 +151,7 @@ public final class ClusterClock implements InstantSource {
     readMillis = now;
     readAtMonotonic = monotonic;
     if (alone.getAsBoolean()) {
-      if (Math.abs(step) > DIFFERENCE_MILLIS_MAX) {
-        // What former members have said of the clock was said of it before it was set.
-        step += aheadMillis;
-        aheadMillis = 0;
-      }
-      readAlone(passed, step);
+      readAlone(passed, withoutFormerMembers(step));
     } else if (Math.abs(step) > DIFFERENCE_MILLIS_MAX) {
       aheadMillis += step;
       inDoubt = true;
@@ -164,6 +159,24 @@ public final class ClusterClock implements InstantSource {
       LOG.warn("the clock stepped by {} ms; asking the other members for the time", step);
     }
     return now;
+  }
+
+  /**
+   * Drops what former members have said of the clock, if they were no majority or it was set since.
+   * A step that takes away half of the error or more is taken for that, any other for a sleep.
+   *
+   * @return how far the time that counts has stepped
+   */
+  private long withoutFormerMembers(long step) {
+    long ahead = aheadMillis;
+    if (!judged) {
+      lagMillis = Math.max(0, lagMillis + ahead);
+      aheadMillis = 0;
+    } else if (Math.abs(step + ahead) <= Math.abs(ahead) / 2) {
+      aheadMillis = 0;
+      return step + ahead;
+    }
+    return step;
   }
 
   private void readAlone(long passed, long step) {

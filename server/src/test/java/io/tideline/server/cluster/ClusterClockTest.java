@@ -160,11 +160,31 @@ final class ClusterClockTest {
     pass(1_000);
     assertThat(clock.millis()).isEqualTo(START + 1_000);
 
+    machine += 60_000;
+    assertThat(clock.millis()).as("after a sleep").isEqualTo(START + 61_000);
+
     machine -= error;
     pass(1_000);
-    assertThat(clock.millis()).isEqualTo(START + 2_000);
-    assertThat(clock.passed().toEpochMilli()).isEqualTo(START + 2_000);
+    assertThat(clock.millis()).isEqualTo(START + 62_000);
+    assertThat(clock.passed().toEpochMilli()).isEqualTo(START + 62_000);
     assertThat(clock.aheadMillis()).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"PT12H", "-PT12H", "P31D", "-P31D"})
+  void oneWhoseOnlyOtherMemberHadAnotherTimeGoesOnWithItsOwn(Duration difference) {
+    AtomicBoolean alone = new AtomicBoolean();
+    ClusterClock clock =
+        new ClusterClock(() -> Instant.ofEpochMilli(machine), () -> monotonic, alone::get);
+    clock.judge(List.of(difference.toMillis()));
+    Instant passed = clock.passed();
+
+    alone.set(true);
+    assertThat(clock.passed()).isEqualTo(passed);
+
+    pass(MONTH);
+    assertThat(clock.millis()).isEqualTo(START + MONTH);
+    assertThat(clock.passed().toEpochMilli()).isEqualTo(START + MONTH);
   }
 
   /** Sleeps and clocks that are wrong for a while, in any order. */

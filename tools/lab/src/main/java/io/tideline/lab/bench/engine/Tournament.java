@@ -145,6 +145,7 @@ final class Tournament implements Closeable {
    * @param nanos how long at most, two turns at least
    */
   void warmUp(List<RoundSpec> specs, long nanos) throws IOException {
+    context.err().println("warming up; nothing is measured yet");
     long end = context.nanoClock().getAsLong() + nanos;
     try (ExecutorService atOnce = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<?>> running = new ArrayList<>();

@@ -41,6 +41,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * A node on free loopback ports with small memory, and stubs that speak to it through real gRPC.
@@ -175,16 +176,16 @@ public final class TestNode implements AutoCloseable {
   /**
    * As any client does: a member that has just started may not have heard of a leader yet.
    *
-   * @param reason in the message of UNAVAILABLE, if that is to be tried again
+   * @param reasons one is in the message of UNAVAILABLE, if that is to be tried again
    */
-  private static <T> T patiently(Callable<T> call, String reason) {
+  private static <T> T patiently(Callable<T> call, String... reasons) {
     return await()
         .atMost(Duration.ofSeconds(DEADLINE_SECONDS))
         .pollDelay(Duration.ZERO)
         .ignoreExceptionsMatching(
             e ->
                 Status.fromThrowable(e).getCode() == Status.Code.UNAVAILABLE
-                    && String.valueOf(e.getMessage()).contains(reason))
+                    && Stream.of(reasons).anyMatch(String.valueOf(e.getMessage())::contains))
         .until(call, Objects::nonNull);
   }
 
@@ -205,7 +206,7 @@ public final class TestNode implements AutoCloseable {
 
   /**
    * How many entries a scan of a whole timeline brings in its first page. Asks again, as clients
-   * do, if the copy has just moved.
+   * do, if the copy has just moved or has not heard of its leader yet.
    */
   public int scanned(String store, String conversation) {
     return patiently(
@@ -216,7 +217,8 @@ public final class TestNode implements AutoCloseable {
                             .setStore(store)
                             .setTimeline(timeline(conversation))
                             .build()),
-            "no replica on this node")
+            "no replica on this node",
+            "is starting or electing")
         .getEntriesCount();
   }
 

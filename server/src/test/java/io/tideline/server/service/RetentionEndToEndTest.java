@@ -23,7 +23,6 @@ import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -124,7 +123,7 @@ final class RetentionEndToEndTest {
               });
       List<Long> kept = ids(scan(cluster.node(0)));
       cluster.stop(2);
-      var _ = cluster.beginStart(2).get(60, TimeUnit.SECONDS);
+      cluster.start(2);
       for (TestNode node : cluster.nodes()) {
         assertThat(ids(scan(node))).isEqualTo(kept);
       }
@@ -162,14 +161,15 @@ final class RetentionEndToEndTest {
     return scan.getEntriesList().stream().map(Entry::getSequenceId).toList();
   }
 
+  /** A node serves before each of its replicas has heard of a leader; until then they refuse. */
   private static ScanResponse scan(TestNode node) {
-    return node.timelines()
-        .scan(
-            ScanRequest.newBuilder()
-                .setStore("inbox")
-                .setTimeline(timeline("u"))
-                .setFromSequenceId(1)
-                .build());
+    ScanRequest all =
+        ScanRequest.newBuilder()
+            .setStore("inbox")
+            .setTimeline(timeline("u"))
+            .setFromSequenceId(1)
+            .build();
+    return Refusals.retried(() -> node.timelines().scan(all));
   }
 
   private static SyncResult sync(TestNode node, long after) {

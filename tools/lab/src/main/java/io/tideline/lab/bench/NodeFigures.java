@@ -1,15 +1,11 @@
 package io.tideline.lab.bench;
 
-import io.tideline.tools.cli.ExitCode;
-import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.node.LocalCluster;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
@@ -48,27 +44,8 @@ public final class NodeFigures {
   /** Has a node collect its garbage, and tells what is left. */
   public static long liveHeapBytes(LocalCluster cluster, int node)
       throws IOException, InterruptedException {
-    collectGarbage(cluster.pid(node));
+    JavaHeap.collectGarbage(cluster.pid(node));
     return of(cluster.httpEndpoint(node)).sum("jvm_memory_used_bytes", "area=\"heap\"");
-  }
-
-  private static void collectGarbage(long pid) throws IOException, InterruptedException {
-    Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
-    if (!Files.isExecutable(jcmd)) {
-      throw new ToolException(
-          ExitCode.CONFIG,
-          "there is no " + jcmd + " to have the nodes collect garbage",
-          "Run this with a JDK.");
-    }
-    Process process =
-        new ProcessBuilder(jcmd.toString(), Long.toString(pid), "GC.run")
-            .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-            .start();
-    int exit = process.waitFor();
-    if (exit != 0) {
-      throw new IOException(jcmd + " " + pid + " GC.run ended with " + exit);
-    }
   }
 
   /**

@@ -9,7 +9,11 @@ import java.util.Locale;
  */
 enum Measure {
   HEAP_MIB(4),
-  RESIDENT_MIB(16),
+  /**
+   * Resident memory outside the Java heap. The collector enlarges the heap as it sees fit, up to
+   * its limit, also while what is live stays the same.
+   */
+  NATIVE_MIB(16),
   HANDLES(20),
   THREADS(5),
   MAPS(50),
@@ -36,7 +40,7 @@ enum Measure {
   double of(Sample sample) {
     return switch (this) {
       case HEAP_MIB -> sample.first().heapBytes() / MIB;
-      case RESIDENT_MIB -> sample.first().residentBytes() / MIB;
+      case NATIVE_MIB -> sample.first().nativeBytes() / MIB;
       case HANDLES -> (double) sample.first().handles();
       case THREADS -> (double) sample.first().threads();
       case MAPS -> (double) sample.first().maps();

@@ -2,6 +2,7 @@ package io.tideline.lab.torture;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.lab.bench.JavaHeap;
 import io.tideline.lab.bench.NodeFigures;
 import io.tideline.lab.bench.ProcessSample;
 import io.tideline.tools.cli.Json;
@@ -31,6 +32,7 @@ record Sample(long seconds, long liveBytes, List<Node> nodes) {
    * One node.
    *
    * @param heapBytes after a full collection
+   * @param nativeBytes those of {@code residentBytes} that are outside the Java heap
    * @param handles open files and sockets
    * @param maps ranges of memory, of which each mapped file is one
    * @param logBytes of the shared log
@@ -40,6 +42,7 @@ record Sample(long seconds, long liveBytes, List<Node> nodes) {
   record Node(
       long heapBytes,
       long residentBytes,
+      long nativeBytes,
       long handles,
       long threads,
       long maps,
@@ -56,7 +59,8 @@ record Sample(long seconds, long liveBytes, List<Node> nodes) {
     }
 
     /** Adds what Linux knows. */
-    static Node of(long pid, Path data, long heapBytes, long logBytes) throws IOException {
+    static Node of(long pid, Path data, long heapBytes, long logBytes)
+        throws IOException, InterruptedException {
       ProcessSample process = ProcessSample.of(ProcessSample.PROCESSES, pid);
       Path directory = ProcessSample.PROCESSES.resolve(Long.toString(pid));
       try (Stream<Path> handles = Files.list(directory.resolve("fd"));
@@ -65,6 +69,7 @@ record Sample(long seconds, long liveBytes, List<Node> nodes) {
         return new Node(
             heapBytes,
             process.residentBytes(),
+            JavaHeap.residentBytesOutside(pid),
             handles.count(),
             process.threads(),
             maps.count(),
@@ -124,6 +129,7 @@ record Sample(long seconds, long liveBytes, List<Node> nodes) {
       all.addObject()
           .put("heap_bytes", node.heapBytes())
           .put("resident_bytes", node.residentBytes())
+          .put("native_bytes", node.nativeBytes())
           .put("handles", node.handles())
           .put("threads", node.threads())
           .put("maps", node.maps())

@@ -22,7 +22,13 @@ class EnduranceVerdictTest {
   private static final int ROUNDS = 40;
 
   private static Sample.Node node(long heapMib, long handles, long diskMib) {
-    return new Sample.Node(heapMib * MIB, 300 * MIB, handles, 80, 500, 8 * MIB, diskMib * MIB, 0);
+    return new Sample.Node(
+        heapMib * MIB, 300 * MIB, 220 * MIB, handles, 80, 500, 8 * MIB, diskMib * MIB, 0);
+  }
+
+  private static Sample.Node resident(long heapPagesMib, long nativeMib) {
+    long all = (heapPagesMib + nativeMib) * MIB;
+    return new Sample.Node(40 * MIB, all, nativeMib * MIB, 200, 80, 500, 8 * MIB, 12 * MIB, 0);
   }
 
   /** Of three nodes, of which only the first changes. */
@@ -44,7 +50,13 @@ class EnduranceVerdictTest {
   }
 
   @Test
+  void aHeapThatIsEnlargedAroundTheSameLiveDataIsFlat() {
+    assertThat(growing(i -> resident(80 + 6L * i, 220))).isEmpty();
+  }
+
+  @Test
   void aLeakShowsInItsMeasure() {
+    assertThat(growing(i -> resident(80, 220 + 4L * i))).containsExactly(Measure.NATIVE_MIB);
     assertThat(growing(i -> node(40L + i, 200, 12))).containsExactly(Measure.HEAP_MIB);
     assertThat(growing(i -> node(40, 200 + 4L * i, 12))).containsExactly(Measure.HANDLES);
     assertThat(growing(i -> node(40, 200, 12 + 3L * i)))
@@ -67,7 +79,7 @@ class EnduranceVerdictTest {
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void aSampleCountsFilesAndWhatTheProcessHolds(@TempDir Path data) throws IOException {
+  void aSampleCountsFilesAndWhatTheProcessHolds(@TempDir Path data) throws Exception {
     Files.write(data.resolve("a"), new byte[100]);
     Files.write(Files.createDirectory(data.resolve("below")).resolve("b"), new byte[23]);
 
@@ -77,6 +89,7 @@ class EnduranceVerdictTest {
     assertThat(node.handles()).isGreaterThanOrEqualTo(3);
     assertThat(node.maps()).isGreaterThan(node.threads());
     assertThat(node.residentBytes()).isGreaterThan(MIB);
+    assertThat(node.nativeBytes()).isGreaterThan(MIB);
   }
 
   @Test

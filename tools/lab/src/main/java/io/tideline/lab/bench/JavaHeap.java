@@ -1,0 +1,88 @@
+package io.tideline.lab.bench;
+
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.ToolException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The heap of a Java process on this machine, reached through the JDK's {@code jcmd}. */
+public final class JavaHeap {
+
+  private static final Pattern ADDRESS = Pattern.compile("0x(\\p{XDigit}+)");
+  private static final Pattern MAPPING = Pattern.compile("(\\p{XDigit}+)-\\p{XDigit}+ .*");
+  private static final Pattern RESIDENT = Pattern.compile("Rss: +(\\d+) kB");
+  private static final int HEX = 16;
+  private static final long KIBIBYTE = 1_024;
+
+  private JavaHeap() {}
+
+  /** Returns after a full collection. */
+  static void collectGarbage(long pid) throws IOException, InterruptedException {
+    var _ = jcmd(pid, "GC.run");
+  }
+
+  /**
+   * The bytes of a process that are resident and no part of its heap. Needs Linux.
+   *
+   * @throws IOException also if its collector does not tell the heap's addresses; G1 and the serial
+   *     one do
+   */
+  public static long residentBytesOutside(long pid) throws IOException, InterruptedException {
+    Path smaps = ProcessSample.PROCESSES.resolve(Long.toString(pid)).resolve("smaps");
+    return residentBytesOutside(
+        jcmd(pid, "GC.heap_info"), Files.readAllLines(smaps, StandardCharsets.ISO_8859_1));
+  }
+
+  /** As above, from what {@code GC.heap_info} prints and the lines of {@code /proc/PID/smaps}. */
+  static long residentBytesOutside(String heapInfo, List<String> smaps) throws IOException {
+    LongSummaryStatistics heap =
+        ADDRESS
+            .matcher(heapInfo)
+            .results()
+            .mapToLong(address -> Long.parseUnsignedLong(address.group(1), HEX))
+            .summaryStatistics();
+    if (heap.getCount() < 2) {
+      throw new IOException("the addresses of the heap are not in: " + heapInfo.strip());
+    }
+    long bytes = 0;
+    boolean isHeap = false;
+    for (String line : smaps) {
+      Matcher mapping = MAPPING.matcher(line);
+      Matcher resident = RESIDENT.matcher(line);
+      if (mapping.matches()) {
+        long start = Long.parseUnsignedLong(mapping.group(1), HEX);
+        isHeap = heap.getMin() <= start && start < heap.getMax();
+      } else if (!isHeap && resident.matches()) {
+        bytes += Long.parseLong(resident.group(1)) * KIBIBYTE;
+      }
+    }
+    return bytes;
+  }
+
+  /** What a diagnostic command prints. */
+  private static String jcmd(long pid, String command) throws IOException, InterruptedException {
+    Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
+    if (!Files.isExecutable(jcmd)) {
+      throw new ToolException(
+          ExitCode.CONFIG,
+          "there is no " + jcmd + " to measure the nodes' heaps with",
+          "Run this with a JDK.");
+    }
+    Process process =
+        new ProcessBuilder(jcmd.toString(), Long.toString(pid), command)
+            .redirectErrorStream(true)
+            .start();
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    int exit = process.waitFor();
+    if (exit != 0) {
+      throw new IOException(jcmd + " " + pid + " " + command + " ended with " + exit);
+    }
+    return output;
+  }
+}

@@ -231,7 +231,7 @@ public final class TestNode implements AutoCloseable {
   /** As Prometheus reads them. */
   public String metrics() throws IOException, InterruptedException {
     URI uri = URI.create("http://" + server.info().address().httpAddress() + "/metrics");
-    try (HttpClient client = HttpClient.newHttpClient()) {
+    try (HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
       return client
           .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
           .body();

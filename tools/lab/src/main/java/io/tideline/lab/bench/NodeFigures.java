@@ -29,7 +29,8 @@ public final class NodeFigures {
    * @param httpEndpoint host and port
    */
   public static NodeFigures of(String httpEndpoint) throws IOException, InterruptedException {
-    try (HttpClient http = HttpClient.newHttpClient()) {
+    // The JDK's client now and then loses its place in the frames after an upgrade to HTTP/2.
+    try (HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
       String body =
           http.send(
                   HttpRequest.newBuilder(URI.create("http://" + httpEndpoint + "/metrics"))

@@ -74,15 +74,6 @@ public final class JavaHeap {
           "there is no " + jcmd + " to measure the nodes' heaps with",
           "Run this with a JDK.");
     }
-    Process process =
-        new ProcessBuilder(jcmd.toString(), Long.toString(pid), command)
-            .redirectErrorStream(true)
-            .start();
-    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    int exit = process.waitFor();
-    if (exit != 0) {
-      throw new IOException(jcmd + " " + pid + " " + command + " ended with " + exit);
-    }
-    return output;
+    return Shell.run(jcmd.toString(), Long.toString(pid), command);
   }
 }

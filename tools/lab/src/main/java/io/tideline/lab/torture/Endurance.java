@@ -68,6 +68,20 @@ final class Endurance {
   /** After so many rounds in a row that broke off the cluster will not recover. */
   private static final int BROKEN_ROUNDS_MAX = 3;
 
+  /** Counts of the tally. Even the shortest run has some of each. */
+  private static final List<String> FREQUENT_WORK =
+      List.of("acked", "entries_read", "searches_checked", "tail_entries");
+
+  private static final List<String> OTHER_WORK =
+      List.of(
+          "fan_outs",
+          "cursors_and_meta",
+          "expiries_checked",
+          "alters",
+          "stores_created",
+          "splits",
+          "merges");
+
   private final TortureCluster cluster;
   private final Plan plan;
   private final Tally tally;
@@ -113,6 +127,7 @@ final class Endurance {
       Operating operating = new Operating(cluster, client, tally, plan.seed(), diary);
       chat.start(actors);
       operating.start(actors);
+      Stalls stalls = new Stalls(tally, work());
       int broken = 0;
       for (int round = 0; goesOn() && broken < BROKEN_ROUNDS_MAX; round++) {
         int number = round;
@@ -128,16 +143,26 @@ final class Endurance {
           tally.find("round " + round + " broke off: " + e);
           broken++;
         }
+        stalls.look(passed());
       }
     }
     cluster.dead().forEach(this::findDead);
     findLoggedErrors();
-    for (String work : List.of("acked", "entries_read", "searches_checked", "tail_entries")) {
+    for (String work : FREQUENT_WORK) {
       if (tally.count(work) == 0) {
         tally.find("the run proves nothing: " + work + " is 0");
       }
     }
     return List.copyOf(samples);
+  }
+
+  private List<String> work() {
+    List<String> work = new ArrayList<>(FREQUENT_WORK);
+    work.addAll(OTHER_WORK);
+    if (cluster.size() > Torture.COPIES) {
+      work.add("moves");
+    }
+    return work;
   }
 
   private Duration passed() {

@@ -3,6 +3,7 @@ package io.tideline.lab.torture;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.Shell;
 import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
@@ -27,7 +28,7 @@ import picocli.CommandLine.Option;
     description = "Run a cluster for hours with everything at once, and check that nothing grows.",
     footer = {
       "",
-      "At a modest rate, in rounds: the workload and faults of 'torture', and steps of clocks.",
+      "At a modest rate, in rounds: the workload of 'torture', and its faults but leave and join.",
       "Beside them a chat with fan-out, TTL, tails, cursors and meta; stores and indexes that are",
       "created, altered and dropped; splits, merges and moves; idle hours. node-1 is never ended.",
       "After each round the history is judged, replicas are compared, and memory, handles, threads",

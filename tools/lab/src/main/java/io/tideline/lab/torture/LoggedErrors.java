@@ -13,7 +13,8 @@ final class LoggedErrors {
   private static final Pattern EVENT = Pattern.compile("(?m)^(?=\\d{4}-\\d\\d-\\d\\dT)");
 
   private static final Pattern ERROR = Pattern.compile("^\\S+ ERROR \\[.*?\\] (.*)");
-  private static final Pattern DEADLY = Pattern.compile("OutOfMemoryError.*|Exception in thread.*");
+  private static final Pattern DEADLY =
+      Pattern.compile("OutOfMemoryError.*|Exception in thread.*|A fatal error has been detected.*");
 
   /** What a node rightly says of a wrong clock, a full disk, and a member that is away. */
   private static final Pattern EXPLAINED =

@@ -13,6 +13,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 
 /**
@@ -91,6 +92,8 @@ final class Nemesis {
 
   /** Injects one fault and heals it. */
   void step() throws IOException, InterruptedException {
+    // Or the fault would hide it, or excuse it.
+    restartDead(_ -> false);
     if (due.isEmpty()) {
       due.addAll(faults);
       Collections.shuffle(due, random);
@@ -105,12 +108,12 @@ final class Nemesis {
     counts.merge(fault, 1, Integer::sum);
     switch (fault) {
       case KILL -> {
-        cluster.kill(node);
+        kill(node);
         pass(between(0, DOWN_MILLIS_MAX));
         cluster.start(node);
       }
       case WIPE -> {
-        cluster.kill(node);
+        kill(node);
         cluster.wipe(node);
         pass(between(0, DOWN_MILLIS_MAX));
         cluster.start(node);
@@ -130,7 +133,7 @@ final class Nemesis {
       case LEAVE -> {
         Thread leaving = cluster.beginLeave(node, diary);
         pass(between(0, MOVE_MILLIS_MAX));
-        cluster.kill(other);
+        kill(other);
         pass(between(0, DOWN_MILLIS_MAX));
         cluster.start(other);
         leaving.join();
@@ -141,7 +144,7 @@ final class Nemesis {
         cluster.beginLeave(node, diary).join();
         joinAnew(node);
         pass(between(0, DOWN_MILLIS_MAX));
-        cluster.kill(node);
+        kill(node);
         cluster.start(node);
       }
       case PAUSE -> {
@@ -182,7 +185,7 @@ final class Nemesis {
         cluster.clocks().setError(node, Duration.ZERO);
       }
     }
-    restartDead(fault, node);
+    restartDead(dead -> fault == Fault.FULL_DISK && dead == node);
     cluster.awaitServing(node);
     if (fault == Fault.WIPE || fault == Fault.LEAVE || fault == Fault.JOIN) {
       cluster.awaitCaughtUp(node);
@@ -190,7 +193,16 @@ final class Nemesis {
     pass(between(0, CALM_MILLIS_MAX));
   }
 
-  /** In the place of a node that has left. */
+  /** Of a node that must still run. */
+  private void kill(int node) throws IOException, InterruptedException {
+    if (cluster.dead().contains(node)) {
+      unexpectedExits++;
+      diary.accept("node-" + (node + 1) + " had ended by itself before it was to be killed");
+    }
+    cluster.kill(node);
+  }
+
+  /** In the place of a node that has left, and may have ended for that. */
   private void joinAnew(int node) throws IOException, InterruptedException {
     cluster.kill(node);
     cluster.wipe(node);
@@ -214,7 +226,7 @@ final class Nemesis {
                   }
                 });
     pass(between(0, millisMax));
-    cluster.kill(node);
+    kill(node);
     pass(between(0, DOWN_MILLIS_MAX));
     cluster.start(node);
     thread.join();
@@ -224,9 +236,9 @@ final class Nemesis {
    * A node that stopped itself is started by its operator. It may do so only while its disk is
    * full: no other fault here is a reason to end.
    */
-  private void restartDead(Fault fault, int troubled) throws IOException {
+  private void restartDead(IntPredicate hadFullDisk) throws IOException {
     for (int node : cluster.dead()) {
-      if (fault != Fault.FULL_DISK || node != troubled) {
+      if (!hadFullDisk.test(node)) {
         unexpectedExits++;
       }
       diary.accept("node-" + (node + 1) + " had ended by itself: is started again");

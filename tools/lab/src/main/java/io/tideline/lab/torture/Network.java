@@ -1,5 +1,6 @@
 package io.tideline.lab.torture;
 
+import io.tideline.lab.bench.Shell;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;

@@ -54,6 +54,7 @@ final class Operating {
   private final Consumer<String> diary;
   private Stage next = Stage.CREATE;
   private long stores;
+  private long reshapes;
   private boolean isIndexWide;
 
   Operating(
@@ -158,7 +159,7 @@ final class Operating {
   private void reshape() throws InterruptedException {
     String store = random.nextBoolean() ? SteadyChat.CONVERSATIONS : SteadyChat.INBOXES;
     PartitionChanges changes = cluster.changes(store, diary);
-    if (cluster.size() > Torture.COPIES && random.nextInt(3) == 0) {
+    if (cluster.size() > Torture.COPIES && ++reshapes % 3 == 0) {
       tally.add("moves", changes.move(random.nextInt()) ? 1 : 0);
     } else if (client.stores().describe(store).partitions().size() < PARTITIONS_MAX) {
       Identifier point = Identifier.of((long) random.nextInt(SteadyChat.TIMELINES));

@@ -22,11 +22,11 @@ import io.tideline.client.search.SearchScope;
 import io.tideline.client.search.SearchSpec;
 import java.time.Duration;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A chat whose live bytes soon stop growing: conversations keep their newest entries, and inboxes
  * have a TTL. Messages are fanned out, followed by a tail, and searched; cursors and meta are
- * written. It checks that the tail skips nothing, and that entries expire neither early nor never.
+ * written. It checks that the tail keeps up and skips nothing, and that entries expire neither
+ * early nor never.
  *
  * <p>Threading: each step belongs to one actor; the rest is for times of quiet.
  */
@@ -83,7 +84,7 @@ final class SteadyChat implements AutoCloseable {
   private final Deque<Delivery> deliveries = new ConcurrentLinkedDeque<>();
 
   /** By inbox: the last id that a tail has given. */
-  private final Map<Identifier, Long> positions = new HashMap<>();
+  private final Map<Identifier, Long> positions = new ConcurrentHashMap<>();
 
   private @Nullable Tail tail;
   private int tailSteps;
@@ -226,6 +227,9 @@ final class SteadyChat implements AutoCloseable {
     if (gone != null) {
       if (isThere(gone)) {
         tally.find(gone + " is still there after " + SURELY_GONE.toSeconds() + " s");
+      }
+      if (positions.getOrDefault(gone.inbox().identifier(), 0L) < gone.sequenceId()) {
+        tally.find("no tail has come to " + gone + " in " + SURELY_GONE.toSeconds() + " s");
       }
       tally.add("expiries_checked", 1);
     }

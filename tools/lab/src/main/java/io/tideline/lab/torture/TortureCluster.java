@@ -5,6 +5,7 @@ import io.tideline.client.PartitionInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.lab.LabMain;
+import io.tideline.lab.bench.Shell;
 import io.tideline.tools.cli.FileTrees;
 import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.node.JavaLaunch;

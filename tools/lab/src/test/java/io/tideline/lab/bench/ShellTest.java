@@ -1,4 +1,4 @@
-package io.tideline.lab.torture;
+package io.tideline.lab.bench;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;

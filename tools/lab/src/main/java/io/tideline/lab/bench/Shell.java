@@ -1,4 +1,4 @@
-package io.tideline.lab.torture;
+package io.tideline.lab.bench;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -6,23 +6,42 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** Runs the system's own tools. */
-final class Shell {
+public final class Shell {
 
   private static final long SECONDS_MAX = 20;
+
+  /** Of a process that SIGINT has ended. */
+  private static final int EXIT_INTERRUPTED = 128 + 2;
+
+  private record Ended(int exitCode, String said) {}
 
   private Shell() {}
 
   /** Whether this process may change networks and mounts. */
-  static boolean isRoot() {
+  public static boolean isRoot() {
     return "root".equals(System.getProperty("user.name"));
   }
 
   /**
-   * Runs a command to its end.
+   * Runs a command to its end. If Ctrl-C ends it, it is run once more: that reaches all processes
+   * of a terminal, also where the caller is to finish its work first.
    *
+   * @return what it printed
    * @throws IOException if it fails, with what it said
    */
-  static void run(String... command) throws IOException, InterruptedException {
+  public static String run(String... command) throws IOException, InterruptedException {
+    Ended ended = runOnce(command);
+    if (ended.exitCode() == EXIT_INTERRUPTED) {
+      ended = runOnce(command);
+    }
+    if (ended.exitCode() != 0) {
+      throw new IOException(
+          List.of(command) + " ended with " + ended.exitCode() + ": " + ended.said().strip());
+    }
+    return ended.said();
+  }
+
+  private static Ended runOnce(String... command) throws IOException, InterruptedException {
     Process process =
         new ProcessBuilder(command)
             .redirectErrorStream(true)
@@ -33,13 +52,11 @@ final class Shell {
       process.destroyForcibly();
       throw new IOException(List.of(command) + " does not end");
     }
-    if (process.exitValue() != 0) {
-      throw new IOException(List.of(command) + " failed: " + said.strip());
-    }
+    return new Ended(process.exitValue(), said);
   }
 
   /** As {@link #run}; a failure is of no interest: what it would undo is undone already. */
-  static boolean succeeds(String... command) {
+  public static boolean succeeds(String... command) {
     try {
       run(command);
       return true;
@@ -52,7 +69,7 @@ final class Shell {
   }
 
   /** Sends a signal to a process, by the shell: a minimal system has no program {@code kill}. */
-  static void signal(long pid, String signal) throws IOException, InterruptedException {
+  public static void signal(long pid, String signal) throws IOException, InterruptedException {
     run("/bin/sh", "-c", "kill -s " + signal + " " + pid);
   }
 }

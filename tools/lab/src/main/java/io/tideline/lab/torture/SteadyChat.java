@@ -67,6 +67,9 @@ final class SteadyChat implements AutoCloseable {
   private static final Duration SEND_PAUSE = Duration.ofMillis(700);
   private static final Duration READ_PAUSE = Duration.ofSeconds(3);
 
+  /** A tail fetches only a few events ahead. Shorter than the sender's pause, so a step ends. */
+  private static final Duration EVENT_WAIT = Duration.ofMillis(300);
+
   /** Steps of the reader, after which it opens a new tail, as devices come and go. */
   private static final int TAIL_STEPS = 30;
 
@@ -127,7 +130,7 @@ final class SteadyChat implements AutoCloseable {
         .dedupWindow(TTL);
   }
 
-  private void send() {
+  void send() {
     long conversation = random.nextInt(TIMELINES);
     byte[] data = new byte[DATA_BYTES];
     random.nextBytes(data);
@@ -166,9 +169,9 @@ final class SteadyChat implements AutoCloseable {
       open = client.tail(spec.build());
       tail = open;
     }
-    for (Optional<TailEvent> event = open.next(Duration.ZERO);
+    for (Optional<TailEvent> event = open.next(EVENT_WAIT);
         event.isPresent();
-        event = open.next(Duration.ZERO)) {
+        event = open.next(EVENT_WAIT)) {
       if (event.get() instanceof TailEvent.Entries news) {
         take(news.result().orThrow());
       }
@@ -219,7 +222,7 @@ final class SteadyChat implements AutoCloseable {
     tally.add("cursors_and_meta", 1);
   }
 
-  private void checkExpiry() {
+  void checkExpiry() {
     Delivery gone = null;
     while (!deliveries.isEmpty() && isOlder(deliveries.getFirst().endedNanos(), SURELY_GONE)) {
       gone = deliveries.removeFirst();

@@ -2,6 +2,7 @@ package io.tideline.lab.bench;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,6 +30,20 @@ class ShellTest {
     String said = new String(process.getInputStream().readAllBytes(), UTF_8);
 
     assertThat(process.waitFor()).as(said).isEqualTo(EXIT_KILLED);
+  }
+
+  @Test
+  void aCommandThatCtrlCEndsIsRunOnceMore(@TempDir Path directory) throws Exception {
+    String endsAtFirst = "test -e \"$0\" || { : > \"$0\"; exit $1; }; echo done";
+
+    assertThat(Shell.run("/bin/sh", "-c", endsAtFirst, directory + "/a", "130"))
+        .isEqualTo("done\n");
+    assertThatIOException()
+        .isThrownBy(() -> Shell.run("/bin/sh", "-c", endsAtFirst, directory + "/b", "1"))
+        .withMessageContaining("ended with 1");
+    assertThatIOException()
+        .isThrownBy(() -> Shell.run("/bin/sh", "-c", "exit 130"))
+        .withMessageContaining("ended with 130");
   }
 
   static final class SelfKiller {

@@ -93,6 +93,33 @@ class EnduranceVerdictTest {
   }
 
   @Test
+  void workThatStandsStillIsFoundOnceForEachStall() {
+    Tally tally = new Tally(_ -> {});
+    Stalls stalls = new Stalls(tally, List.of("acked", "merges", "moves"));
+
+    for (int minute = 1; minute <= 29; minute++) {
+      tally.add("acked", minute <= 5 ? 1 : 0);
+      tally.add("merges", minute % 14 == 0 ? 1 : 0);
+      stalls.look(Duration.ofMinutes(minute));
+    }
+
+    assertThat(tally.examples())
+        .containsExactly(
+            "moves has stayed at 0 for 15 minutes", "acked has stayed at 5 for 15 minutes");
+  }
+
+  @Test
+  void aFullDiskDoesNotExcuseACrashOfTheJvm() {
+    String output =
+        """
+        2026-01-01T00:00:01.000Z ERROR [log] Log: No space left on device
+        # A fatal error has been detected by the Java Runtime Environment:
+        """;
+
+    assertThat(LoggedErrors.in(output)).hasSize(1);
+  }
+
+  @Test
   void errorsCountUnlessAFaultExplainsThem() {
     String output =
         """

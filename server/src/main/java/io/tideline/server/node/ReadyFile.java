@@ -11,7 +11,7 @@ import java.nio.file.StandardCopyOption;
  * scripts and tests can wait for it and find the ports. One JSON object:
  *
  * <pre>
- *   {"pid":4711,"version":"0.1.0","node":"node-1","grpc":"127.0.0.1:7420","raft":"127.0.0.1:7421",
+ *   {"pid":4711,"version":"0.2.0","node":"node-1","grpc":"127.0.0.1:7420","raft":"127.0.0.1:7421",
  *    "http":"127.0.0.1:7422"}
  * </pre>
  *

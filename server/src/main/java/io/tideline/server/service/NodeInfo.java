@@ -3,7 +3,7 @@ package io.tideline.server.service;
 /**
  * What AdminService tells about this node.
  *
- * @param version program version, for example "0.1.0"
+ * @param version program version, for example "0.2.0"
  * @param startTimeMillis milliseconds since the epoch
  * @param startupMillis from start to serving
  */

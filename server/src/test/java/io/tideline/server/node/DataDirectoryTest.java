@@ -45,6 +45,12 @@ final class DataDirectoryTest {
     }
   }
 
+  /** Without it an upgraded node with certificates could not reach members that are still open. */
+  @Test
+  void theNoteOfAnOpenMemberKeepsItsName() {
+    assertThat(Closing.FILE).isEqualTo("WAS_OPEN");
+  }
+
   @Test
   void identityFileIsGolden() {
     assertThat(new String(IDENTITY.encode(), StandardCharsets.UTF_8))

@@ -73,14 +73,10 @@ final class Endurance {
       List.of("acked", "entries_read", "searches_checked", "tail_entries");
 
   private static final List<String> OTHER_WORK =
-      List.of(
-          "fan_outs",
-          "cursors_and_meta",
-          "expiries_checked",
-          "alters",
-          "stores_created",
-          "splits",
-          "merges");
+      List.of("fan_outs", "cursors_and_meta", "alters", "stores_created", "splits", "merges");
+
+  /** After shorter rounds idle hours may come before any entry is old enough to be checked. */
+  private static final Duration EXPIRY_ROUND_MIN = Duration.ofMinutes(1);
 
   private final TortureCluster cluster;
   private final Plan plan;
@@ -161,6 +157,9 @@ final class Endurance {
     work.addAll(OTHER_WORK);
     if (cluster.size() > Torture.COPIES) {
       work.add("moves");
+    }
+    if (plan.round().compareTo(EXPIRY_ROUND_MIN) >= 0) {
+      work.add("expiries_checked");
     }
     return work;
   }

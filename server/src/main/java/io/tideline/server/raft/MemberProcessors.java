@@ -1,5 +1,6 @@
 package io.tideline.server.raft;
 
+import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.rpc.RpcRequestClosure;
@@ -15,6 +16,7 @@ import com.google.protobuf.Message;
 import io.tideline.server.raft.Rejoin.Answer;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What members may ask of each other, kept from groups in which this member {@link Rejoin rejoins},
@@ -177,10 +179,23 @@ final class MemberProcessors {
     }
 
     @Override
-    public Message processRequest(InstallSnapshotRequest request, RpcRequestClosure done) {
-      return groups.mute(request.getGroupId())
-          ? muted(defaultResp())
-          : super.processRequest(request, done);
+    public @Nullable Message processRequest(
+        InstallSnapshotRequest request, RpcRequestClosure done) {
+      if (groups.mute(request.getGroupId())) {
+        return muted(defaultResp());
+      }
+      try {
+        return super.processRequest(request, done);
+      } catch (NullPointerException noCopier) {
+        if (!String.valueOf(noCopier.getMessage()).contains("curCopier")) {
+          throw noCopier;
+        }
+        // JRaft throws this if a leader offers the snapshot that is being loaded, and keeps the
+        // request to answer it after the load. Only an answer through the closure makes it leave
+        // that out. Else it throws again there, and the group can never be ended.
+        done.run(new Status(RaftError.EBUSY, "this snapshot is being loaded"));
+        return null;
+      }
     }
   }
 }

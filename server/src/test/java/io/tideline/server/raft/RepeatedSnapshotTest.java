@@ -35,14 +35,14 @@ final class RepeatedSnapshotTest {
   void eachOfferIsAnsweredOnceAndTheGroupCanEnd(@TempDir Path directory) throws Exception {
     AtomicInteger first = new AtomicInteger();
     AtomicInteger second = new AtomicInteger();
-    try (RaftHosts cluster = new RaftHosts(directory, 3, 1, Duration.ofSeconds(1))) {
+    try (RaftHosts cluster = new RaftHosts(directory, 3, 1, Duration.ofSeconds(2))) {
       cluster.write(1, "before", SOON);
       Host leader = cluster.leader(1, SOON);
       Host follower = cluster.hosts.stream().filter(h -> h != leader).findFirst().orElseThrow();
       await().atMost(SOON).until(() -> RaftHosts.applied(follower, 1).contains("before"));
       NodeImpl node =
           (NodeImpl) NodeManager.getInstance().get(GROUP, Membership.first(follower.name()));
-      copyAtOnce(node);
+      SnapshotExecutor executor = copyAtOnce(node);
       FakeState state = follower.states.get(1L);
       state.applier = null;
       state.mayApply = new CompletableFuture<>();
@@ -62,6 +62,7 @@ final class RepeatedSnapshotTest {
             new MemberProcessors.Snapshots(Runnable::run, follower.transport.openGroups());
 
         snapshots.handleRequest(counting(first), offer);
+        assertThat(executor.isInstallingSnapshot()).isTrue();
         snapshots.handleRequest(counting(second), offer);
       } finally {
         state.mayApply.complete(null);
@@ -88,7 +89,7 @@ final class RepeatedSnapshotTest {
         });
   }
 
-  private static void copyAtOnce(NodeImpl node) throws ReflectiveOperationException {
+  private static SnapshotExecutor copyAtOnce(NodeImpl node) throws ReflectiveOperationException {
     Field ofNode = NodeImpl.class.getDeclaredField("snapshotExecutor");
     ofNode.setAccessible(true);
     SnapshotExecutor executor = (SnapshotExecutor) ofNode.get(node);
@@ -103,6 +104,7 @@ final class RepeatedSnapshotTest {
                 method.getName().equals("startToCopyFrom")
                     ? new Copied()
                     : method.invoke(real, arguments)));
+    return executor;
   }
 
   /** Of a snapshot that turns out to be stale, so that its load changes nothing. */

@@ -76,14 +76,19 @@ final class FetchCopier extends SnapshotCopier {
                   membership.toSnapshotMeta(snapshot.state().position().index(), snapshotTerm),
                   snapshot);
         } catch (FormatException e) {
-          setError(RaftError.EINVAL, "the snapshot's membership: %s", e.getMessage());
+          refuse(RaftError.EINVAL, "the snapshot's membership: " + e.getMessage());
         }
       }
       case FetchResult.Refused(String why) -> {
         LOG.info("no snapshot was copied, the leader will try again: {}", why);
-        setError(RaftError.EAGAIN, "%s", why);
+        refuse(RaftError.EAGAIN, why);
       }
     }
+  }
+
+  /** JRaft takes the text for a format when it answers, and never ends the copy if that throws. */
+  private void refuse(RaftError error, String why) {
+    setError(error, "%s", why.replace("%", "%%"));
   }
 
   @Override

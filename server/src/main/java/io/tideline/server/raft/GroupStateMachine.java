@@ -77,7 +77,8 @@ final class GroupStateMachine extends StateMachineAdapter {
       } catch (IOException | RuntimeException | AssertionError e) {
         boolean isOfDisk = e instanceof IOException && !(e instanceof FormatException);
         state.failed(isOfDisk ? e : cannotApply(entries.getIndex(), e));
-        entries.setErrorAndRollback(1, new Status(RaftError.ESTATEMACHINE, "%s", e));
+        // Without the cause: JRaft takes the text for a format if it answers a snapshot with it.
+        entries.setErrorAndRollback(1, new Status(RaftError.ESTATEMACHINE, "an entry failed"));
         return;
       }
       if (state.flushAdvised()) {
@@ -144,7 +145,7 @@ final class GroupStateMachine extends StateMachineAdapter {
                           position.index(),
                           error == null && flushed.position().index() >= position.index(),
                           error));
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
       flushEnded(position.index(), false, e);
     }
   }
@@ -201,9 +202,9 @@ final class GroupStateMachine extends StateMachineAdapter {
       // JRaft's node is in error then and is made anew, on the content there was.
       LOG.warn("partition {} goes on with its old content", partitionId, e);
       return false;
-    } catch (IOException | RuntimeException | AssertionError e) {
+    } catch (IOException | RuntimeException | Error e) {
       // The files have the old content or the new one, whole: the replica is opened again on them,
-      // and asks again for what it lacks.
+      // and asks again for what it lacks. After whatever escapes here, JRaft's node never ends.
       state.failed(
           new GroupFailedException(
               partitionId,

@@ -335,7 +335,8 @@ final class JRaftGroup implements RaftGroup, GroupSupervisor.Supervised {
               } else if (status.getRaftError() == RaftError.EBUSY && !closed) {
                 // The flush under way may have begun before the call: only one that begins later
                 // counts.
-                CompletableFuture.delayedExecutor(SNAPSHOT_BUSY_MILLIS, TimeUnit.MILLISECONDS)
+                CompletableFuture.delayedExecutor(
+                        SNAPSHOT_BUSY_MILLIS, TimeUnit.MILLISECONDS, JRaftProcess.executor())
                     .execute(() -> snapshot(result));
               } else {
                 result.completeExceptionally(new IOException("flush failed: " + status));

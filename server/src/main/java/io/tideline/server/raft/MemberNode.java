@@ -4,6 +4,7 @@ import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.conf.ConfigurationEntry;
+import com.alipay.sofa.jraft.core.ApplyQueue;
 import com.alipay.sofa.jraft.core.NodeFacts;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.core.State;
@@ -89,6 +90,9 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
 
   /** For the answer of a member that is to stand for election; it takes a round trip. */
   private static final int STAND_ANSWER_MILLIS = 500;
+
+  /** A quarter of the queue. A change of leader takes two, and a follower may stall for long. */
+  private static final int APPLY_SLOTS_KEPT = 64;
 
   /** Who gets the answer to a request that this node makes to itself. */
   private static final RpcContext NOBODY =
@@ -193,6 +197,7 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
     boolean runs = initAndElect(options);
     if (runs) {
       WaitingReads.endScanner(this);
+      ApplyQueue.keepFromCommits(this, APPLY_SLOTS_KEPT);
       leaveCommitsToLeader();
     }
     votes = !runs || voters().contains(getServerId());

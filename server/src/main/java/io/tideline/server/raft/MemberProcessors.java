@@ -186,14 +186,14 @@ final class MemberProcessors {
       }
       try {
         return super.processRequest(request, done);
-      } catch (NullPointerException noCopier) {
-        if (!String.valueOf(noCopier.getMessage()).contains("curCopier")) {
-          throw noCopier;
+      } catch (RuntimeException e) {
+        // JRaft throws for lack of a copier if a leader offers the snapshot that is being loaded,
+        // and keeps the request to answer it after the load. Only an answer through the closure
+        // makes it leave that out. Else it throws again there, and the group can never be ended.
+        if (!String.valueOf(e.getMessage()).contains("curCopier")) {
+          LOG.error("a defect while group {} was offered a snapshot", request.getGroupId(), e);
         }
-        // JRaft throws this if a leader offers the snapshot that is being loaded, and keeps the
-        // request to answer it after the load. Only an answer through the closure makes it leave
-        // that out. Else it throws again there, and the group can never be ended.
-        done.run(new Status(RaftError.EBUSY, "this snapshot is being loaded"));
+        done.run(new Status(RaftError.EBUSY, "the snapshot cannot be taken now"));
         return null;
       }
     }

@@ -121,7 +121,8 @@ public final class SnapshotFetch {
               FetchResult how;
               try {
                 how = fetch(from);
-              } catch (RuntimeException | AssertionError e) {
+              } catch (RuntimeException | Error e) {
+                // Also for lack of direct memory, say: a group cannot end before its copy has.
                 LOG.error("a defect while copying {}", uri, e);
                 how = refused("a defect while copying " + uri + ": " + e);
               }

@@ -297,9 +297,17 @@ public final class SnapshotTransfers implements AutoCloseable {
     }
     // What is damaged was verified once, too.
     Verified before = purpose == Purpose.REPAIR ? null : verified.get(engine);
-    SnapshotFetch fetch =
-        new SnapshotFetch(
-            shared, parsed.get(), staging, engine, before == null ? Set.of() : before.files());
+    SnapshotFetch fetch;
+    try {
+      fetch =
+          new SnapshotFetch(
+              shared, parsed.get(), staging, engine, before == null ? Set.of() : before.files());
+    } catch (RuntimeException e) {
+      // A Raft group whose copy throws at its start takes no entry again.
+      fetching.remove(staging);
+      fetches.release();
+      return SnapshotFetch.refused(shared, "no connection for " + uri + ": " + e);
+    }
     fetch.start(
         () -> {
           if (!fetch.verified().isEmpty()) {

@@ -15,6 +15,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A state that remembers what it was told; "durable" is whatever its owner says. */
@@ -39,6 +40,11 @@ final class FakeState implements ReplicatedState {
   volatile @Nullable Thread applier;
   volatile byte[] membership = {};
   volatile @Nullable RuntimeException failApply;
+
+  volatile Function<String, SnapshotFetch> fetch =
+      uri -> {
+        throw new AssertionError("nobody offers a snapshot: " + uri);
+      };
 
   FakeState(EngineState durable) {
     this.durable = durable;
@@ -103,7 +109,7 @@ final class FakeState implements ReplicatedState {
 
   @Override
   public SnapshotFetch fetchSnapshot(String uri) {
-    throw new AssertionError("nobody offers a snapshot: " + uri);
+    return fetch.apply(uri);
   }
 
   @Override

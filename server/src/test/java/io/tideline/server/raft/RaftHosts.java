@@ -223,6 +223,15 @@ final class RaftHosts implements AutoCloseable {
     }
   }
 
+  /** Writes, and returns a host that does not lead once it has applied that. */
+  Host followerThatHas(long group, String payload, Duration atMost) {
+    write(group, payload, atMost);
+    Host leader = leader(group, atMost);
+    Host follower = hosts.stream().filter(host -> host != leader).findFirst().orElseThrow();
+    await().atMost(atMost).until(() -> applied(follower, group).contains(payload));
+    return follower;
+  }
+
   static CompletableFuture<Long> propose(Host host, long group, String payload) {
     CompletableFuture<Long> done = new CompletableFuture<>();
     host.groups

@@ -14,17 +14,22 @@ import com.alipay.sofa.jraft.storage.SnapshotStorage;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotCopier;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.google.common.reflect.Reflection;
+import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.server.raft.RaftHosts.Host;
+import io.tideline.server.transfer.SnapshotTransfers;
+import io.tideline.server.transfer.TransferLimits;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A leader, mostly a new one, offers the snapshot that its follower has copied and is loading. */
+/** A leader offers a snapshot again: while its follower loads it, or after that has refused it. */
 final class RepeatedSnapshotTest {
 
   private static final Duration SOON = Duration.ofSeconds(20);
@@ -36,34 +41,18 @@ final class RepeatedSnapshotTest {
     AtomicInteger first = new AtomicInteger();
     AtomicInteger second = new AtomicInteger();
     try (RaftHosts cluster = new RaftHosts(directory, 3, 1, Duration.ofSeconds(2))) {
-      cluster.write(1, "before", SOON);
-      Host leader = cluster.leader(1, SOON);
-      Host follower = cluster.hosts.stream().filter(h -> h != leader).findFirst().orElseThrow();
-      await().atMost(SOON).until(() -> RaftHosts.applied(follower, 1).contains("before"));
-      NodeImpl node =
-          (NodeImpl) NodeManager.getInstance().get(GROUP, Membership.first(follower.name()));
-      SnapshotExecutor executor = copyAtOnce(node);
+      Host follower = cluster.followerThatHas(1, "before", SOON);
+      SnapshotExecutor executor = copyAtOnce(node(follower));
       FakeState state = follower.states.get(1L);
       state.applier = null;
       state.mayApply = new CompletableFuture<>();
       try {
         cluster.write(1, "the load waits behind this", SOON);
         await().atMost(SOON).until(() -> state.applier != null);
-        InstallSnapshotRequest offer =
-            InstallSnapshotRequest.newBuilder()
-                .setGroupId(GROUP)
-                .setServerId(node.getLeaderId().toString())
-                .setPeerId(node.getNodeId().getPeerId().toString())
-                .setTerm(NodeFacts.of(node).term())
-                .setMeta(meta(1_000))
-                .setUri("unused")
-                .build();
-        MemberProcessors.Snapshots snapshots =
-            new MemberProcessors.Snapshots(Runnable::run, follower.transport.openGroups());
 
-        snapshots.handleRequest(counting(first), offer);
+        offer(follower, "unused", first);
         assertThat(executor.isInstallingSnapshot()).isTrue();
-        snapshots.handleRequest(counting(second), offer);
+        offer(follower, "unused", second);
       } finally {
         state.mayApply.complete(null);
       }
@@ -71,6 +60,55 @@ final class RepeatedSnapshotTest {
 
     assertThat(first).hasValue(1);
     assertThat(second).hasValue(1);
+  }
+
+  @Test
+  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void aRefusalEndsItsCopyWhateverItsText(@TempDir Path directory) throws Exception {
+    List<String> uris = List.of("plain", "/data%20disk", "fe80::1%eth0", "100%", "%s %n %%");
+    List<String> fetched = new CopyOnWriteArrayList<>();
+    AtomicInteger answers = new AtomicInteger();
+    try (RaftHosts cluster = new RaftHosts(directory, 3, 1, Duration.ofSeconds(2));
+        SnapshotTransfers transfers =
+            new SnapshotTransfers(
+                new RealFileSystem(),
+                directory.resolve("transfers"),
+                "localhost:1",
+                _ -> false,
+                TransferLimits.DEFAULTS)) {
+      Host follower = cluster.followerThatHas(1, "before", SOON);
+      follower.states.get(1L).fetch =
+          uri -> {
+            fetched.add(uri);
+            return transfers.fetch(1, uri, directory.resolve("engine"));
+          };
+
+      for (String uri : uris) {
+        offer(follower, uri, answers);
+        assertThat(answers.getAndSet(0)).as(uri).isOne();
+      }
+
+      assertThat(fetched).isEqualTo(uris);
+    }
+  }
+
+  private static NodeImpl node(Host host) {
+    return (NodeImpl) NodeManager.getInstance().get(GROUP, Membership.first(host.name()));
+  }
+
+  private static void offer(Host follower, String uri, AtomicInteger answers) {
+    NodeImpl node = node(follower);
+    new MemberProcessors.Snapshots(Runnable::run, follower.transport.openGroups())
+        .handleRequest(
+            counting(answers),
+            InstallSnapshotRequest.newBuilder()
+                .setGroupId(GROUP)
+                .setServerId(node.getLeaderId().toString())
+                .setPeerId(node.getNodeId().getPeerId().toString())
+                .setTerm(NodeFacts.of(node).term())
+                .setMeta(meta(1_000))
+                .setUri(uri)
+                .build());
   }
 
   private static SnapshotMeta meta(long index) {

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -80,6 +81,29 @@ class SnapshotTransferTest {
     assertThat(received.sameContent(sent)).isTrue();
     assertThat(received.state()).isEqualTo(sent.state());
     assertThat(Files.exists(root.resolve("t/in/7"))).isFalse();
+  }
+
+  @Test
+  @Timeout(60)
+  void aCopyEndsAlsoForLackOfMemory() throws Exception {
+    FileSystem withoutBuffers =
+        new DelegatingFileSystem() {
+          @Override
+          protected FileSystem delegate() {
+            return fixture.files;
+          }
+
+          @Override
+          public long usableBytes(Path path) {
+            throw new OutOfMemoryError("planted: no direct buffer");
+          }
+        };
+    try (SnapshotOffer offer = fixture.sender.offer(PARTITION, fixture.engine);
+        SnapshotTransfers receiver = fixture.receiver(withoutBuffers, root)) {
+      assertThat(receiver.fetch(PARTITION, offer.uri(), engine).join())
+          .isInstanceOfSatisfying(
+              FetchResult.Refused.class, refused -> assertThat(refused.why()).contains("planted"));
+    }
   }
 
   @Test

@@ -1,7 +1,8 @@
 /**
- * Tideline adds two classes to this JRaft package: {@link com.alipay.sofa.jraft.core.NodeFacts} and
- * {@link com.alipay.sofa.jraft.core.WaitingReads}. They reach what is hidden in it and replace
- * nothing. Describe every addition in docs/replication.md.
+ * Tideline adds three classes to this JRaft package: {@link com.alipay.sofa.jraft.core.ApplyQueue},
+ * {@link com.alipay.sofa.jraft.core.NodeFacts} and {@link com.alipay.sofa.jraft.core.WaitingReads}.
+ * They reach what is hidden in it and replace no class. Describe every addition in
+ * docs/replication.md.
  */
 @NullMarked
 package com.alipay.sofa.jraft.core;

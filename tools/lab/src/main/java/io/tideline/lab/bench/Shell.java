@@ -10,8 +10,8 @@ public final class Shell {
 
   private static final long SECONDS_MAX = 20;
 
-  /** Of a process that SIGINT has ended. */
-  private static final int EXIT_INTERRUPTED = 128 + 2;
+  /** Of a process that SIGHUP or SIGINT has ended. */
+  private static final List<Integer> EXITS_BY_TERMINAL = List.of(128 + 1, 128 + 2);
 
   private record Ended(int exitCode, String said) {}
 
@@ -23,15 +23,15 @@ public final class Shell {
   }
 
   /**
-   * Runs a command to its end. If Ctrl-C ends it, it is run once more: that reaches all processes
-   * of a terminal, also where the caller is to finish its work first.
+   * Runs a command to its end. If Ctrl-C or a hang-up ends it, it is run once more: that reaches
+   * all processes of a terminal, also where the caller is to finish its work first.
    *
    * @return what it printed
    * @throws IOException if it fails, with what it said
    */
   public static String run(String... command) throws IOException, InterruptedException {
     Ended ended = runOnce(command);
-    if (ended.exitCode() == EXIT_INTERRUPTED) {
+    if (EXITS_BY_TERMINAL.contains(ended.exitCode())) {
       ended = runOnce(command);
     }
     if (ended.exitCode() != 0) {

@@ -2,6 +2,7 @@ package io.tideline.lab.torture;
 
 import io.tideline.client.AppendItem;
 import io.tideline.client.Entry;
+import io.tideline.client.ErrorCode;
 import io.tideline.client.RetryPolicy;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
@@ -36,7 +37,7 @@ final class ChatCalls {
   /** The end of a range without one: the largest id that may be asked for. */
   static final long OPEN_END = Long.MAX_VALUE - 1;
 
-  /** What a read may fail with while nodes are in trouble. Anything else is a finding. */
+  /** What a call may fail with while nodes are in trouble. Anything else is a finding. */
   private static final Set<String> TROUBLE =
       Set.of("UNAVAILABLE", "DEADLINE_EXCEEDED", "RESOURCE_EXHAUSTED", "ABORTED");
 
@@ -74,7 +75,11 @@ final class ChatCalls {
         entry.message().getLong("number").orElse(-1));
   }
 
-  /** The id it was acknowledged at; 0 if it was not. */
+  /**
+   * The id it was acknowledged at; 0 if it was not.
+   *
+   * @throws TidelineException if neither nodes in trouble nor their clocks explain why not
+   */
   long append(TidelineClient client, int timeline, Value value, Random random) {
     AppendItem item = AppendItem.of(world.timeline(timeline), world.message(value, random));
     if (world.keys() == Keys.WRITER) {
@@ -88,6 +93,9 @@ final class ChatCalls {
       sequenceId = client.append(item).sequenceId();
       outcome = Outcome.ACKNOWLEDGED;
     } catch (TidelineException e) {
+      if (!isTrouble(e) && e.code() != ErrorCode.DEDUP_WINDOW_EXPIRED) {
+        throw e;
+      }
       outcome = e.isOutcomeUnknown() ? Outcome.UNKNOWN : Outcome.REFUSED;
     }
     history.append(new Append(timeline, value, outcome, sequenceId), nanoClock.getAsLong() - begun);
@@ -110,7 +118,10 @@ final class ChatCalls {
 
   /** Whether nodes in trouble explain it. */
   static boolean isTrouble(TidelineException e) {
-    return e.isRetryable() || TROUBLE.contains(e.status());
+    // A write without a key is not retryable when its leader has died with it.
+    return e.isRetryable()
+        || e.code() == ErrorCode.OUTCOME_UNKNOWN
+        || (TROUBLE.contains(e.status()) && e.code() != ErrorCode.MESSAGE_KEY_REUSED);
   }
 
   /**

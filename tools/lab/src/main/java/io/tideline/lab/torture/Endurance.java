@@ -201,6 +201,8 @@ final class Endurance {
     }
     tally.add("rounds", 1);
     tally.add("acked", result.acknowledged());
+    tally.add("unknown", result.unknown());
+    tally.add("refused", result.refused());
     tally.add("entries_read", result.reads());
     tally.add("searches_checked", result.searches().checked());
     result

@@ -117,7 +117,9 @@ public final class EnduranceCommand extends LabCommand {
         new TortureCluster(
             where, nodes, network, faults, Endurance.SETTINGS, Pace.STEADY, context.nanoClock())) {
       CountDownLatch endEarly = new CountDownLatch(1);
-      Signals.onStop(() -> onSignal(endEarly, cluster, where));
+      Signals.handle(() -> onSignal(endEarly, cluster, where), "INT", "TERM");
+      // A terminal that is closed may send it twice.
+      Signals.handle(endEarly::countDown, "HUP");
       Tally tally = new Tally(this::diary);
       List<Sample> samples =
           new Endurance(cluster, plan, tally, this::diary, endEarly, context.nanoClock()).run();

@@ -4,18 +4,17 @@ import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandleProxies;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
-import java.util.List;
 
 /**
- * Takes SIGINT and SIGTERM from the JVM. A shutdown hook would come too late: other hooks kill the
- * nodes meanwhile. The JDK's class for this is called by reflection, for the compiler warns of it.
+ * Takes signals from the JVM. A shutdown hook would come too late: other hooks kill the nodes
+ * meanwhile. The JDK's class for this is called by reflection, for the compiler warns of it.
  */
 final class Signals {
 
   private Signals() {}
 
-  /** From now on each of the two signals runs {@code action} and does not end the process. */
-  static void onStop(Runnable action) {
+  /** From now on each of these signals runs {@code action} and does not end the process. */
+  static void handle(Runnable action, String... names) {
     try {
       Class<?> signal = Class.forName("sun.misc.Signal");
       Class<?> handler = Class.forName("sun.misc.SignalHandler");
@@ -26,7 +25,7 @@ final class Signals {
       Object proxy =
           MethodHandleProxies.asInterfaceInstance(
               handler, MethodHandles.dropArguments(run, 0, signal));
-      for (String name : List.of("INT", "TERM")) {
+      for (String name : names) {
         signal
             .getMethod("handle", signal, handler)
             .invoke(null, signal.getConstructor(String.class).newInstance(name), proxy);

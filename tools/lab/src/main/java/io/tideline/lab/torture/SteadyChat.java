@@ -1,5 +1,6 @@
 package io.tideline.lab.torture;
 
+import io.tideline.client.AppendOutcome;
 import io.tideline.client.Entry;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.FanOut;
@@ -70,8 +71,11 @@ final class SteadyChat implements AutoCloseable {
   /** A tail fetches only a few events ahead. Shorter than the sender's pause, so a step ends. */
   private static final Duration EVENT_WAIT = Duration.ofMillis(300);
 
-  /** Steps of the reader, after which it opens a new tail, as devices come and go. */
-  private static final int TAIL_STEPS = 30;
+  /**
+   * Steps of the reader, after which it opens a new tail, as devices come and go. More than twice
+   * {@link #SURELY_GONE}, or the next tail would mostly hide that one has fallen silent.
+   */
+  private static final int TAIL_STEPS = 150;
 
   static final IndexSchema INDEX = IndexSchema.builder().text("text").build();
 
@@ -143,13 +147,19 @@ final class SteadyChat implements AutoCloseable {
             .toList();
     long begun = nanoClock.getAsLong();
     FanOutResult sent =
-        client
-            .fanOut(
-                FanOut.builder(message)
-                    .conversation(TimelineKey.of(CONVERSATIONS, conversation))
-                    .inboxes(INBOXES, members)
-                    .build())
-            .orThrow();
+        client.fanOut(
+            FanOut.builder(message)
+                .conversation(TimelineKey.of(CONVERSATIONS, conversation))
+                .inboxes(INBOXES, members)
+                .build());
+    for (AppendOutcome failed : sent.failures()) {
+      // Trouble in one partition must not hide a wrong answer of another.
+      TidelineException error = failed.error();
+      if (error != null && !ChatCalls.isTrouble(error)) {
+        throw error;
+      }
+    }
+    var _ = sent.orThrow();
     int any = random.nextInt(MEMBERS);
     deliveries.add(
         new Delivery(

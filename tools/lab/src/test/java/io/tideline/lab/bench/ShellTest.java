@@ -38,6 +38,8 @@ class ShellTest {
 
     assertThat(Shell.run("/bin/sh", "-c", endsAtFirst, directory + "/a", "130"))
         .isEqualTo("done\n");
+    assertThat(Shell.run("/bin/sh", "-c", endsAtFirst, directory + "/hung-up", "129"))
+        .isEqualTo("done\n");
     assertThatIOException()
         .isThrownBy(() -> Shell.run("/bin/sh", "-c", endsAtFirst, directory + "/b", "1"))
         .withMessageContaining("ended with 1");

@@ -1,13 +1,17 @@
 package io.tideline.lab.torture;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.tideline.client.ErrorCode;
 import io.tideline.client.Identifier;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
@@ -70,6 +74,20 @@ class UnnoticedTroubleTest {
 
     assertThat(nemesis.unexpectedExits()).isEqualTo(2);
     assertThat(cluster.dead()).isEmpty();
+  }
+
+  @Test
+  void anAppendThatIsRefusedForNoTroubleIsFound() {
+    TortureWorld world = TortureWorld.draw(1);
+    ChatCalls calls =
+        new ChatCalls(world, new History(world.timelines(), world.keepEntries()), System::nanoTime);
+    // Nobody has made the world's store.
+    try (TidelineClient client = calls.client(cluster.endpoints(), Duration.ofSeconds(60))) {
+      assertThatThrownBy(() -> calls.append(client, 0, new History.Value(0, 1), new Random(1)))
+          .isInstanceOfSatisfying(
+              TidelineException.class,
+              e -> assertThat(e.code()).isEqualTo(ErrorCode.STORE_NOT_FOUND));
+    }
   }
 
   @Test

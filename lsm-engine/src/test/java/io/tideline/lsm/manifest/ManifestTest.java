@@ -1,5 +1,6 @@
 package io.tideline.lsm.manifest;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -162,6 +163,35 @@ class ManifestTest {
             .flatMap(run -> run.tables().stream())
             .toList();
     assertThat(read).containsExactlyInAnyOrderElementsOf(after);
+  }
+
+  /** With each of the forms of a bound: whole, the same but for its first byte, and alike. */
+  @Test
+  void theFormatOfRemovedAndKeptTablesIsThatOfTheGoldenFile() throws IOException {
+    String name = "n".repeat(40);
+    KeyRanges rest = ranges("\20b" + name + "1", "\20b" + name + "22");
+    KeyRanges other = ranges("\3b" + name + "22", "\4", "\20c", "\20d");
+    List<Kept> kept = List.of(new Kept(1, 7, 11, rest, 41), new Kept(2, 2, 12, other, 42));
+    ManifestState before =
+        new ManifestState(state(1), 20, 9, List.of(run(3, 13), run(2, 12), run(1, 11)));
+    try (Manifest manifest = Manifest.create(disk, DIRECTORY, ENGINE, before)) {
+      manifest.append(
+          new VersionEdit(state(5), 21, 10, List.of(new Removed(3, 13)), kept, List.of()));
+    }
+
+    Golden.assertSame("manifest-kept-v1", disk.contents(FILE));
+    assertThat(ManifestReader.read(disk, FILE).state().runs())
+        .containsExactlyInAnyOrder(
+            new RunMeta(7, List.of(table(11, 'a', 'z').as(11, rest, 41))),
+            new RunMeta(2, List.of(table(12, 'a', 'z').as(12, other, 42))));
+  }
+
+  private static KeyRanges ranges(String... bounds) {
+    List<KeyRanges.Range> ranges = new ArrayList<>();
+    for (int i = 0; i < bounds.length; i += 2) {
+      ranges.add(new KeyRanges.Range(bounds[i].getBytes(UTF_8), bounds[i + 1].getBytes(UTF_8)));
+    }
+    return new KeyRanges(ranges);
   }
 
   /** They differ in byte 3,800. */

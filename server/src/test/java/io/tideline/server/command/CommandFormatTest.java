@@ -111,6 +111,15 @@ final class CommandFormatTest {
     assertThat(CommandFormat.decode(bytes)).isEqualTo(batch);
   }
 
+  /** In the golden file both bytes are 1. */
+  @Test
+  void bytesOfAPutThatMayNotOverwrite() {
+    Command put = new Command.Put(text("a"), 258, false, 2, text("v"));
+    byte[] bytes = CommandFormat.encode(new CommandBatch(0x0203, List.of(put)));
+    assertThat(HexFormat.of().formatHex(bytes, 0, bytes.length - Integer.BYTES))
+        .endsWith("02" + "0161" + "0201000000000000" + "00" + "02" + "0176");
+  }
+
   @Test
   void bytesOfABatchWhoseLeaderIsNotSureOfTheTime() throws Exception {
     CommandBatch batch = new CommandBatch(0x0203, 2, List.of(new Command.AdvanceTime()));

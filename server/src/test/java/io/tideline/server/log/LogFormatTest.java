@@ -20,6 +20,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -30,7 +31,7 @@ class LogFormatTest {
 
   private static final Path GOLDEN = Path.of("src/test/resources/io/tideline/server/log");
 
-  /** One segment that is sealed and one that was closed, with every kind of record. */
+  /** One segment that is sealed and one that was closed, with every kind of record but a copy. */
   private static CrashFileSystem writeLog() throws IOException {
     CrashFileSystem disk = LogFixture.newDisk(Order.ORDERED);
     try (GroupLog log = open(disk)) {
@@ -79,6 +80,56 @@ class LogFormatTest {
             "1: 2..5 [3:101, 3:102, 4:" + "x".repeat(20) + ", 4:] 3 n1:7421",
             "2: 1..1 [1:conf#7] 9 ",
             "3: 43..42 [] 0 ");
+  }
+
+  @Test
+  void segmentsKeepTheirNames() {
+    assertThat(LogFormat.segmentName(26)).isEqualTo("0000000000000026.log");
+    assertThat(LogFormat.segmentNumber("0000000000000026.log")).isEqualTo(26);
+  }
+
+  @Test
+  void everyKindOfRecordKeepsItsCode() {
+    assertThat(RecordType.values())
+        .extracting(type -> type.code() + " " + type)
+        .containsExactly(
+            "1 ENTRY",
+            "2 META",
+            "3 TRUNCATE_PREFIX",
+            "4 TRUNCATE_SUFFIX",
+            "5 RESET",
+            "6 DESTROY",
+            "7 ENTRY_COPY",
+            "8 CHECKPOINT",
+            "9 MARK");
+  }
+
+  /** It is written only in a log that is too long for a golden file. */
+  @Test
+  void aCopyIsWrittenAsAnEntryIs() throws IOException {
+    CrashFileSystem disk = LogFixture.newDisk(Order.ORDERED);
+    byte[] payload = "of an idle group".getBytes(UTF_8);
+    try (GroupLog log = open(disk)) {
+      await(log.group(2).reset(3));
+      await(log.group(2).append(3, List.of(new LogEntry(4, 5, payload))));
+      LogGroup busy = log.group(9);
+      for (long index = 1; log.stats().rewrittenEntries() == 0; index++) {
+        assertThat(index).isLessThan(10_000);
+        await(busy.append(index, List.of(entry(1, "x".repeat(10_000)))));
+        await(busy.truncatePrefix(index));
+      }
+    }
+    List<LogInspector.RecordInfo> records = new ArrayList<>();
+    var _ = LogInspector.inspect(disk, DIRECTORY, records::add);
+
+    LogInspector.RecordInfo copy =
+        records.stream().filter(r -> r.type().equals("ENTRY_COPY")).findFirst().orElseThrow();
+    assertThat(copy)
+        .extracting("group", "index", "term", "tag", "payloadBytes")
+        .containsExactly(2L, 3L, 4L, 5, payload.length);
+    int offset = Math.toIntExact(copy.offset());
+    assertThat(Arrays.copyOfRange(disk.contents(copy.file()), offset, offset + (int) copy.bytes()))
+        .containsSequence(payload);
   }
 
   @Test

@@ -90,6 +90,11 @@ final class PartitionDisksTest {
   }
 
   @Test
+  void theDirectoriesOfPartitionsKeepTheirNames() {
+    assertThat(ssd.path(26)).isEqualTo(ssd.directory().resolve("26"));
+  }
+
+  @Test
   void aStoreWithoutAWishIsOnSsdWhileThereIsRoom() throws Exception {
     PartitionDisks disks = open();
     disks.place(1, STORAGE_TYPE_ANY);

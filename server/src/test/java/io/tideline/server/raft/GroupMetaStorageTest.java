@@ -24,6 +24,18 @@ class GroupMetaStorageTest {
 
   private static final PeerId OTHER = new PeerId("127.0.0.1", 2);
 
+  @Test
+  void votesAndMarksKeepTheirSpellingOnDisk(@TempDir Path directory) throws Exception {
+    try (RaftHosts hosts = new RaftHosts(directory, 1, 0, Duration.ofSeconds(1))) {
+      LogGroup group = hosts.hosts.getFirst().log.group(1);
+      GroupMetaStorage.expectPast(group);
+      assertThat(group.meta()).isEqualTo(new GroupMeta(0, "unasked "));
+
+      new GroupMetaStorage(group, () -> false, _ -> {}).begin(3, OTHER, true);
+      assertThat(group.meta()).isEqualTo(new GroupMeta(3, "rejoining 127.0.0.1:2"));
+    }
+  }
+
   /** JRaft goes on in the new term all the same, and gives its vote there when it can. */
   @Test
   void aVoteWithoutRoomOnTheDiskIsNotGivenAndTheReplicaGoesOn() throws Exception {

@@ -32,6 +32,7 @@ final class CheckpointFilesTest {
     assertThatThrownBy(() -> CheckpointFiles.of(target, first))
         .hasMessageContaining("would write every message again");
     assertThat(CheckpointFiles.of(capped, first)).isEqualTo(second);
+    assertThat(second).as("as later versions must find it").hasFileName("checkpoint.target-2");
   }
 
   @Test

@@ -1,0 +1,116 @@
+package io.tideline.server.formats;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tideline.proto.v1.IndexFieldType;
+import io.tideline.proto.v1.TextAnalyzer;
+import io.tideline.proto.v1.Value;
+import io.tideline.server.search.index.Fields;
+import io.tideline.server.search.text.Analyzers;
+import io.tideline.server.search.text.Chain;
+import java.io.IOException;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Codes, flags and names that are on disk, each by itself. Golden bytes show only those that their
+ * sample has, and two flags that it has only together could change places.
+ */
+final class FormatConstantsTest {
+
+  /** After {@code io.tideline.}; each of their constants counts, but for limits. */
+  private static final List<String> FORMATS =
+      List.of(
+          "lsm.file.FileFrame",
+          "lsm.manifest.ManifestReader",
+          "lsm.row.InternalKey",
+          "lsm.row.KeyHash",
+          "lsm.row.RowType",
+          "lsm.table.BlockFormat",
+          "lsm.table.BoundsCodec",
+          "lsm.table.TableProperties",
+          "server.command.Command$PutMeta",
+          "server.command.CommandBatch",
+          "server.command.CommandFormat",
+          "server.command.DedupRecord",
+          "server.command.RecordTables",
+          "server.command.ResultFormat",
+          "server.log.LogFormat",
+          "server.log.SegmentHeader",
+          "server.raft.GroupLogStorage",
+          "server.raft.GroupMetaStorage");
+
+  private static final String LIMIT = ".*_(MAX|MIN|MILLIS|BYTES)";
+
+  private static final String TEXT = "Don't re-use Café ＡＢＣ１２ 3.14 a@b.io 你好世界 こんにちは Привет สวัสดี";
+
+  @Test
+  void codesAndFlagsStay() throws Exception {
+    List<String> lines = new ArrayList<>();
+    for (String format : FORMATS) {
+      lines.addAll(constants(format));
+    }
+
+    assertGolden(
+        "format-constants.txt", lines, "constants may be added; other values are another format");
+  }
+
+  @Test
+  void whatIsIndexedChangesOnlyWithTheFormatOfIndexes() throws Exception {
+    List<String> lines = new ArrayList<>(constants("server.search.index.Commit"));
+    lines.addAll(constants("server.search.index.Fields"));
+    for (TextAnalyzer analyzer : EnumSet.complementOf(EnumSet.of(TextAnalyzer.UNRECOGNIZED))) {
+      lines.add(
+          Analyzers.words(analyzer, Chain.INDEX, TEXT).stream()
+              .map(word -> word.position() + ":" + word.term())
+              .collect(Collectors.joining(" ", analyzer + " ", "")));
+    }
+    List<Value> values =
+        List.of(
+            Value.newBuilder().setInt64Value(-258).build(),
+            Value.newBuilder().setDoubleValue(1.5).build(),
+            Value.newBuilder().setBoolValue(true).build(),
+            Value.newBuilder().setStringValue("2026-02-03T04:05:06.789+08:00").build());
+    for (IndexFieldType type : IndexFieldType.values()) {
+      for (Value value : values) {
+        Fields.number(type, value)
+            .ifPresent(number -> lines.add(type + " " + value.getKindCase() + " " + number));
+      }
+    }
+
+    assertGolden("indexed-forms.txt", lines, "if what is indexed changes, raise Commit.FORMAT");
+  }
+
+  private static List<String> constants(String format) throws ReflectiveOperationException {
+    List<String> lines = new ArrayList<>();
+    for (Field field : Class.forName("io.tideline." + format).getDeclaredFields()) {
+      boolean isPlain = field.getType().isPrimitive() || field.getType() == String.class;
+      if (Modifier.isStatic(field.getModifiers())
+          && isPlain
+          && field.getType() != boolean.class
+          && !field.getName().matches(LIMIT)) {
+        field.setAccessible(true);
+        lines.add(format + "." + field.getName() + " = [" + field.get(null) + "]");
+      }
+    }
+    return lines.stream().sorted().toList();
+  }
+
+  private static void assertGolden(String name, List<String> lines, String rule)
+      throws IOException {
+    Path file = Path.of("src/test/resources/golden", name);
+    if ("rewrite".equals(System.getProperty("tideline.golden"))) {
+      Files.writeString(file, String.join("\n", lines) + "\n");
+    }
+    assertThat(lines)
+        .as("%s. Then run this with -Dtideline.golden=rewrite, and review %s", rule, file)
+        .containsExactlyElementsOf(Files.readAllLines(file));
+  }
+}

@@ -100,6 +100,28 @@ class TableTest {
     Golden.assertSame("table-v1", disk.contents(path(7)));
   }
 
+  /** Ids and times that need 1, 2, 4 and 8 bytes beside their least. */
+  @Test
+  void theFormatOfColumnsOfEachWidthIsThatOfTheGoldenFile() throws IOException {
+    long[] spans = {3, 0x0103, 0x01_0203, 0x01_0203_0405L, 0x0102_0304_0506_0708L};
+    Content spread =
+        writer -> {
+          byte name = 0;
+          for (long ids : spans) {
+            for (long millis : spans) {
+              byte[] key = InternalKey.of(InternalKey.TIMELINES, new byte[] {name++});
+              int meta = RowType.meta(RowType.APPEND, 1);
+              writer.beginGroup(key, head(5 + ids, 2), false, false);
+              writer.add(5, 7, meta, new ValueSource(new byte[] {1}));
+              writer.add(5 + ids, 7 + millis, meta, new ValueSource(new byte[] {2, 3}));
+              writer.endGroup(true);
+            }
+          }
+        };
+    write(7, OPTIONS.withCompression(Compression.NONE), spread);
+    Golden.assertSame("table-widths-v1", disk.contents(path(7)));
+  }
+
   @Test
   void theFormatOfAFuseFilterIsThatOfTheGoldenFile() {
     long[] hashes = new long[20];

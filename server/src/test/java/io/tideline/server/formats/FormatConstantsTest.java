@@ -18,6 +18,8 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Codes, flags and names that are on disk, each by itself. Golden bytes show only those that their
@@ -60,6 +62,28 @@ final class FormatConstantsTest {
 
     assertGolden(
         "format-constants.txt", lines, "constants may be added; other values are another format");
+  }
+
+  /** Readers refuse what is above them. */
+  @ParameterizedTest
+  @CsvSource({
+    "lsm.WriteBatch, KEY_BYTES_MAX, 5120",
+    "lsm.WriteBatch, VALUE_BYTES_MAX, 5242880",
+    "lsm.manifest.ManifestReader, SIZE_MAX, 268435456",
+    "lsm.table.BlockCodec, RAW_BYTES_MAX, 8388608",
+    "lsm.table.FuseFilter, SEGMENT_LENGTH_MAX, 262144",
+    "lsm.table.TableFilter, PROBES_MAX, 8",
+    "server.command.Command$CommitCursors, MOVES_MAX, 1000",
+    "server.command.Command$FanOut, TIMELINES_MAX, 10001",
+    "server.command.Command$Split, SPLIT_POINTS_MAX, 1000",
+    "server.command.CommandBatch, COMMANDS_MAX, 100000",
+    "server.log.LogFormat, PAYLOAD_BYTES_MAX, 268435456"
+  })
+  void limitsOfWhatWasWrittenDoNotFall(String format, String limit, long released)
+      throws Exception {
+    Field field = Class.forName("io.tideline." + format).getDeclaredField(limit);
+    field.setAccessible(true);
+    assertThat(field.getLong(null)).isGreaterThanOrEqualTo(released);
   }
 
   @Test

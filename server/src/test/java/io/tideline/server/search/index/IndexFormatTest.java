@@ -1,0 +1,36 @@
+package io.tideline.server.search.index;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tideline.proto.v1.IndexKind;
+import io.tideline.proto.v1.IndexSchema;
+import java.util.Map;
+import org.apache.lucene.util.BytesRef;
+import org.junit.jupiter.api.Test;
+
+/** What no search shows of an index on disk. Who changes it raises {@code Commit.FORMAT}. */
+final class IndexFormatTest {
+
+  @Test
+  void aMessageKeepsTheKeyByWhichItIsEditedAndDeleted() {
+    Documents documents =
+        new Documents(IndexKind.INDEX_KIND_MESSAGES, IndexSchema.getDefaultInstance(), () -> {});
+
+    assertThat(documents.key(new byte[] {7}, 258).bytes())
+        .isEqualTo(new BytesRef(new byte[] {7, 0, 0, 0, 0, 0, 0, 1, 2}));
+  }
+
+  @Test
+  void aCommitKeepsItsKeys() {
+    assertThat(new Commit(1, 2, IndexSchema.getDefaultInstance(), true, 4, 5).encode())
+        .isEqualTo(
+            Map.of(
+                "format", "3",
+                "partition", "1",
+                "position", "2",
+                "schema", "",
+                "trims", "true",
+                "oldest", "4",
+                "newest", "5"));
+  }
+}

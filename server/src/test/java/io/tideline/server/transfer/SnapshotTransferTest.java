@@ -107,6 +107,19 @@ class SnapshotTransferTest {
   }
 
   @Test
+  void aCopyFromWhatIsNoAddressIsRefusedAndHoldsNothing() throws Exception {
+    try (SnapshotTransfers receiver =
+        new SnapshotTransfers(fixture.files, root.resolve("t"), "localhost:1", _ -> true, LIMITS)) {
+      for (int i = 0; i <= LIMITS.fetchesMax(); i++) {
+        assertThat(receiver.fetch(PARTITION, "tideline://no|host:1/7/0", engine).join())
+            .isInstanceOfSatisfying(
+                FetchResult.Refused.class,
+                refused -> assertThat(refused.why()).startsWith("no connection"));
+      }
+    }
+  }
+
+  @Test
   void whatAnEarlierAttemptBroughtIsNotSentAgainWhereverItWasCutOff() throws Exception {
     try (SnapshotOffer offer = fixture.sender.offer(PARTITION, fixture.engine)) {
       List<EngineSnapshot.FileInfo> files = offeredFiles();

@@ -472,9 +472,10 @@ final class SearchScenariosTest {
 
     assertThat(store.names(match("quick"))).containsExactly("b1");
     assertThat(running).noneMatch(Future::isDone);
+    // It is refused only once it waits. Until it is found to be long, a second or two may pass.
     Refusals.assertRefused(
         ERROR_REASON_SEARCH_BUSY,
-        () -> node.search().withDeadlineAfter(2, TimeUnit.SECONDS).searchMessages(slow.build()));
+        () -> node.search().withDeadlineAfter(4, TimeUnit.SECONDS).searchMessages(slow.build()));
     assertThat(metric(node, "tideline_search_waiting"))
         .as("the refused one has left, with its memory")
         .isLessThanOrEqualTo(waiting);

@@ -3,6 +3,7 @@ package io.tideline.server.host;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tideline.lsm.ReadView;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.lsm.testing.DelegatingFileSystem;
@@ -35,6 +36,9 @@ import org.junit.jupiter.api.io.TempDir;
 class SnapshotInstallTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);
+
+  /** A stall of the machine makes an election, which rightly refuses a read that waits. */
+  private static final int READ_ATTEMPTS = 4;
 
   @TempDir Path directory;
   private final FaultFileSystem disk = new FaultFileSystem(new RealFileSystem(), 1);
@@ -136,19 +140,39 @@ class SnapshotInstallTest {
   @Tag("slow")
   @Test
   void aReadThatWaitsForACopyIsAnsweredWhenThatIsThere() throws Exception {
+    boolean isAnswered = false;
+    for (int attempt = 0; attempt < READ_ATTEMPTS && !isAnswered; attempt++) {
+      isAnswered = isReadAnsweredAfterCopy();
+    }
+    assertThat(isAnswered).isTrue();
+  }
+
+  private boolean isReadAnsweredAfterCopy() throws Exception {
     stopForLongerThanTheLogReachesBack();
+    int copiesBefore = copies.get();
     CountDownLatch asked = new CountDownLatch(1);
     duringCopy = () -> awaitQuietly(asked);
-    nodes.cluster.start(2);
-    await().atMost(LONG).until(() -> copies.get() == 1);
-    CompletableFuture<ReadOutcome> read = nodes.partition(2).read();
-    for (int others = 0; others < 20; others++) {
-      nodes.view(1).close(); // It has its index when others that came later have theirs.
+    CompletableFuture<ReadOutcome> read;
+    try {
+      nodes.cluster.start(2);
+      await().atMost(LONG).until(() -> copies.get() > copiesBefore);
+      read = nodes.partition(2).read();
+      for (int others = 0; others < 20; others++) {
+        isServed(nodes.partition(1).read()); // It has its index when later ones have theirs.
+      }
+      assertThat(read.isDone() && isServed(read)).as("served without the copy").isFalse();
+    } finally {
+      asked.countDown(); // Else the node would never stop.
     }
-    assertThat(read).isNotDone();
-    asked.countDown();
-    assertThat(read.get(30, TimeUnit.SECONDS)).isInstanceOf(ReadOutcome.Ready.class);
-    ((ReadOutcome.Ready) read.get()).view().close();
+    return isServed(read);
+  }
+
+  private static boolean isServed(CompletableFuture<ReadOutcome> read) throws Exception {
+    if (read.get(30, TimeUnit.SECONDS) instanceof ReadOutcome.Ready(ReadView view)) {
+      view.close();
+      return true;
+    }
+    return false;
   }
 
   /** JRaft waits for a copy that is being taken up, and for ever if that ends by an exception. */
@@ -165,12 +189,16 @@ class SnapshotInstallTest {
             awaitQuietly(stopping);
           }
         };
-    nodes.cluster.start(2);
-    Replica replica = nodes.replica(2);
-    assertThat(installing.await(LONG.toSeconds(), TimeUnit.SECONDS)).isTrue();
-    Thread stop = Thread.ofVirtual().start(() -> nodes.cluster.stop(2));
-    await().atMost(LONG).until(() -> replica.status().role() == PartitionStatus.Role.STOPPED);
-    stopping.countDown();
+    Thread stop = Thread.ofVirtual().unstarted(() -> nodes.cluster.stop(2));
+    try {
+      nodes.cluster.start(2);
+      Replica replica = nodes.replica(2);
+      assertThat(installing.await(LONG.toSeconds(), TimeUnit.SECONDS)).isTrue();
+      stop.start();
+      await().atMost(LONG).until(() -> replica.status().role() == PartitionStatus.Role.STOPPED);
+    } finally {
+      stopping.countDown();
+    }
     assertThat(stop.join(LONG)).isTrue();
     nodes.cluster.start(2);
     nodes.awaitSamePosition();

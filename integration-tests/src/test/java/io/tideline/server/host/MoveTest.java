@@ -12,6 +12,7 @@ import io.tideline.proto.internal.v1.BeginMove;
 import io.tideline.proto.internal.v1.MoveStage;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.Changed;
+import io.tideline.server.catalog.MoveSteps;
 import io.tideline.server.replica.PartitionStatus;
 import io.tideline.server.replica.Replica;
 import io.tideline.server.replica.WriteOutcome;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Copies move between four nodes while the partition is written to. */
 class MoveTest {
@@ -114,36 +115,44 @@ class MoveTest {
     rows.assertCopiesEqual();
   }
 
+  /** How far a move has come when one of two copies has lost its disk. */
+  private enum Meanwhile {
+    NO_MOVE,
+    CANCELLED,
+    LOST_COPY_LEAVES,
+    WHOLE_COPY_LEAVES
+  }
+
   /** As between the second and the third copy of a store that grows. */
   @Tag("slow")
-  @ParameterizedTest(name = "a move was cancelled meanwhile: {0}")
-  @ValueSource(booleans = {false, true})
-  void ofTwoCopiesOneGoesOnWhenTheOtherHasLostItsDisk(boolean isCancelled) throws Exception {
-    if (isCancelled) {
-      stopBalancing();
-    }
-    WrittenRows pair = new WrittenRows(cluster, "pair");
-    long id = pair.create(HostFixture.DENSE.toBuilder().setReplicas(2).build());
-    List<String> copies = pair.store(0).partitions().getFirst().replicas();
-    int kept = node(copies.getFirst());
-    int lost = node(copies.getLast());
-    pair.write(kept, "a", "b");
+  @ParameterizedTest
+  @EnumSource
+  void ofTwoCopiesOneGoesOnWhenTheOtherHasLostItsDisk(Meanwhile meanwhile) throws Exception {
+    stopBalancing();
+    rows = new WrittenRows(cluster, "pair");
+    partition = rows.create(HostFixture.DENSE.toBuilder().setReplicas(2).build());
+    int kept = holders().getFirst();
+    int lost = holders().getLast();
+    int free = free();
+    rows.write(kept, "a", "b");
     cluster.stop(lost);
     cluster.wipe(lost);
-    Replica left = cluster.host(kept).catalog().partition(id).orElseThrow();
-    await().atMost(LONG).until(() -> left.status().role() != PartitionStatus.Role.LEADER);
-    if (isCancelled) {
-      // As the balancer does with a move that nobody leads.
-      rows = pair;
-      partition = id;
-      begin(kept, kept, free());
-      PartitionDescriptor moving = rows.store(kept).partition(id).orElseThrow();
-      HostFixture.done(() -> cluster.host(kept).catalog().cancelMove(moving));
+    await().atMost(LONG).until(() -> !leads(kept, partition));
+    if (meanwhile != Meanwhile.NO_MOVE) {
+      await().atMost(LONG).until(() -> cluster.host(kept).catalog().current().get());
+      begin(kept, meanwhile == Meanwhile.LOST_COPY_LEAVES ? lost : kept, free);
+      await().atMost(LONG).until(() -> hasCopy(free));
+      PartitionDescriptor moving = rows.store(kept).partition(partition).orElseThrow();
+      // The balancer cancels a move that nobody leads. A leader outlasts the other copy by a
+      // second, in which the new one may get everything.
+      MoveStage stage = meanwhile == Meanwhile.CANCELLED ? MoveStage.CANCELLED : MoveStage.SERVING;
+      await().atMost(LONG).until(() -> MoveSteps.tell(cluster.host(kept).catalog(), moving, stage));
     }
     cluster.start(lost);
-    pair.write(kept, "a");
-    pair.write(lost, "b");
-    pair.assertAllThere(lost);
+    rows.write(kept, "a");
+    rows.write(lost, "b");
+    await().atMost(LONG).until(() -> members().move() == null);
+    rows.assertAllThereOn(this::holders); // A node that was away for long may lose its copy.
   }
 
   @Tag("slow")

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 
 /** What was acknowledged by a store: there must be all of it, once. */
 final class WrittenRows {
@@ -129,13 +130,21 @@ final class WrittenRows {
   }
 
   /** Asks a node that has a copy. */
-  synchronized void assertAllThere(int node) {
+  void assertAllThere(int node) {
+    assertAllThereOn(() -> List.of(node));
+  }
+
+  /** Asks the nodes that have a copy, which may become others meanwhile. */
+  synchronized void assertAllThereOn(Supplier<List<Integer>> holders) {
     written.forEach(
         (timeline, count) ->
             await()
                 .atMost(LONG)
                 .ignoreExceptions()
-                .untilAsserted(() -> assertThat(ids(node, timeline)).hasSize(count)));
+                .untilAsserted(
+                    () ->
+                        assertThat(holders.get())
+                            .allSatisfy(node -> assertThat(ids(node, timeline)).hasSize(count))));
   }
 
   /** All copies of each partition have the same content, once they have applied the same. */

@@ -58,14 +58,10 @@ final class Placements {
         && !placed.isNewCopyWithoutVote()) {
       members.byId(move.to()).ifPresent(voters::add); // It may have a vote.
     }
-    boolean isPair =
-        placed.nodes().size() == 2
-            && placed.isOn(members.self().nodeId())
-            && (move == null || placed.isNewCopyWithoutVote());
     return new GroupMembers(
         name(placed, members.self()),
         voters.stream().map(voter -> voter(placed, voter)).toList(),
-        isPair,
+        /* trustsPair= */ true,
         placed.nodes().isEmpty() ? null : placed.nodes().getFirst());
   }
 

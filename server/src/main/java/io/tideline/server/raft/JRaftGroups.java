@@ -290,7 +290,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
             (other, index) -> ask(groupId, other, index),
             other -> askToCommit(groupId, other),
             voters.size() > 1 && (meta.isUnasked() || (isEmpty && !isNew)),
-            members.isPair());
+            members.trustsPair());
     // Nobody was promised anything by the first node of a new group.
     AtomicBoolean hasPast = new AtomicBoolean(!isNew || !isEmpty || logGroup.meta().term() > 0);
     open.add(groupId, rejoin);

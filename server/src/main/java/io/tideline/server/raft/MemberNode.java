@@ -643,7 +643,8 @@ final class MemberNode extends NodeImpl implements SharedClient.Sending {
   }
 
   @Override
-  public RequestVoteRequest vote(RequestVoteRequest request) throws RemotingException {
+  public RequestVoteRequest vote(RequestVoteRequest made) throws RemotingException {
+    RequestVoteRequest request = PairVotes.marked(made, membership());
     if (request.getPreVote() && clock.getAsLong() < yieldsUntilMillis) {
       throw new RemotingException("this member has just given its vote to another one");
     }

@@ -39,8 +39,8 @@ final class MemberProcessors {
     /** As {@link Rejoin#withholdsVotes}. */
     boolean withholdsVotes(String groupId);
 
-    /** As {@link Rejoin#refusesVotes}. */
-    boolean refusesVotes(String groupId);
+    /** As {@link Rejoin#refusesVote}. */
+    boolean refusesVote(String groupId, boolean isFromPair);
 
     /** Whether the name can be of a group of this member's cluster. */
     boolean isOfCluster(String groupId);
@@ -141,7 +141,7 @@ final class MemberProcessors {
             .setGranted(answer.endsThere())
             .build();
       }
-      return groups.refusesVotes(groupId)
+      return groups.refusesVote(groupId, PairVotes.isMarked(request))
           ? muted(defaultResp())
           : super.processRequest(request, done);
     }

@@ -139,9 +139,9 @@ final class OpenGroups implements MemberProcessors.Groups {
   }
 
   @Override
-  public boolean refusesVotes(String groupId) {
+  public boolean refusesVote(String groupId, boolean isFromPair) {
     Open open = groups.get(groupId);
-    return open != null && open.rejoin().refusesVotes();
+    return open != null && open.rejoin().refusesVote(isFromPair);
   }
 
   @Override

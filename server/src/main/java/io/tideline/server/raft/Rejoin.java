@@ -46,7 +46,8 @@ import org.slf4j.LoggerFactory;
  * </ol>
  *
  * <p>If no other member has an entry, nothing was ever committed and the second stage is left out:
- * this is how new groups begin. The second stage survives restarts, as a mark beside the vote.
+ * this is how new groups begin. The second stage survives restarts, as a mark beside the vote. In
+ * it, the {@link PairVotes other one of two voters} does get the vote.
  *
  * <p>Threading: {@link #mute}, {@link #turnedAway} and {@link #withholdsVotes} by any thread; the
  * rest is one thread's.
@@ -130,8 +131,8 @@ final class Rejoin {
   private final Proof proof;
   private volatile Stage stage;
 
-  /** As {@link GroupMembers#isPair}. */
-  private final boolean isPair;
+  /** As {@link GroupMembers#trustsPair}. */
+  private final boolean trustsPair;
 
   /** Who last sent entries or heartbeats to the mute member. It may be of members unknown here. */
   private volatile @Nullable PeerId sender;
@@ -146,7 +147,7 @@ final class Rejoin {
 
   /**
    * @param mayHavePast whether the log is empty, and there are other members that may not be new
-   * @param isPair as {@link GroupMembers#isPair}
+   * @param trustsPair as {@link GroupMembers#trustsPair}
    */
   Rejoin(
       PeerId self,
@@ -155,8 +156,8 @@ final class Rejoin {
       Question question,
       Proof proof,
       boolean mayHavePast,
-      boolean isPair) {
-    this.isPair = isPair;
+      boolean trustsPair) {
+    this.trustsPair = trustsPair;
     this.self = self;
     this.log = log;
     this.meta = meta;
@@ -185,11 +186,12 @@ final class Rejoin {
   }
 
   /**
-   * Whether the member must not vote for others. Of two, the other one could never lead without its
-   * vote, and lacks nothing that was committed: so it gets it once terms are compared.
+   * Whether the member must not vote for a candidate.
+   *
+   * @param isFromPair as {@link PairVotes#isMarked}: that one gets it once terms are compared
    */
-  boolean refusesVotes() {
-    return isPair ? mute() : withholdsVotes();
+  boolean refusesVote(boolean isFromPair) {
+    return (trustsPair && isFromPair) ? mute() : withholdsVotes();
   }
 
   /** Whether the member must neither vote nor stand for election. */

@@ -9,12 +9,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param self this node's member
  * @param voters all members that vote; without {@code self} while it only copies the others
- * @param isPair whether these two have been the only voters since this node could lose its disk:
- *     all that was ever committed is on both then
+ * @param trustsPair whether a member that rejoins votes for a candidate that says they are the only
+ *     two voters. Not in the catalog's group: nothing keeps a candidate on an old disk out of that
  * @param firstChoice the node that should lead, which stands first if nobody does; null if any may
  */
 public record GroupMembers(
-    Name self, List<Name> voters, boolean isPair, @Nullable String firstChoice) {
+    Name self, List<Name> voters, boolean trustsPair, @Nullable String firstChoice) {
 
   /** Of a node that has not been in the group before. */
   public static final int FIRST_INCARNATION = 1;
@@ -34,7 +34,7 @@ public record GroupMembers(
     voters = List.copyOf(voters);
   }
 
-  /** Of whom it is not known whether they are a settled pair. */
+  /** Of whom any may lead, and none is trusted as one of two. */
   public GroupMembers(Name self, List<Name> voters) {
     this(self, voters, false, null);
   }

@@ -22,6 +22,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** One member's way back, step by step, against others that say what the test wants. */
 class RejoinTest {
@@ -40,6 +42,7 @@ class RejoinTest {
   private Rejoin rejoin;
   private final Map<PeerId, Other> others = new HashMap<>();
   private int remakes;
+  private boolean trustsPair;
 
   /** The term in which a member commits an entry if it is asked to. */
   private final Map<PeerId, Long> commits = new HashMap<>();
@@ -69,7 +72,7 @@ class RejoinTest {
             e -> {
               throw new AssertionError(e);
             });
-    rejoin = new Rejoin(SELF, group, meta, this::answer, this::commit, mayHavePast, false);
+    rejoin = new Rejoin(SELF, group, meta, this::answer, this::commit, mayHavePast, trustsPair);
   }
 
   private Answer answer(PeerId member, long index) throws IOException {
@@ -125,6 +128,19 @@ class RejoinTest {
     assertThat(remakes).isEqualTo(1);
     assertThat(meta.getTerm()).isEqualTo(3);
     assertThat(meta.getVotedFor()).isEqualTo(SELF);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void onlyOneOfTwoGetsAnEarlyVoteAndOnlyWhereItIsTrusted(boolean isTrusted) throws Exception {
+    trustsPair = isTrusted;
+    begin(true);
+    assertThat(rejoin.refusesVote(/* isFromPair= */ true)).isTrue();
+    others.put(A, new Other(7, 100));
+    others.put(B, new Other(7, 90));
+    step(A);
+    assertThat(rejoin.refusesVote(/* isFromPair= */ true)).isEqualTo(!isTrusted);
+    assertThat(rejoin.refusesVote(/* isFromPair= */ false)).isTrue();
   }
 
   @Test

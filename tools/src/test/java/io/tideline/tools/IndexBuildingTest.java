@@ -116,7 +116,7 @@ class IndexBuildingTest {
     List<String> all = new ArrayList<>(List.of("store", "index", "add", "chat"));
     all.addAll(List.of(arguments));
     all.add("--endpoint=127.0.0.1:" + node.getPort());
-    int ended = Main.commandLine(surroundings.context()).execute(all.toArray(String[]::new));
+    int ended = Main.execute(surroundings.context(), all.toArray(String[]::new));
     assertThat(ended).as(surroundings.err()).isEqualTo(exitCode);
   }
 

@@ -16,18 +16,22 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
 
 class MainTest {
+  /** Made once, for that takes a third of a second. */
+  private static final CommandLine ALL = Main.commandLine(new TestSurroundings().context());
+
   private final TestSurroundings surroundings = new TestSurroundings();
 
   static Stream<List<String>> allCommands() {
-    return HelpCheck.commandsOf(Main.commandLine(new TestSurroundings().context()));
+    return HelpCheck.commandsOf(ALL);
   }
 
   @ParameterizedTest
   @MethodSource("allCommands")
   void helpOfEveryCommandTeaches(List<String> path) {
-    HelpCheck.check(Main.commandLine(surroundings.context()), path, surroundings);
+    HelpCheck.check(ALL, path);
   }
 
   @ParameterizedTest

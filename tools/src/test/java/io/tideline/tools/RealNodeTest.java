@@ -286,8 +286,8 @@ class RealNodeTest {
         Thread.ofPlatform()
             .start(
                 () ->
-                    Main.commandLine(terminal.context())
-                        .execute("top", "--interval", "100ms", "--endpoint", endpoint));
+                    Main.execute(
+                        terminal.context(), "top", "--interval", "100ms", "--endpoint", endpoint));
     while (top.isAlive() && terminal.out().split("\u001b\\[H", -1).length <= frames) {
       LockSupport.parkNanos(1_000_000);
     }
@@ -763,7 +763,7 @@ class RealNodeTest {
     if (connects) {
       all.addAll(List.of("--endpoint", endpoint));
     }
-    int exitCode = Main.commandLine(surroundings.context()).execute(all.toArray(String[]::new));
+    int exitCode = Main.execute(surroundings.context(), all.toArray(String[]::new));
     return new Result(exitCode, surroundings.out(), surroundings.err());
   }
 

@@ -258,7 +258,7 @@ class SearchCommandsTest {
     all.addAll(
         all.contains("--") ? all.indexOf("--") : all.size(),
         List.of("--endpoint", server.info().address().grpcAddress()));
-    int ended = Main.commandLine(surroundings.context()).execute(all.toArray(String[]::new));
+    int ended = Main.execute(surroundings.context(), all.toArray(String[]::new));
     assertThat(ended).as(words + ": " + surroundings.err()).isEqualTo(exitCode);
     return surroundings;
   }

@@ -23,26 +23,25 @@ import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
 
 class LabMainTest {
+  /** Made once, for that takes a third of a second. */
+  private static final CommandLine ALL = commandLine(new TestSurroundings());
 
   static Stream<List<String>> labCommands() {
-    return HelpCheck.commandsOf(commandLine(new TestSurroundings()))
+    return HelpCheck.commandsOf(ALL)
         .filter(path -> path.stream().anyMatch(Set.of("bench", "torture", "simulate")::contains));
   }
 
   @ParameterizedTest
   @MethodSource("labCommands")
   void helpOfEveryCommandTeaches(List<String> path) {
-    TestSurroundings surroundings = new TestSurroundings();
-
-    HelpCheck.check(commandLine(surroundings), path, surroundings);
+    HelpCheck.check(ALL, path);
   }
 
   static Stream<List<String>> commandsWithADirectory() {
-    CommandLine all = commandLine(new TestSurroundings());
     return labCommands()
         .filter(
             path -> {
-              CommandLine command = all;
+              CommandLine command = ALL;
               for (String name : path) {
                 command = command.getSubcommands().get(name);
               }

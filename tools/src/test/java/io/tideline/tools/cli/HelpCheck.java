@@ -3,6 +3,8 @@ package io.tideline.tools.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.MatchResult;
@@ -38,18 +40,21 @@ public final class HelpCheck {
   }
 
   /** Asks for the help of a command and reads it. */
-  public static void check(CommandLine top, List<String> path, TestSurroundings surroundings) {
+  public static void check(CommandLine top, List<String> path) {
+    StringWriter out = new StringWriter();
+    top.setOut(new PrintWriter(out, true));
     List<String> arguments = new ArrayList<>(path);
     arguments.add("--help");
 
     assertThat(top.execute(arguments.toArray(String[]::new))).isEqualTo(ExitCode.OK);
-    assertThat(surroundings.out())
+    String help = out.toString();
+    assertThat(help)
         .contains("Usage: tideline")
         .contains("Exit codes:")
         .containsAnyOf("Examples:", "First steps:")
         .contains("  tideline " + String.join(" ", path));
-    assertThat(surroundings.out().lines()).allMatch(line -> line.length() <= 100);
-    for (String example : examples(surroundings.out())) {
+    assertThat(help.lines()).allMatch(line -> line.length() <= 100);
+    for (String example : examples(help)) {
       assertThatCode(() -> top.parseArgs(words(example))).as(example).doesNotThrowAnyException();
     }
   }

@@ -77,6 +77,9 @@ final class RawConnection implements AutoCloseable {
                 .createSocket(at.getHost(), at.getPort());
     SSLParameters parameters = socket.getSSLParameters();
     parameters.setApplicationProtocols(new String[] {protocol});
+    // These connections carry megabytes, and without the second compiler AES is seven times as
+    // slow.
+    parameters.setCipherSuites(new String[] {"TLS_CHACHA20_POLY1305_SHA256"});
     socket.setSSLParameters(parameters);
     socket.setSoTimeout(30_000);
     return socket;

@@ -160,15 +160,18 @@
     <!-- Most tests end before the second compiler has paid for itself: with both, they take nearly twice the CPU. -->
     <tideline.test.jit>-XX:TieredStopAtLevel=1</tideline.test.jit>
     <!-- Each test JVM loads thousands of classes for a few seconds of work. Nodes in processes of their own still
-         verify them. -->
-    <tideline.test.loading>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</tideline.test.loading>
+         verify them. With less room for classes and their code, the whole heap is collected whenever it must grow. -->
+    <tideline.test.loading>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m</tideline.test.loading>
+    <!-- Netty wraps the key of every TLS context in a key store that never leaves memory, by default with 10,000
+         rounds of hashing. -->
+    <tideline.test.keys>-Dkeystore.pkcs12.keyPbeIterationCount=1</tideline.test.keys>
     <!-- Buffers of the network: several nodes and their clients share a test JVM, and the first to start would give all
          of them its own small budget. -->
     <tideline.test.network>-Dio.netty.maxDirectMemory=134217728</tideline.test.network>
     <!-- Assertions on, but not in JRaft: it trips over its own while shutting down. Native access and Unsafe are
          for zstd, lz4 and Netty; the agent flag keeps the JVM quiet when a test tool attaches to itself. Bolt, JRaft's
          transport, logs with us instead of setting up log files of its own. -->
-    <tideline.test.argLine>-ea -da:com.alipay.sofa... -Xmx${tideline.test.heap} -XX:+UseSerialGC ${tideline.test.jit} ${tideline.test.loading} ${tideline.test.network} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading -Dsofa.middleware.log.disable=true</tideline.test.argLine>
+    <tideline.test.argLine>-ea -da:com.alipay.sofa... -Xmx${tideline.test.heap} -XX:+UseSerialGC ${tideline.test.jit} ${tideline.test.loading} ${tideline.test.keys} ${tideline.test.network} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading -Dsofa.middleware.log.disable=true</tideline.test.argLine>
   </properties>
 
   <dependencyManagement>

@@ -231,14 +231,16 @@ final class HostileUsersTest {
                 .formatted(SCAN_PATH)
             + "Content-Length: 200000\r\nAuthorization: Bearer %s\r\n\r\n"
                 .formatted(app.token("stalling"));
+    int sent = 0;
     for (int i = 0; i < 60; i++) {
       Socket socket =
           RawConnection.connect(callers, node.server().info().address().httpAddress(), "http/1.1");
       opened.add(socket);
       byte[] begun = (head + " ".repeat(i < 28 ? 140_000 : 33_000 / 2)).getBytes(US_ASCII);
       // One that is refused may be cut off.
-      var _ = catchThrowable(() -> socket.getOutputStream().write(begun));
+      sent += catchThrowable(() -> socket.getOutputStream().write(begun)) == null ? 1 : 0;
     }
+    assertThat(sent).as("bodies that were begun").isPositive();
 
     Visitor other = callers.visitor(node, app.token("c"));
     for (int i = 0; i < 10; i++) {

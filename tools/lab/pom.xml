@@ -15,6 +15,11 @@
   <name>Tideline lab</name>
   <description>Benchmarks and torture, for who develops Tideline. Not shipped.</description>
 
+  <properties>
+    <!-- Simulations and tortures take longest, and should not be left to run alone at the end. -->
+    <tideline.test.order>reversealphabetical</tideline.test.order>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tideline</groupId>

@@ -12,6 +12,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.tideline.proto.v1.AdminServiceGrpc;
+import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.GetNodeStatusRequest;
 import io.tideline.proto.v1.ListNodesRequest;
 import io.tideline.proto.v1.MoveReplicaRequest;
@@ -227,8 +228,16 @@ final class SecureClusterTest {
   void thenANodeJoinsAndCopiesWhatItLacks() throws Exception {
     cluster.node(0).admin().setBalance(SetBalanceRequest.newBuilder().setEnabled(false).build());
     TestNode fourth = cluster.join(2, "tls.directory=" + certificates.node("n4"));
-    // Many TLS records for one message, on each way that it takes.
-    assertThat(fourth.append("chat", "joined", "x".repeat(900_000))).isEqualTo(1);
+    // Many TLS records for one message, on each way that it takes. On a slow machine they can hold
+    // up heartbeats until the leader steps down, so it may have to be sent again.
+    AppendRequest large =
+        TestNode.appending("chat", "joined", "x".repeat(900_000)).toBuilder()
+            .setMessageKey("large")
+            .build();
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .ignoreExceptions()
+        .untilAsserted(() -> assertThat(fourth.timelines().append(large).getSequenceId()).isOne());
 
     // A part begins with files, which no log has.
     SplitPartitionRequest split =

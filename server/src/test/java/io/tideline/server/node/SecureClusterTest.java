@@ -236,7 +236,7 @@ final class SecureClusterTest {
             .build();
     await()
         .atMost(Duration.ofSeconds(30))
-        .ignoreExceptions()
+        .ignoreExceptionsMatching(e -> String.valueOf(e.getMessage()).matches("(?is).*lead.*"))
         .untilAsserted(() -> assertThat(fourth.timelines().append(large).getSequenceId()).isOne());
 
     // A part begins with files, which no log has.

@@ -293,6 +293,12 @@ public final class CatalogImage {
           case DROP_STORE -> stores.drop(change.getDropStore(), entryTimeMillis);
           case PURGE_STORE -> stores.purge(change.getPurgeStore());
           case FORGET_STORE -> stores.forget(change.getForgetStore());
+          case BEGIN_RESTORE ->
+              new RestoreChanges(edit, entryTimeMillis)
+                  .begin(change.getBeginRestore(), passedMillis);
+          case RENEW_RESTORE ->
+              new RestoreChanges(edit, entryTimeMillis).renew(change.getRenewRestore());
+          case END_RESTORE -> new RestoreChanges(edit, entryTimeMillis).end(change.getEndRestore());
           case BEGIN_SPLIT -> splits.begin(change.getBeginSplit(), timeMillis);
           case END_SPLIT -> splits.end(change.getEndSplit());
           case FORGET_PARTITION -> splits.forget(change.getForgetPartition());

@@ -25,6 +25,18 @@ final class StoreChanges {
   }
 
   CatalogOutcome create(CreateStore create, long timeMillis) {
+    return register(
+        create,
+        CatalogImage.INITIAL_PARTITIONS_MAX,
+        StoreRecord.newBuilder().setState(StoreState.CREATING).setCreateTimeMs(timeMillis));
+  }
+
+  /**
+   * Adds a store with its partitions.
+   *
+   * @param begun its state and times
+   */
+  CatalogOutcome register(CreateStore create, int partitionsMax, StoreRecord.Builder begun) {
     Optional<StoreDescriptor> holder = edit.store(create.getName());
     if (holder.isPresent()) {
       StoreState state = holder.get().state();
@@ -37,7 +49,7 @@ final class StoreChanges {
     if (edit.storeCount() >= CatalogImage.STORES_MAX) {
       return CatalogOutcome.newBuilder().setTooManyStores(CatalogImage.STORES_MAX).build();
     }
-    CatalogOutcome problem = problem(create);
+    CatalogOutcome problem = problem(create, partitionsMax);
     if (problem != null) {
       return problem;
     }
@@ -47,13 +59,11 @@ final class StoreChanges {
       return Outcomes.tooManyPartitions(most);
     }
     StoreRecord facts =
-        StoreRecord.newBuilder()
+        begun
             .setStoreId(edit.takeStoreId())
             .setName(create.getName())
             .addAllIdentifierSchema(create.getIdentifierSchemaList())
             .setOptions(create.getOptions())
-            .setState(StoreState.CREATING)
-            .setCreateTimeMs(timeMillis)
             .setRequestId(create.getRequestId())
             .build();
     edit.takePartitionIds(partitions.size());
@@ -62,12 +72,11 @@ final class StoreChanges {
     return Outcomes.done(store);
   }
 
-  private @Nullable CatalogOutcome problem(CreateStore create) {
+  private @Nullable CatalogOutcome problem(CreateStore create, int partitionsMax) {
     List<ByteString> points = create.getSplitPointsList();
-    if (points.size() > CatalogImage.INITIAL_PARTITIONS_MAX - 1) {
+    if (points.size() > partitionsMax - 1) {
       return Outcomes.invalid(
-          "split_points",
-          points.size() + " are more than " + (CatalogImage.INITIAL_PARTITIONS_MAX - 1));
+          "split_points", points.size() + " are more than " + (partitionsMax - 1));
     }
     ByteString previous = ByteString.EMPTY;
     for (int i = 0; i < points.size(); i++) {

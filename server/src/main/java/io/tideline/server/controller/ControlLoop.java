@@ -131,6 +131,9 @@ public final class ControlLoop {
     threads.start(() -> splitIfDue(awake));
     threads.start(() -> workflows.reports().look(image, awake));
     threads.start(() -> workflows.diskMoves().look(image));
+    if (workflows.restores().isDue(image)) {
+      threads.start(() -> workflows.restores().look(catalog.leads()));
+    }
     if (!members.isAlone()) {
       workflows.labels().labelIfDue(image);
       if (workflows.disk().isUntold()) {

@@ -8,6 +8,7 @@ import io.tideline.manager.PartitionSplit;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.BeginSplit;
 import io.tideline.proto.internal.v1.CatalogChange;
+import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.CatalogLog;
 import io.tideline.server.catalog.Changed;
@@ -304,13 +305,17 @@ final class PartitionSplits {
    * copies of the parts can be made elsewhere only when all nodes have split the partition.
    */
   private boolean isWaiting(PartitionReplica replica) {
-    return log.membersOf(replica.partitionId())
-        .filter(
-            members ->
-                members.move() != null
-                    || !members.renewing().isEmpty()
-                    || !replica.aliveMembers().containsAll(members.nodes()))
-        .isPresent();
+    return log.stored()
+            .storeOf(replica.partitionId())
+            .filter(store -> store.state() == StoreState.RESTORING)
+            .isPresent()
+        || log.membersOf(replica.partitionId())
+            .filter(
+                members ->
+                    members.move() != null
+                        || !members.renewing().isEmpty()
+                        || !replica.aliveMembers().containsAll(members.nodes()))
+            .isPresent();
   }
 
   /** Whether this node is at work on a partition. */

@@ -161,7 +161,7 @@ final class StoreLifecycle {
     return switch (store.state()) {
       case PURGING -> true;
       case DROPPED -> clock.millis() >= dataKeptUntilMillis(store);
-      case CREATING, LIVE, UNRECOGNIZED -> false;
+      case CREATING, RESTORING, LIVE, UNRECOGNIZED -> false;
     };
   }
 

@@ -16,6 +16,7 @@ import java.time.InstantSource;
 /** The workflows of one node. Each knows the catalog's parts and the workflows it builds on. */
 record Workflows(
     StoreLifecycle stores,
+    StoreRestores restores,
     PartitionSplits splits,
     PartitionMerges merges,
     ColdMerges coldMerges,
@@ -69,6 +70,7 @@ record Workflows(
     return new Workflows(
         new StoreLifecycle(
             log, partitions, follower, options, admission, settings.dropGrace(), clock),
+        new StoreRestores(log, options, members.self().nodeId(), clock, monotonic),
         splits,
         merges,
         new ColdMerges(

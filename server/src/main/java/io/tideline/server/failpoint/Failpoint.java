@@ -89,6 +89,11 @@ public enum Failpoint {
   /** A partition is on two disks of the node. */
   DISK_MOVE_ON_BOTH,
 
+  /** The engine of a restored replica is there, and the log does not know its group. */
+  RESTORE_FILES_MADE,
+  /** All replicas of a restore take writes, and their stores are not live. */
+  RESTORE_SEEDED,
+
   /** The files of a partition are deleted, and the log still knows its group. */
   FILES_DELETED;
 

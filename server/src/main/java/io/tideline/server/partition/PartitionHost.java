@@ -73,6 +73,7 @@ public final class PartitionHost {
   private final DiskRelocation relocation;
   private final LocalMerges merges;
   private final DamagedCopies damaged;
+  private final SeededPartitions seeded;
 
   /** Completes when the node stops. */
   private final CompletableFuture<Void> stopping = new CompletableFuture<>();
@@ -118,6 +119,14 @@ public final class PartitionHost {
         new LocalMerges(
             running, unopened, files, disks, relocation, locks, placements, fileSystem, context);
     this.damaged = new DamagedCopies(running, unopened, files, disks, locks, placements, members);
+    this.seeded =
+        new SeededPartitions(
+            running, files, disks, locks, fileSystem, context, members.self().nodeId());
+  }
+
+  /** Makes replicas that begin with given files. */
+  public SeededPartitions seeded() {
+    return seeded;
   }
 
   /** Has it told when a partition was split here and its successors take its place. */

@@ -68,7 +68,7 @@ public record TimelineFacts(
         view.firstRetainedSequenceId(timeline).orElse(head.lastSequenceId() + 1),
         head.trimmedThrough(),
         expireBefore,
-        expireBefore > store.createTimeMillis(),
+        expireBefore > store.oldestEntryTimeMillis(),
         head,
         view,
         timeline);

@@ -201,6 +201,21 @@ partition:
   # When a node has been silent for so long, the copies it has are made on other nodes. 0: never.
   replace_after_ms: 5m
 
+backup:
+  # Where scheduled backups and the archive of the log go: a folder on this node, or s3://BUCKET/PREFIX. Each
+  # cluster needs one of its own (docs/operating/backups.md).
+  target: ""
+  # A file from `tideline backup keygen`. With it, new targets are encrypted. Keep a copy elsewhere: without the
+  # key, nobody can read the backups.
+  key_file: ""
+  # The S3 server, for example https://s3.eu-central-1.amazonaws.com. Needed for s3:// targets.
+  s3_endpoint: ""
+  s3_region: us-east-1
+  # A file in the format of ~/.aws/credentials. Empty: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY of the environment.
+  s3_credentials_file: ""
+  # Whether a node without credentials asks the machine's metadata service for those of its EC2 role.
+  s3_instance_role: false
+
 store:
   # How long a dropped store keeps its data and its name. It cannot be brought back meanwhile.
   drop_grace_ms: 3d

@@ -42,6 +42,7 @@ final class ArchitectureTest {
           .layer("node")
           .layer("http", "host", "config")
           .layer("service")
+          .layer("backup")
           .layer("controller")
           .layer("catalog")
           .layer("partition")
@@ -70,6 +71,12 @@ final class ArchitectureTest {
           .layer("rpc")
           .layer("call")
           .layer("error");
+
+  private static final PackageOrder BACKUP =
+      new PackageOrder(SERVER + ".backup")
+          // Jobs first; then what works without a cluster.
+          .layer("repository")
+          .layer("target");
 
   private static final PackageOrder RAFT =
       new PackageOrder(SERVER + ".raft")
@@ -107,6 +114,11 @@ final class ArchitectureTest {
   }
 
   @Test
+  void backupPackagesKeepTheirOrder() {
+    BACKUP.rule().check(MAIN);
+  }
+
+  @Test
   void raftPackagesKeepTheirOrder() {
     RAFT.rule().check(MAIN);
   }
@@ -119,7 +131,9 @@ final class ArchitectureTest {
   @Test
   void everyPackageHasAPlaceInAnOrder() {
     Set<String> placed =
-        Stream.of(LAYERS, SERVICE, RAFT, SEARCH).flatMap(PackageOrder::packages).collect(toSet());
+        Stream.of(LAYERS, SERVICE, BACKUP, RAFT, SEARCH)
+            .flatMap(PackageOrder::packages)
+            .collect(toSet());
 
     assertThat(sourceFilesByPackage().keySet())
         .as("the server's packages, each of which needs a layer in ArchitectureTest")
@@ -143,6 +157,7 @@ final class ArchitectureTest {
         .resideOutsideOfPackages(
             SERVER + ".controller..",
             SERVER + ".service.admin",
+            SERVER + ".backup..",
             // The wiring.
             SERVER + ".service",
             SERVER + ".host",

@@ -94,6 +94,13 @@ public enum ConfigKey {
   MERGE_AFTER("partition.merge_after_ms", ConfigType.MILLIS, 0, 0, 365L * 86_400_000),
   REPLACE_AFTER("partition.replace_after_ms", ConfigType.MILLIS, 5L * 60_000, 0, 365L * 86_400_000),
 
+  BACKUP_TARGET("backup.target", "", TextForm.TARGET.orEmpty()),
+  BACKUP_KEY_FILE("backup.key_file", "", TextForm.PATH.orEmpty()),
+  BACKUP_S3_ENDPOINT("backup.s3_endpoint", "", TextForm.ENDPOINT.orEmpty()),
+  BACKUP_S3_REGION("backup.s3_region", "us-east-1", TextForm.NAME),
+  BACKUP_S3_CREDENTIALS_FILE("backup.s3_credentials_file", "", TextForm.PATH.orEmpty()),
+  BACKUP_S3_INSTANCE_ROLE("backup.s3_instance_role", "false", TextForm.BOOLEAN),
+
   DROP_GRACE("store.drop_grace_ms", ConfigType.MILLIS, 3L * 86_400_000, 0, 365L * 86_400_000);
 
   private final String key;

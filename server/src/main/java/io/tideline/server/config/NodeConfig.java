@@ -3,6 +3,7 @@ package io.tideline.server.config;
 import io.tideline.lsm.CompactionScheme;
 import io.tideline.lsm.EngineOptions;
 import io.tideline.proto.internal.v1.Medium;
+import io.tideline.server.backup.target.TargetSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -31,8 +32,11 @@ public final class NodeConfig {
 
   private final Map<ConfigKey, Object> values;
 
-  private NodeConfig(Map<ConfigKey, Object> values) {
+  private final Map<String, String> environment;
+
+  private NodeConfig(Map<ConfigKey, Object> values, Map<String, String> environment) {
     this.values = values;
+    this.environment = environment;
   }
 
   /** The built-in defaults. */
@@ -70,7 +74,7 @@ public final class NodeConfig {
     for (String setting : settings) {
       putSetting(values, setting, environment);
     }
-    return new NodeConfig(values);
+    return new NodeConfig(values, environment);
   }
 
   /** This configuration with further settings, each "key=value". */
@@ -79,7 +83,7 @@ public final class NodeConfig {
     for (String setting : settings) {
       putSetting(changed, setting, Map.of());
     }
-    return new NodeConfig(changed);
+    return new NodeConfig(changed, environment);
   }
 
   /**
@@ -317,6 +321,22 @@ public final class NodeConfig {
   /** The folder with its certificate from a public CA, if it has one. */
   public Optional<Path> publicTlsDirectory() {
     return folder(ConfigKey.TLS_PUBLIC_DIRECTORY);
+  }
+
+  /** Where scheduled backups and the archive go, if anywhere. */
+  public Optional<String> backupTarget() {
+    return Optional.of(text(ConfigKey.BACKUP_TARGET)).filter(target -> !target.isEmpty());
+  }
+
+  /** How this node uses any backup target. */
+  public TargetSettings targetSettings() {
+    return new TargetSettings(
+        folder(ConfigKey.BACKUP_KEY_FILE).orElse(null),
+        text(ConfigKey.BACKUP_S3_ENDPOINT),
+        text(ConfigKey.BACKUP_S3_REGION),
+        folder(ConfigKey.BACKUP_S3_CREDENTIALS_FILE).orElse(null),
+        Boolean.parseBoolean(text(ConfigKey.BACKUP_S3_INSTANCE_ROLE)),
+        environment);
   }
 
   private Optional<Path> folder(ConfigKey key) {

@@ -109,6 +109,7 @@ final class ApplyContext implements AutoCloseable {
   private final Map<ByteKey, Optional<MetaRecord>> metas = new HashMap<>();
   private final Map<ByteKey, CursorRecord> cursors = new HashMap<>();
   private final Map<ByteKey, InsertCount> inserts = new HashMap<>();
+  private final Map<ByteKey, SkippedIds> skipped = new HashMap<>();
 
   /**
    * The last change in {@link #out} of each row that has one, as far as {@link #rowChangesEnd}.
@@ -125,6 +126,7 @@ final class ApplyContext implements AutoCloseable {
   private @Nullable SealRecord seal;
 
   private @Nullable PartitionState state;
+  private IdFloor floor;
   private int ordinal;
 
   /**
@@ -137,6 +139,7 @@ final class ApplyContext implements AutoCloseable {
       ReadView view,
       WriteBatch out,
       @Nullable PartitionState state,
+      IdFloor floor,
       int commands) {
     this.timelines = HashMap.newHashMap(commands);
     this.position = position;
@@ -145,6 +148,7 @@ final class ApplyContext implements AutoCloseable {
     this.view = view;
     this.out = out;
     this.state = state;
+    this.floor = floor;
   }
 
   /** Moves on to the command at {@code index} of the entry. */
@@ -154,7 +158,7 @@ final class ApplyContext implements AutoCloseable {
 
   /** A number that rises over all commands of the log; at least 1. */
   long commandNumber() {
-    long index = position.index();
+    long index = position.index() + floor.indexOffset();
     if (index > Long.MAX_VALUE >>> CommandBatch.ORDINAL_BITS) {
       throw new IllegalStateException("log index " + index + " leaves no room for command numbers");
     }
@@ -178,6 +182,23 @@ final class ApplyContext implements AutoCloseable {
     state = newState;
     out.putRecord(
         RecordTables.PARTITION, PartitionState.RECORD_KEY, newState.encode(), WriteBatch.NEVER);
+  }
+
+  IdFloor floor() {
+    return floor;
+  }
+
+  void raiseFloor(long timeMillis) {
+    if (timeMillis > floor.timeMillis()) {
+      SequenceMode mode = state().options().sequenceMode();
+      floor = floor.raised(timeMillis, view.state().timeMillis(), position.index(), mode);
+      out.putRecord(RecordTables.PARTITION, IdFloor.RECORD_KEY, floor.encode(), WriteBatch.NEVER);
+    }
+  }
+
+  SkippedIds skipped(byte[] timeline) throws IOException {
+    SkippedIds known = skipped.get(new ByteKey(timeline));
+    return known == null ? SkippedIds.read(view, timeline) : known;
   }
 
   SealRecord seal() throws IOException {
@@ -229,16 +250,21 @@ final class ApplyContext implements AutoCloseable {
    *
    * @return the id given to it
    */
-  long append(Timeline timeline, int kind, byte[] value) {
+  long append(Timeline timeline, int kind, byte[] value) throws IOException {
     Head head = timeline.head;
     long last = head.lastSequenceId();
     long sequenceId =
         state().options().sequenceMode() == SequenceMode.SEQUENCE_MODE_DENSE
-            ? last + 1
+            ? Math.max(last, floor.throughSequenceId()) + 1
             : commandNumber();
     if (sequenceId <= last) {
       throw new IllegalStateException(
           "sequence id " + sequenceId + " is not above the last, " + last);
+    }
+    if (last < floor.throughSequenceId()) {
+      SkippedIds ids = skipped(timeline.key).with(new SkippedIds.Gap(last, sequenceId - 1));
+      skipped.put(new ByteKey(timeline.key), ids);
+      out.putRecord(RecordTables.SKIPPED_IDS, timeline.key, ids.encode(), WriteBatch.NEVER);
     }
     out.append(timeline.key, sequenceId, appendMillis(timeline), kind, value);
     timeline.head = head.withLast(sequenceId);

@@ -338,6 +338,24 @@ public sealed interface Command {
   }
 
   /**
+   * Tells a partition that it may have lost writes until a time, so that it gives none of their ids
+   * again; see {@link IdFloor}. May be repeated. Answers {@link CommandResult.Done}.
+   *
+   * @param timeMillis the present time
+   */
+  record RaiseIdFloor(long timeMillis) implements Command {
+
+    /** The year 2255, beyond which DENSE ids would not fit into a double. */
+    private static final long TIME_MAX = (1L << 53) / 1_000;
+
+    public RaiseIdFloor {
+      if (timeMillis < 1 || timeMillis > TIME_MAX) {
+        throw new IllegalArgumentException("time " + timeMillis + " is outside 1.." + TIME_MAX);
+      }
+    }
+  }
+
+  /**
    * A change of the catalog; only in partition 0. Answers a {@link CommandResult.CatalogChanged}.
    *
    * @param change the encoded change, see the catalog's format

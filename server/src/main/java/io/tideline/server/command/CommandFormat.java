@@ -32,6 +32,7 @@ public final class CommandFormat {
   private static final int SPLIT = 15;
   private static final int SEAL = 16;
   private static final int UNSEAL = 17;
+  private static final int RAISE_ID_FLOOR = 19;
 
   // Flags of APPEND: which optional fields follow.
   private static final int HAS_MESSAGE_KEY = 1;
@@ -137,6 +138,7 @@ public final class CommandFormat {
         }
         yield bytes;
       }
+      case Command.RaiseIdFloor c -> fixed;
       case Command.Seal c -> fixed;
       case Command.Unseal c -> fixed;
       case Command.SetOptions c -> fixed + c.options().store().getSerializedSize();
@@ -257,6 +259,7 @@ public final class CommandFormat {
         out.putByte(SPLIT).putLong(c.firstPartitionId()).putLength(c.splitPoints().size());
         c.splitPoints().forEach(out::putBytes);
       }
+      case Command.RaiseIdFloor c -> out.putByte(RAISE_ID_FLOOR).putLong(c.timeMillis());
       case Command.Seal c -> out.putByte(SEAL).putLong(c.mergeId());
       case Command.Unseal c -> out.putByte(UNSEAL).putLong(c.mergeId());
       case Command.SetOptions c -> {
@@ -343,6 +346,7 @@ public final class CommandFormat {
       case ADVANCE_TIME -> new Command.AdvanceTime();
       case FLUSH -> new Command.Flush();
       case SPLIT -> readSplit(in);
+      case RAISE_ID_FLOOR -> new Command.RaiseIdFloor(in.readLong());
       case SEAL -> new Command.Seal(in.readLong());
       case UNSEAL -> new Command.Unseal(in.readLong());
       case SET_OPTIONS -> new Command.SetOptions(PartitionOptions.readFrom(in));

@@ -55,6 +55,10 @@ public final class MergedPartition {
       put(batch, PartitionState.RECORD_KEY, state.encode());
       long revision = Math.max(deletedMetas(ofLeft).revision(), deletedMetas(ofRight).revision());
       put(batch, DeletedMetas.RECORD_KEY, new DeletedMetas(revision).encode());
+      IdFloor floor = IdFloor.read(ofLeft).merged(IdFloor.read(ofRight));
+      if (floor.isRaised()) {
+        put(batch, IdFloor.RECORD_KEY, floor.encode());
+      }
       put(batch, SealRecord.RECORD_KEY, new SealRecord(mergeId, LogPosition.START).encode());
     }
     merged.apply(batch);

@@ -27,5 +27,8 @@ public final class RecordTables {
   /** New entries that were put below the last id: timeline to {@link InsertCount}. */
   public static final int INSERT_COUNT = 7;
 
+  /** Ids left out after writes were lost: timeline to {@link SkippedIds}. */
+  public static final int SKIPPED_IDS = 8;
+
   private RecordTables() {}
 }

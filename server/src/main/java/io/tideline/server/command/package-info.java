@@ -45,6 +45,7 @@
  * 15 SPLIT           := firstPartitionId i64 | count varint | splitPoint bytes * count
  * 16 SEAL            := mergeId i64
  * 17 UNSEAL          := mergeId i64
+ * 19 RAISE_ID_FLOOR  := time i64
  * </pre>
  *
  * <p><b>Fields.</b> {@code options}: {@code StoreOptions} of store.proto. {@code announcement}: an
@@ -85,6 +86,10 @@
  *            value format u8 | revision i64, the highest that a deleted META had                   (little-endian)
  *            key 03
  *            value format u8 | mergeId i64 | index i64 | term i64, where it is sealed, or 0         (little-endian)
+ *            key 05
+ *            value format u8 | time i64 | throughSequenceId i64 | indexOffset i64                 (little-endian)
+ * SKIPPED_IDS key timeline
+ *            value format u8 | count varint | (after i64 | through i64) * count                   (little-endian)
  * RETENTION  key timeline
  *            value format u8 | since i64 | rows i64 | valueBytes i64                              (little-endian)
  * TRIM_TIME  key timeline

@@ -86,6 +86,7 @@ public final class PartitionLoad {
         }
         // The cluster's own, few.
         case Command.AdvanceTime c -> {}
+        case Command.RaiseIdFloor c -> {}
         case Command.Flush c -> {}
         case Command.Split c -> {}
         case Command.Seal c -> {}

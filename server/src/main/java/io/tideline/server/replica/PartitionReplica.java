@@ -149,7 +149,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
             waiters,
             lifecycle::stopped,
             state::knowsLeader,
-            view -> leads() ? load.read(view) : view);
+            view -> stateMachine.idFloor().attachTo(leads() ? load.read(view) : view));
     this.sealedReads = new SealedReads(stateMachine, successors);
   }
 

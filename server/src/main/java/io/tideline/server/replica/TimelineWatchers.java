@@ -178,6 +178,7 @@ public final class TimelineWatchers implements ChangeListener {
         case Command.DeleteMeta c -> {}
         case Command.CommitCursors c -> {}
         case Command.AdvanceTime c -> {}
+        case Command.RaiseIdFloor c -> {}
         case Command.Flush c -> {}
         case Command.Split c -> {}
         case Command.Seal c -> {}

@@ -360,6 +360,7 @@ final class TimelineModelTest {
           }
         }
         case Command.AdvanceTime advance -> assertThat(result).isEqualTo(new CommandResult.Done());
+        case Command.RaiseIdFloor raise -> throw new AssertionError(raise);
         case Command.Flush flush -> throw new AssertionError(flush);
         case Command.Split split -> throw new AssertionError(split);
         case Command.Seal seal -> throw new AssertionError(seal);

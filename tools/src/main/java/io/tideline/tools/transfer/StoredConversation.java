@@ -67,7 +67,9 @@ final class StoredConversation {
     long laterMillis = head.lastAppendTime().toEpochMilli();
     long missing = 0;
     for (Entry entry : newestFirst) {
-      missing += Math.max(0, nextId - entry.sequenceId()) + (entry.recalled() ? 1 : 0);
+      missing +=
+          GivenIds.among(Math.max(0, nextId - entry.sequenceId()), head)
+              + (entry.recalled() ? 1 : 0);
       nextId = entry.sequenceId() - 1;
       ChatMessage chat = chatOf(name, entry);
       if (chat == null) {
@@ -96,7 +98,7 @@ final class StoredConversation {
       laterMillis = chat.timeMillis();
       missing = 0;
     }
-    removedCount += missing + nextId;
+    removedCount += missing + GivenIds.among(nextId, head);
     if (newestMillis >= 0) {
       add(new Gap(0, laterMillis, missing + (epoch == 0 ? nextId : 0)));
     }

@@ -1,0 +1,114 @@
+package io.tideline.server.command;
+
+import io.tideline.lsm.ReadView;
+import io.tideline.proto.v1.SequenceMode;
+import java.io.IOException;
+import java.util.Optional;
+
+/**
+ * The ids that a partition must not give, because it may have given them in writes that it has
+ * lost: after a restore, or after most of its disks were lost. One record in {@link
+ * RecordTables#PARTITION}.
+ *
+ * <p>The lost writes are unknown, so the floor follows from time alone. It therefore also covers
+ * timelines that the partition has never heard of, and a second restore of the same backup.
+ *
+ * @param timeMillis when the partition went on; 0 if it never lost writes
+ * @param throughSequenceId no id up to this one is given
+ * @param indexOffset added to the log index in MONOTONIC ids and meta versions
+ */
+public record IdFloor(long timeMillis, long throughSequenceId, long indexOffset) {
+
+  public static final IdFloor NONE = new IdFloor(0, 0, 0);
+
+  static final byte[] RECORD_KEY = {5};
+
+  private static final int VERSION = 1;
+
+  /** More than one timeline can take. DENSE ids stay below 2^53 until the year 2255. */
+  private static final long IDS_PER_MILLI = 1_000;
+
+  /** More than a partition can commit, for each log entry waits for a sync. */
+  private static final long LOG_ENTRIES_PER_MILLI = 32;
+
+  /** The partition's time may have moved on since the loss, and clocks may be wrong. */
+  private static final long MARGIN_MILLIS = 86_400_000;
+
+  private static final long INDEX_MAX = Long.MAX_VALUE >>> CommandBatch.ORDINAL_BITS;
+
+  /** The floor of the partition that a reader's view shows. Reads nothing. */
+  public static IdFloor of(ReadView view) {
+    return view instanceof FlooredView floored ? floored.floor() : NONE;
+  }
+
+  /** The view for a reader, who finds this floor with {@link #of}. */
+  public ReadView attachTo(ReadView view) {
+    return isRaised() ? new FlooredView(view, this) : view;
+  }
+
+  public boolean isRaised() {
+    return timeMillis != 0;
+  }
+
+  /** The epoch that callers see: higher than any before the loss, so that they notice it. */
+  public long epoch(long deletions) {
+    return timeMillis + deletions;
+  }
+
+  /** No revision of a meta up to this one is given. */
+  long throughRevision() {
+    return timeMillis * IDS_PER_MILLI;
+  }
+
+  /**
+   * The floor after a {@link Command.RaiseIdFloor}.
+   *
+   * @param lostSinceMillis the partition's time before that command
+   * @param logIndex of that command
+   */
+  IdFloor raised(long nowMillis, long lostSinceMillis, long logIndex, SequenceMode mode) {
+    long lostMillis = Math.max(0, nowMillis - lostSinceMillis) + MARGIN_MILLIS;
+    long room = INDEX_MAX - logIndex - indexOffset;
+    long offset = indexOffset + Math.min(lostMillis * LOG_ENTRIES_PER_MILLI, room / 2);
+    long through =
+        mode == SequenceMode.SEQUENCE_MODE_DENSE
+            ? nowMillis * IDS_PER_MILLI
+            : ((logIndex + offset) << CommandBatch.ORDINAL_BITS) - 1;
+    return new IdFloor(nowMillis, through, offset);
+  }
+
+  /** The floor of the partition that two become. */
+  IdFloor merged(IdFloor other) {
+    return new IdFloor(
+        Math.max(timeMillis, other.timeMillis),
+        Math.max(throughSequenceId, other.throughSequenceId),
+        Math.max(indexOffset, other.indexOffset));
+  }
+
+  static IdFloor read(ReadView view) throws IOException {
+    Optional<byte[]> stored = view.record(RecordTables.PARTITION, RECORD_KEY);
+    return stored.isPresent() ? decode(stored.get()) : NONE;
+  }
+
+  /** Version u8, then the numbers as i64. */
+  byte[] encode() {
+    return new BinaryWriter()
+        .putByte(VERSION)
+        .putLong(timeMillis)
+        .putLong(throughSequenceId)
+        .putLong(indexOffset)
+        .toByteArray();
+  }
+
+  static IdFloor decode(byte[] bytes) throws FormatException {
+    BinaryReader in = new BinaryReader(bytes);
+    int version = in.readByte();
+    if (version != VERSION) {
+      throw new FormatException(
+          "id floor version " + version + " is unknown, this program reads " + VERSION);
+    }
+    IdFloor floor = new IdFloor(in.readLong(), in.readLong(), in.readLong());
+    in.expectEnd();
+    return floor;
+  }
+}

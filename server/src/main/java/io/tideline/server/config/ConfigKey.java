@@ -2,11 +2,13 @@ package io.tideline.server.config;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,6 +105,9 @@ public enum ConfigKey {
 
   DROP_GRACE("store.drop_grace_ms", ConfigType.MILLIS, 3L * 86_400_000, 0, 365L * 86_400_000);
 
+  private static final Set<ConfigKey> LIVE =
+      EnumSet.of(ENGINE_COMPACTION_RATE, ENGINE_SCRUB_PERIOD, ENGINE_SCRUB_RATE);
+
   private final String key;
   private final @Nullable ConfigType type;
   private final String defaultText;
@@ -138,6 +143,11 @@ public enum ConfigKey {
   /** As text that {@link #parse} takes. */
   public String defaultText() {
     return defaultText;
+  }
+
+  /** Whether a reload applies a new value. Every other key needs a restart. */
+  public boolean isLive() {
+    return LIVE.contains(this);
   }
 
   /** The environment variable of this key, for example "TIDELINE_GRPC_PORT". */
@@ -182,6 +192,11 @@ public enum ConfigKey {
     } catch (IllegalArgumentException wrong) {
       throw new ConfigException(where + ": " + key + " " + wrong.getMessage());
     }
+  }
+
+  /** A parsed value as text that {@link #parse} takes. */
+  String show(Object value) {
+    return type == null ? (String) value : type.show((Long) value);
   }
 
   private long number(String text) {

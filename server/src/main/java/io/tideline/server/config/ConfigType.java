@@ -1,6 +1,7 @@
 package io.tideline.server.config;
 
 import io.tideline.server.text.Quantities;
+import java.util.List;
 import java.util.OptionalLong;
 
 /** How the text of a number is read. */
@@ -24,6 +25,26 @@ enum ConfigType {
   /** For messages: what stands behind a number. */
   String unit() {
     return unit;
+  }
+
+  /** With the largest unit that gives a whole number. */
+  String show(long value) {
+    return switch (this) {
+      case NUMBER -> Long.toString(value);
+      case BYTES, AUTO_BYTES ->
+          inUnits(value, List.of("B", "KiB", "MiB", "GiB", "TiB"), 1024, 1024, 1024, 1024);
+      case MILLIS, MILLIS_OR_EVER ->
+          inUnits(value, List.of("ms", "s", "m", "h", "d"), 1000, 60, 60, 24);
+    };
+  }
+
+  private static String inUnits(long value, List<String> units, int... steps) {
+    long count = value;
+    int unit = 0;
+    while (unit < steps.length && count % steps[unit] == 0) {
+      count /= steps[unit++];
+    }
+    return value == 0 ? "0" : count + units.get(unit);
   }
 
   /**

@@ -15,6 +15,7 @@ import io.tideline.server.config.ClusterMember;
 import io.tideline.server.config.ConfigException;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.DataDisk;
+import io.tideline.server.config.LiveConfig;
 import io.tideline.server.config.MemoryPlan;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.config.SecurityMode;
@@ -59,7 +60,10 @@ public final class TidelineServer implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(TidelineServer.class);
 
+  /** As it was at the start. */
   private final NodeConfig config;
+
+  private final LiveConfig live;
   private final InstantSource clock;
   private final MonotonicClock monotonic = MonotonicClock.SYSTEM;
 
@@ -90,6 +94,7 @@ public final class TidelineServer implements AutoCloseable {
       FileSystem files,
       RecoveryChoice recovery) {
     this.config = config;
+    this.live = new LiveConfig(config);
     this.clock = clock;
     this.expiryTimer = expiryTimer;
     this.files = files;
@@ -207,9 +212,12 @@ public final class TidelineServer implements AutoCloseable {
                 memory.memtablePoolBytes(),
                 memory.blockCacheBytes(),
                 config.count(ConfigKey.ENGINE_COMPACTION_THREADS)));
-    resources.setCompactionBytesPerSecond(config.number(ConfigKey.ENGINE_COMPACTION_RATE));
-    resources.setScrubPeriodMillis(config.number(ConfigKey.ENGINE_SCRUB_PERIOD));
-    resources.setBackgroundReadBytesPerSecond(config.number(ConfigKey.ENGINE_SCRUB_RATE));
+    live.follow(
+        now -> {
+          resources.setCompactionBytesPerSecond(now.number(ConfigKey.ENGINE_COMPACTION_RATE));
+          resources.setScrubPeriodMillis(now.number(ConfigKey.ENGINE_SCRUB_PERIOD));
+          resources.setBackgroundReadBytesPerSecond(now.number(ConfigKey.ENGINE_SCRUB_RATE));
+        });
     ReplicaHost host = openHost(directory, resources, memory, transport);
     opened("flush before the stop", () -> flush(host, directory));
     tls.ifPresent(it -> closing.watch(host.catalog(), host.members(), it));

@@ -7,6 +7,7 @@ import io.tideline.tools.access.IssuerCommands;
 import io.tideline.tools.access.IssuerKeyCommands;
 import io.tideline.tools.access.LoginCommands;
 import io.tideline.tools.access.TokenCommands;
+import io.tideline.tools.backup.BackupCommands;
 import io.tideline.tools.certs.CertsCommands;
 import io.tideline.tools.cli.ErrorReports;
 import io.tideline.tools.cli.ExitCode;
@@ -168,6 +169,7 @@ public final class Main implements Runnable {
     commands.addAll(accessCommands(context));
     commands.addAll(
         List.of(
+            backupCommands(context),
             certsCommands(context),
             new TopCommand(context),
             CommandTree.of(new ImCommand(context), new ImServeCommand(context)),
@@ -249,6 +251,15 @@ public final class Main implements Runnable {
         new CursorCommands.Get(context),
         new CursorCommands.ListCursors(context),
         new CursorCommands.CountUnread(context));
+  }
+
+  private static CommandTree backupCommands(ToolContext context) {
+    return CommandTree.of(
+        new BackupCommands.Group(),
+        new BackupCommands.ListBackups(context),
+        new BackupCommands.Verify(context),
+        new BackupCommands.PruneBackups(context),
+        new BackupCommands.Keygen(context));
   }
 
   private static CommandTree certsCommands(ToolContext context) {

@@ -130,8 +130,8 @@ public final class NodeConfig {
    * Variables in the form of a key must be one; others that begin with the prefix belong to other
    * programs (the launcher, the command line).
    */
-  private static void putEnvironment(Map<ConfigKey, Setting> values, Map<String, String> environment)
-      throws ConfigException {
+  private static void putEnvironment(
+      Map<ConfigKey, Setting> values, Map<String, String> environment) throws ConfigException {
     Set<String> sections =
         List.of(ConfigKey.values()).stream()
             .map(key -> ENVIRONMENT_PREFIX + key.section().toUpperCase(Locale.ROOT) + "_")
@@ -152,7 +152,8 @@ public final class NodeConfig {
         throw new ConfigException(
             "environment: unknown variable " + name + Suggestion.of(name, known));
       }
-      values.put(key, Setting.of(key, variable.getValue(), "environment variable " + name, environment));
+      values.put(
+          key, Setting.of(key, variable.getValue(), "environment variable " + name, environment));
     }
   }
 
@@ -180,7 +181,8 @@ public final class NodeConfig {
     if (key == null) {
       throw ConfigFile.unknown("command line", name);
     }
-    values.put(key, Setting.of(key, setting.substring(equals + 1).strip(), "command line", environment));
+    values.put(
+        key, Setting.of(key, setting.substring(equals + 1).strip(), "command line", environment));
   }
 
   // --- Values ---

@@ -76,7 +76,7 @@ final class ArchitectureTest {
       new PackageOrder(SERVER + ".backup")
           // Jobs first; then what works without a cluster.
           .layer("repository")
-          .layer("target");
+          .layer("storage");
 
   private static final PackageOrder RAFT =
       new PackageOrder(SERVER + ".raft")

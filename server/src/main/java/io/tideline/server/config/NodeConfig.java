@@ -3,7 +3,7 @@ package io.tideline.server.config;
 import io.tideline.lsm.CompactionScheme;
 import io.tideline.lsm.EngineOptions;
 import io.tideline.proto.internal.v1.Medium;
-import io.tideline.server.backup.target.TargetSettings;
+import io.tideline.server.backup.storage.TargetSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;

@@ -1,7 +1,7 @@
 package io.tideline.server.config;
 
 import com.google.common.net.InetAddresses;
-import io.tideline.server.backup.target.TargetName;
+import io.tideline.server.backup.storage.TargetName;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.tideline.tools.backup;
 
 import io.tideline.server.backup.repository.Repository;
-import io.tideline.server.backup.target.TargetException;
+import io.tideline.server.backup.storage.TargetException;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolContext;

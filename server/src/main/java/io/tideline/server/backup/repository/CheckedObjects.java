@@ -4,8 +4,8 @@ import static io.tideline.server.backup.repository.ObjectFormat.CHUNK_BYTES;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
-import io.tideline.server.backup.target.ObjectStore;
-import io.tideline.server.backup.target.TargetException;
+import io.tideline.server.backup.storage.ObjectStore;
+import io.tideline.server.backup.storage.TargetException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

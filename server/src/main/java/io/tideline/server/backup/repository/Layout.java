@@ -1,7 +1,7 @@
 package io.tideline.server.backup.repository;
 
 import io.tideline.proto.internal.v1.SnapshotFile;
-import io.tideline.server.backup.target.ObjectStore.Stored;
+import io.tideline.server.backup.storage.ObjectStore.Stored;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.regex.Matcher;

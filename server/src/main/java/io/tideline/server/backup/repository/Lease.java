@@ -1,9 +1,9 @@
 package io.tideline.server.backup.repository;
 
-import io.tideline.server.backup.target.ObjectStore;
-import io.tideline.server.backup.target.ObjectStore.Stored;
-import io.tideline.server.backup.target.TargetException;
-import io.tideline.server.backup.target.TargetException.Kind;
+import io.tideline.server.backup.storage.ObjectStore;
+import io.tideline.server.backup.storage.ObjectStore.Stored;
+import io.tideline.server.backup.storage.TargetException;
+import io.tideline.server.backup.storage.TargetException.Kind;
 import io.tideline.server.clock.MonotonicClock;
 import java.io.Closeable;
 import java.io.IOException;

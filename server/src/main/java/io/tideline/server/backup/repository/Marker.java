@@ -2,9 +2,9 @@ package io.tideline.server.backup.repository;
 
 import com.google.protobuf.ByteString;
 import io.tideline.proto.internal.v1.RepositoryMarker;
-import io.tideline.server.backup.target.ObjectStore;
-import io.tideline.server.backup.target.TargetException;
-import io.tideline.server.backup.target.TargetException.Kind;
+import io.tideline.server.backup.storage.ObjectStore;
+import io.tideline.server.backup.storage.TargetException;
+import io.tideline.server.backup.storage.TargetException.Kind;
 import java.io.IOException;
 import java.security.MessageDigest;
 import java.util.Optional;

@@ -6,7 +6,7 @@ import com.google.common.graph.Traverser;
 import io.tideline.proto.internal.v1.BackupManifest;
 import io.tideline.proto.internal.v1.PartitionBackup;
 import io.tideline.proto.internal.v1.PartitionLineage;
-import io.tideline.server.backup.target.ObjectStore.Stored;
+import io.tideline.server.backup.storage.ObjectStore.Stored;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

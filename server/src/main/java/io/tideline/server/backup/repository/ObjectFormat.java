@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.primitives.Bytes;
-import io.tideline.server.backup.target.TargetException;
-import io.tideline.server.backup.target.TargetException.Kind;
+import io.tideline.server.backup.storage.TargetException;
+import io.tideline.server.backup.storage.TargetException.Kind;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

@@ -2,10 +2,10 @@ package io.tideline.server.backup.repository;
 
 import io.tideline.proto.internal.v1.BackupManifest;
 import io.tideline.proto.internal.v1.SnapshotFile;
-import io.tideline.server.backup.target.ObjectStore;
-import io.tideline.server.backup.target.ObjectStore.Stored;
-import io.tideline.server.backup.target.TargetException;
-import io.tideline.server.backup.target.TargetException.Kind;
+import io.tideline.server.backup.storage.ObjectStore;
+import io.tideline.server.backup.storage.ObjectStore.Stored;
+import io.tideline.server.backup.storage.TargetException;
+import io.tideline.server.backup.storage.TargetException.Kind;
 import io.tideline.server.clock.MonotonicClock;
 import java.io.IOException;
 import java.util.ArrayList;

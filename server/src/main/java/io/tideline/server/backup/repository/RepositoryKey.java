@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tideline.lsm.fs.RealFileSystem;
-import io.tideline.server.backup.target.TargetException;
-import io.tideline.server.backup.target.TargetException.Kind;
+import io.tideline.server.backup.storage.TargetException;
+import io.tideline.server.backup.storage.TargetException.Kind;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

@@ -40,6 +40,9 @@ cluster:
   # The others reach it at network.advertised_address and the ports below; leave cluster.members empty. It counts
   # only while the data directory is empty. Keep it: later starts take the node's own address from the same keys.
   join: ""
+  # Whether a single node, and the founders of a new cluster, activate the newest cluster version by themselves.
+  # With false they wait for `tideline cluster finalize`, and can go back to the previous release until then.
+  auto_finalize: true
   # UUID of the cluster this node must belong to. Empty: that of its certificate, or of the data directory. An empty
   # directory gets a new one; nodes with the same members create the same one. Set it to refuse data of another cluster, or if
   # another cluster has or had the same names and Raft addresses. A member that lost its disk and does not

@@ -100,7 +100,7 @@ public final class CatalogImage {
    *
    * @param drained nodes that are to have no copies
    * @param nodes as in {@link #nodes()}
-   * @throws IllegalArgumentException if they break an invariant
+   * @throws IllegalArgumentException if they break an invariant, or are of a newer program
    */
   public static CatalogImage of(
       Collection<StoreDescriptor> stores,
@@ -108,6 +108,7 @@ public final class CatalogImage {
       long nextPartitionId,
       Set<String> drained,
       ClusterNodes nodes) {
+    var _ = ClusterVersion.of(nodes.getActiveVersion());
     CatalogEdit edit =
         new CatalogEdit(
             new CatalogImage(
@@ -175,6 +176,11 @@ public final class CatalogImage {
   /** All nodes of the cluster; none while they are those that it was configured with. */
   public ClusterNodes nodes() {
     return nodes;
+  }
+
+  /** What nodes may write. It never falls. */
+  public ClusterVersion activeVersion() {
+    return ClusterVersion.of(nodes.getActiveVersion());
   }
 
   /** The data id of the newest disk that a node has told of; empty if it has told of none. */
@@ -325,6 +331,7 @@ public final class CatalogImage {
               new AccessChanges(
                       edit, change.getAccess().getByEntryTime() ? entryTimeMillis : timeMillis)
                   .apply(change.getAccess());
+          case ACTIVATE_VERSION -> new VersionChanges(edit).activate(change.getActivateVersion());
           case CHANGE_NOT_SET -> throw new IllegalArgumentException("the change is empty");
         };
     return edit.end(outcome);

@@ -64,6 +64,7 @@ final class StoreChanges {
             .setName(create.getName())
             .addAllIdentifierSchema(create.getIdentifierSchemaList())
             .setOptions(create.getOptions())
+            .setClusterVersion(edit.nodes().getActiveVersion())
             .setRequestId(create.getRequestId())
             .build();
     edit.takePartitionIds(partitions.size());

@@ -119,6 +119,11 @@ public final class StoreDescriptor {
     return facts.getOptionsRevision();
   }
 
+  /** The cluster's active version, which the partitions get with the options. */
+  public ClusterVersion clusterVersion() {
+    return ClusterVersion.of(facts.getClusterVersion());
+  }
+
   public StoreState state() {
     return facts.getState();
   }

@@ -1,5 +1,6 @@
 package io.tideline.server.cluster;
 
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.server.replica.GroupMembers;
 import java.io.IOException;
@@ -19,6 +20,9 @@ public interface MemberBook {
         public void changed(List<Member> all) {}
 
         @Override
+        public void activated(ClusterVersion version) {}
+
+        @Override
         public Optional<JoinResponse> entry() {
           return Optional.empty();
         }
@@ -34,6 +38,9 @@ public interface MemberBook {
 
   /** Nodes have joined or left the cluster; these are there. */
   void changed(List<Member> all);
+
+  /** This version or a newer one is active. Told again at each change of the catalog. */
+  void activated(ClusterVersion version);
 
   /**
    * For a node that has nothing of the catalog: asks the others who is in its group. Blocks until

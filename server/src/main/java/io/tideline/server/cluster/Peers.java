@@ -77,6 +77,11 @@ public final class Peers implements AutoCloseable {
     return admin;
   }
 
+  /** Which cluster versions other nodes support. */
+  public PeerVersions versions() {
+    return new PeerVersions(members, channels);
+  }
+
   /** Copies of other nodes' replicas. */
   public ReplicaOffers offers() {
     return offers;

@@ -7,6 +7,7 @@ import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.WriteBatch;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
 import java.io.IOException;
 import java.util.HashMap;
@@ -271,8 +272,16 @@ final class ApplyContext implements AutoCloseable {
     return sequenceId;
   }
 
+  /** Whether the partition applies commands by the rules of a version, at this place in its log. */
+  boolean isActive(ClusterVersion version) {
+    return state().options().version().isAtLeast(version);
+  }
+
   /** Counts a new row at or below the last id of its timeline. */
   void countInsert(byte[] timeline) throws IOException {
+    if (!isActive(ClusterVersion.V0_3)) {
+      return;
+    }
     ByteKey key = new ByteKey(timeline);
     InsertCount known = inserts.get(key);
     InsertCount before = known == null ? InsertCount.read(view, timeline) : known;

@@ -32,6 +32,7 @@ public final class CommandFormat {
   private static final int SPLIT = 15;
   private static final int SEAL = 16;
   private static final int UNSEAL = 17;
+  private static final int SET_VERSIONED_OPTIONS = 18;
   private static final int RAISE_ID_FLOOR = 19;
 
   // Flags of APPEND: which optional fields follow.
@@ -263,7 +264,7 @@ public final class CommandFormat {
       case Command.Seal c -> out.putByte(SEAL).putLong(c.mergeId());
       case Command.Unseal c -> out.putByte(UNSEAL).putLong(c.mergeId());
       case Command.SetOptions c -> {
-        out.putByte(SET_OPTIONS);
+        out.putByte(c.options().isVersioned() ? SET_VERSIONED_OPTIONS : SET_OPTIONS);
         c.options().writeTo(out);
       }
       case Command.ChangeCatalog c -> out.putByte(CHANGE_CATALOG).putBytes(c.change());
@@ -349,7 +350,8 @@ public final class CommandFormat {
       case RAISE_ID_FLOOR -> new Command.RaiseIdFloor(in.readLong());
       case SEAL -> new Command.Seal(in.readLong());
       case UNSEAL -> new Command.Unseal(in.readLong());
-      case SET_OPTIONS -> new Command.SetOptions(PartitionOptions.readFrom(in));
+      case SET_OPTIONS -> new Command.SetOptions(PartitionOptions.readFrom(in, false));
+      case SET_VERSIONED_OPTIONS -> new Command.SetOptions(PartitionOptions.readFrom(in, true));
       case CHANGE_CATALOG -> new Command.ChangeCatalog(in.readBytes());
       default ->
           throw new FormatException(

@@ -45,6 +45,7 @@
  * 15 SPLIT           := firstPartitionId i64 | count varint | splitPoint bytes * count
  * 16 SEAL            := mergeId i64
  * 17 UNSEAL          := mergeId i64
+ * 18 SET_VERSIONED_OPTIONS := clusterVersion u8 | revision i64 | options bytes
  * 19 RAISE_ID_FLOOR  := time i64
  * </pre>
  *
@@ -80,7 +81,8 @@
  * CURSOR     key timeline | reader | length of reader u16                                         (big-endian)
  *            value format u8 | epoch i64 | sequenceId i64 | updateTime i64                        (big-endian)
  * PARTITION  key 01
- *            value format u8 | revision i64 | options bytes | agingWindow i64 | changedAt i64
+ *            value format u8 [ | clusterVersion u8 in format 2 ] | revision i64 | options bytes
+ *                  | agingWindow i64 | changedAt i64
  *                  | floor i64 | retentionSince i64 | behindSince i64                             (little-endian)
  *            key 02
  *            value format u8 | revision i64, the highest that a deleted META had                   (little-endian)
@@ -98,11 +100,10 @@
  *            value format u8 | entries i64                                                        (little-endian)
  * </pre>
  *
- * <p>The format is 1. A reader refuses others.
+ * <p>The format is 1, or 2 where that is stated. A reader refuses others.
  *
- * <p>Version 0.2.0 applies the same commands, but neither writes nor reads TRIM_TIME and
- * INSERT_COUNT. Replicas may therefore differ in these records, and no command's result may depend
- * on them.
+ * <p>TRIM_TIME and INSERT_COUNT are written from the entry on that gives the partition options of
+ * cluster version 0.3.
  */
 @NullMarked
 package io.tideline.server.command;

@@ -128,6 +128,7 @@ public final class ControlLoop {
     if (threads.isStopped()) {
       return;
     }
+    var _ = controller.finalizeIfDue();
     threads.start(() -> splitIfDue(awake));
     threads.start(() -> workflows.reports().look(image, awake));
     threads.start(() -> workflows.diskMoves().look(image));

@@ -58,6 +58,7 @@ public final class Controller {
   private final MoveScheduler scheduler;
   private final DiskMoves diskMoves;
   private final ClusterLoad load;
+  private final VersionActivation versions;
 
   Controller(
       Catalog catalog,
@@ -78,6 +79,7 @@ public final class Controller {
     this.labels = workflows.labels();
     this.scheduler = workflows.scheduler();
     this.diskMoves = workflows.diskMoves();
+    this.versions = workflows.versions();
     this.load = workflows.reports().load();
   }
 
@@ -193,6 +195,31 @@ public final class Controller {
   /** Switches that off, and on again after so many milliseconds. May be repeated. */
   public CompletableFuture<WriteOutcome<Changed>> pauseBalance(long millis) {
     return change(CatalogChange.newBuilder().setPauseBalanceMs(millis));
+  }
+
+  /**
+   * Activates the newest cluster version. Completes when every partition has applied it; the
+   * outcome tells all nodes, or as invalid those that stand in the way. May be repeated.
+   */
+  public CompletableFuture<WriteOutcome<Changed>> finalizeVersion() {
+    return submitWhileWanted(versions::activate);
+  }
+
+  /**
+   * From now on, has the newest version activated by itself on a single node and in a new cluster.
+   * Completes after the first attempt.
+   *
+   * @param isFounder whether this node has begun with an empty directory, and has joined nobody
+   */
+  public CompletableFuture<?> autoFinalize(boolean isFounder) {
+    versions.automate(isFounder);
+    return finalizeIfDue();
+  }
+
+  CompletableFuture<?> finalizeIfDue() {
+    return versions.takeTurn()
+        ? threads.submitInOrder(versions::look)
+        : CompletableFuture.completedFuture(false);
   }
 
   /** Changes accounts. Completes when this node's image shows it. */

@@ -28,6 +28,7 @@ record Workflows(
     NodeJoins joins,
     NodeLabels labels,
     CatalogGroup group,
+    VersionActivation versions,
     OwnDisk disk) {
 
   /**
@@ -89,6 +90,7 @@ record Workflows(
         joins,
         new NodeLabels(joins, members, partitions.disks(), threads),
         new CatalogGroup(log),
+        new VersionActivation(log, members, peers.versions(), partitions, follower, options),
         new OwnDisk(log, partitions, members, settings.dataId()));
   }
 }

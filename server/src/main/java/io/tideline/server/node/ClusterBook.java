@@ -1,5 +1,6 @@
 package io.tideline.server.node;
 
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.JoinRequest;
 import io.tideline.proto.internal.v1.JoinResponse;
@@ -56,6 +57,15 @@ final class ClusterBook implements MemberBook {
       directory.nodes(all);
     } catch (IOException e) {
       log.warn("cannot save which nodes the cluster has", e);
+    }
+  }
+
+  @Override
+  public void activated(ClusterVersion version) {
+    try {
+      directory.activated(version);
+    } catch (IOException e) {
+      log.warn("cannot save that cluster version {} is active", version, e);
     }
   }
 
@@ -123,6 +133,7 @@ final class ClusterBook implements MemberBook {
   static JoinRequest request(String clusterId, Member self, String dataId) {
     return JoinRequest.newBuilder()
         .setClusterId(clusterId)
+        .setSupportedVersion(ClusterVersion.NEWEST.number())
         .setNode(
             ClusterNode.newBuilder()
                 .setNodeId(self.nodeId())

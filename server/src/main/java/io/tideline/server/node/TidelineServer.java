@@ -263,6 +263,9 @@ public final class TidelineServer implements AutoCloseable {
       isDiskRefused = true;
       throw new StartException(String.valueOf(e.getMessage()), e);
     }
+    if (Boolean.parseBoolean(config.text(ConfigKey.CLUSTER_AUTO_FINALIZE))) {
+      host.controller().autoFinalize(directory.isNew() && config.joinAddresses().isEmpty()).join();
+    }
     closing.noteServing();
     host.controller()
         .standsAt(

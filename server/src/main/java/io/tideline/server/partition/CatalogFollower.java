@@ -273,7 +273,7 @@ public final class CatalogFollower {
   }
 
   public static PartitionOptions optionsOf(StoreDescriptor store) {
-    return new PartitionOptions(store.options(), store.optionsRevision());
+    return new PartitionOptions(store.options(), store.optionsRevision(), store.clusterVersion());
   }
 
   /** Stops this node's partitions of a store, all at once. */

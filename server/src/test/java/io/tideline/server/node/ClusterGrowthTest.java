@@ -11,6 +11,7 @@ import io.tideline.lsm.EngineState;
 import io.tideline.lsm.KeyRange;
 import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.fs.RealFileSystem;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.JoinRequest;
 import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.proto.v1.AdminServiceGrpc;
@@ -617,6 +618,7 @@ final class ClusterGrowthTest {
     JoinResponse told = call.ask(asked, ClusterBook.request("", other, DataDirectory.newDataId()));
     return JoinRequest.newBuilder()
         .setServing(true)
+        .setSupportedVersion(ClusterVersion.NEWEST.number())
         .setClusterId(told.getClusterId())
         .setNode(told.getNodesList().getLast())
         .build();

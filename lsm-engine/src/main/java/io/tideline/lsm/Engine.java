@@ -117,6 +117,7 @@ public final class Engine implements Closeable {
             resources,
             versions,
             maintenance,
+            jobs,
             this::viewOfApplied,
             this::checkOpen,
             hashSeed);

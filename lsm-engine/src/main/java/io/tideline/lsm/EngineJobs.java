@@ -119,6 +119,31 @@ final class EngineJobs {
     }
   }
 
+  /**
+   * Carries out a batch with erasures, on the thread that applies; see {@link
+   * VersionSet#installErasure}.
+   *
+   * @param rest has the batch's other changes, and is no part of any version
+   */
+  void erase(Excision excision, FrozenMemtable rest, Memtable active, Runnable told)
+      throws IOException {
+    EngineState state = rest.state();
+    RunWriter writer =
+        new RunWriter(
+            output.target(
+                TableStyle.hot(options), rest.previousLogIndex(), state.position().index()),
+            new Retention(state.expireBeforeMillis(), state.timeMillis(), false),
+            bytes -> {});
+    try (GroupSource groups = rest.memtable().groups(EngineView.NO_LIMIT)) {
+      List<Table> tables = output.write(writer, groups);
+      output.install(
+          writer, tables, () -> versions.installErasure(excision, state, tables, active, told));
+      bytesFlushed.addAndGet(tables.stream().mapToLong(table -> table.meta().size()).sum());
+    }
+    // Afterwards: a follower cannot make durable what views do not show.
+    gate.accept(state.position());
+  }
+
   private void pace(EngineResources resources, long bytes) {
     checkCancelled();
     resources.paceCompaction(bytes, cancelled);

@@ -152,6 +152,20 @@ final class FaultHandler {
     }
   }
 
+  /**
+   * Runs an erasure.
+   *
+   * @throws CorruptionException if a table that it has to look into is damaged; nothing has changed
+   */
+  Outcome erase(Action action) throws CorruptionException {
+    try {
+      return attempt("erasure", action);
+    } catch (CorruptionException e) {
+      listener.suspect(e.file());
+      throw e;
+    }
+  }
+
   private Outcome failedOnce(String work, IOException cause, @Nullable Path suspect) {
     log.warn("{}: {} failed and is tried again: {}", name, work, cause.toString());
     if (suspect != null) {

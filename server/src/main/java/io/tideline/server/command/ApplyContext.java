@@ -400,7 +400,7 @@ final class ApplyContext implements AutoCloseable {
             rowChanges.put(
                 new RowKey(new ByteKey(out.key(rowChangesEnd)), out.sequenceId(rowChangesEnd)),
                 rowChangesEnd);
-        case TRIM, DELETE_TIMELINE, PUT_RECORD, DELETE_RECORD -> {}
+        case TRIM, DELETE_TIMELINE, RAISE_EPOCH, PUT_RECORD, DELETE_RECORD, ERASE -> {}
       }
     }
     return rowChanges.get(new RowKey(new ByteKey(timeline), sequenceId));

@@ -158,7 +158,7 @@ final class Retention {
             all.computeIfAbsent(new ByteKey(out.key(i)), key -> new Written())
                 .bytesById
                 .put(out.sequenceId(i), RetentionRule.Pending.DELETED);
-        case TRIM, DELETE_TIMELINE, PUT_RECORD, DELETE_RECORD -> {}
+        case TRIM, DELETE_TIMELINE, RAISE_EPOCH, PUT_RECORD, DELETE_RECORD, ERASE -> {}
       }
     }
     return all;

@@ -3,6 +3,7 @@ package io.tideline.server.search.index;
 import io.tideline.lsm.Engine;
 import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexSchema;
+import io.tideline.server.identifier.IdentifierCodec;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -199,6 +200,7 @@ final class OpenIndex implements AutoCloseable {
       case REMOVE -> writer.deleteDocuments(key(change));
       case TRIM -> trim(change);
       case REMOVE_TIMELINE -> writer.deleteDocuments(Documents.timeline(change.timeline()));
+      case ERASE -> erase(change.timeline());
     }
   }
 
@@ -227,6 +229,18 @@ final class OpenIndex implements AutoCloseable {
       deleteTrimmed();
       writer.flush(); // Or the writer would keep them, without counting their bytes.
     }
+  }
+
+  private void erase(byte[] prefix) throws IOException {
+    deleteTrimmed(); // Ids below the trim marks may be used again from here on.
+    byte[] end = IdentifierCodec.prefixEnd(prefix);
+    writer.deleteDocuments(
+        new TermRangeQuery(
+            Fields.TIMELINE,
+            new BytesRef(prefix),
+            end == null ? null : new BytesRef(end),
+            true,
+            false));
   }
 
   private void deleteTrimmed() throws IOException {

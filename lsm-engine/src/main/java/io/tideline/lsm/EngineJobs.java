@@ -1,5 +1,6 @@
 package io.tideline.lsm;
 
+import io.tideline.lsm.compaction.Pace;
 import io.tideline.lsm.compaction.Retention;
 import io.tideline.lsm.compaction.RunWriter;
 import io.tideline.lsm.memtable.Memtable;
@@ -34,6 +35,7 @@ final class EngineJobs {
   private final DeadTables deadTables;
   private final TableOutput output;
   private final Compactor compactor;
+  private final ReclaimPass.Tools reclaiming;
   private final FilterCounters filterCounters = new FilterCounters();
   private final AtomicLong flushes = new AtomicLong();
   private final AtomicLong bytesFlushed = new AtomicLong();
@@ -58,7 +60,15 @@ final class EngineJobs {
     heads = resources.headCache();
     engineNumber = heads.newEngineNumber();
     output = new TableOutput(directory, options, resources, engineId, versions, deadTables);
-    compactor = new Compactor(options, versions, output, bytes -> pace(resources, bytes));
+    Pace pace = bytes -> pace(resources, bytes);
+    compactor = new Compactor(options, versions, output, pace);
+    reclaiming =
+        new ReclaimPass.Tools(
+            versions,
+            compactor,
+            engineId.getLeastSignificantBits(),
+            Compactor.JOB_TABLES * output.tableBytesMax(),
+            pace);
   }
 
   /** Set once, before the first job. */
@@ -82,6 +92,10 @@ final class EngineJobs {
 
   Compactor compactor() {
     return compactor;
+  }
+
+  ReclaimPass.Tools reclaiming() {
+    return reclaiming;
   }
 
   FilterCounters filterCounters() {

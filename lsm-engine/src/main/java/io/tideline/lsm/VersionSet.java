@@ -338,6 +338,16 @@ final class VersionSet {
     }
   }
 
+  /** As {@link Manifest#forgetHistory}. */
+  void rewriteManifest() throws IOException {
+    manifestLock.lock();
+    try {
+      manifest.forgetHistory();
+    } finally {
+      manifestLock.unlock();
+    }
+  }
+
   /** Gives up the present version and closes the manifest. */
   void close() throws IOException {
     manifestLock.lock();

@@ -126,6 +126,9 @@ final class ApplyContext implements AutoCloseable {
   /** Null until a command asks for it. */
   private @Nullable SealRecord seal;
 
+  /** Null until a command asks for it. */
+  private ErasureMarks.@Nullable Salt salt;
+
   private @Nullable PartitionState state;
   private IdFloor floor;
   private int ordinal;
@@ -254,22 +257,51 @@ final class ApplyContext implements AutoCloseable {
   long append(Timeline timeline, int kind, byte[] value) throws IOException {
     Head head = timeline.head;
     long last = head.lastSequenceId();
+    long erasedAtMillis = head.exists() ? 0 : erasedAtMillis(timeline.key);
+    long given = Math.max(floor.throughSequenceId(), erasedAtMillis * IdFloor.IDS_PER_MILLI);
     long sequenceId =
         state().options().sequenceMode() == SequenceMode.SEQUENCE_MODE_DENSE
-            ? Math.max(last, floor.throughSequenceId()) + 1
+            ? Math.max(last, given) + 1
             : commandNumber();
     if (sequenceId <= last) {
       throw new IllegalStateException(
           "sequence id " + sequenceId + " is not above the last, " + last);
     }
-    if (last < floor.throughSequenceId()) {
+    if (last < floor.throughSequenceId() && erasedAtMillis == 0) {
       SkippedIds ids = skipped(timeline.key).with(new SkippedIds.Gap(last, sequenceId - 1));
       skipped.put(new ByteKey(timeline.key), ids);
       out.putRecord(RecordTables.SKIPPED_IDS, timeline.key, ids.encode(), WriteBatch.NEVER);
     }
     out.append(timeline.key, sequenceId, appendMillis(timeline), kind, value);
     timeline.head = head.withLast(sequenceId);
+    if (erasedAtMillis != 0) {
+      // As after a deletion, readers are told that all before this entry is gone.
+      out.trim(timeline.key, sequenceId - 1, sequenceId - 1);
+      timeline.head =
+          beginAfterErasure(timeline.key, timeline.head.withTrim(sequenceId - 1), erasedAtMillis);
+      TrimTime.note(this, timeline.key);
+    }
     return sequenceId;
+  }
+
+  /** As {@link ErasureMarks#erasedAtMillis}. */
+  long erasedAtMillis(byte[] timeline) throws IOException {
+    ErasureMarks.Salt known = salt;
+    if (known == null) {
+      known = ErasureMarks.Salt.read(view);
+      salt = known;
+    }
+    return ErasureMarks.erasedAtMillis(view, known, timeline);
+  }
+
+  /** Gives a timeline that has just got its first row an epoch that it never had before. */
+  Head beginAfterErasure(byte[] timeline, Head head, long erasedAtMillis) {
+    if (erasedAtMillis == 0) {
+      return head;
+    }
+    out.raiseEpoch(timeline, erasedAtMillis);
+    return new Head(
+        true, head.lastSequenceId(), head.trimmedThrough(), erasedAtMillis, head.lastMillis());
   }
 
   /** Whether the partition applies commands by the rules of a version, at this place in its log. */
@@ -324,8 +356,13 @@ final class ApplyContext implements AutoCloseable {
   void deleteMeta(byte[] timeline, MetaRecord present) throws IOException {
     metas.put(new ByteKey(timeline), Optional.empty());
     out.deleteRecord(RecordTables.META, timeline);
-    if (present.revision() > deletedMetas().revision()) {
-      DeletedMetas higher = new DeletedMetas(present.revision());
+    noteDeletedMeta(present.revision());
+  }
+
+  /** Has new metas begin above a revision. */
+  void noteDeletedMeta(long revision) throws IOException {
+    if (revision > deletedMetas().revision()) {
+      DeletedMetas higher = new DeletedMetas(revision);
       deletedMetas = higher;
       out.putRecord(
           RecordTables.PARTITION, DeletedMetas.RECORD_KEY, higher.encode(), WriteBatch.NEVER);

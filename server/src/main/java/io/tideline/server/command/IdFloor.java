@@ -26,7 +26,7 @@ public record IdFloor(long timeMillis, long throughSequenceId, long indexOffset)
   private static final int VERSION = 1;
 
   /** More than one timeline can take. DENSE ids stay below 2^53 until the year 2255. */
-  private static final long IDS_PER_MILLI = 1_000;
+  static final long IDS_PER_MILLI = 1_000;
 
   /** More than a partition can commit, for each log entry waits for a sync. */
   private static final long LOG_ENTRIES_PER_MILLI = 32;

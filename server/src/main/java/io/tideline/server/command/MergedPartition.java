@@ -37,8 +37,8 @@ public final class MergedPartition {
    * @param merged has all of both, at {@link #joinedAt}, but of the table {@link
    *     RecordTables#PARTITION} only what the left one has
    */
-  public static void complete(Engine merged, Engine left, Engine right, long mergeId)
-      throws IOException {
+  public static void complete(
+      Engine merged, Engine left, Engine right, byte[] boundary, long mergeId) throws IOException {
     LogPosition joinedAt = merged.appliedState().position();
     LogPosition begin = new LogPosition(joinedAt.index() + 1, joinedAt.term());
     long now = merged.appliedState().timeMillis();
@@ -59,6 +59,7 @@ public final class MergedPartition {
       if (floor.isRaised()) {
         put(batch, IdFloor.RECORD_KEY, floor.encode());
       }
+      ErasureMarks.merge(ofLeft, ofRight, boundary, batch);
       put(batch, SealRecord.RECORD_KEY, new SealRecord(mergeId, LogPosition.START).encode());
     }
     merged.apply(batch);

@@ -171,7 +171,10 @@ public final class TimelineStateMachine implements StateMachine {
     try (ApplyContext context =
         new ApplyContext(
             position, now, stamp, engine.view(), out, state, floor, batch.commands().size())) {
-      noteStamp(context, batch.timeMillis());
+      // Nothing may come before an erasure in the engine's batch; the next entry notes the stamp.
+      if (!(batch.commands().getFirst() instanceof Command.Erase)) {
+        noteStamp(context, batch.timeMillis());
+      }
       results = applyAll(context, batch.commands());
       newState = context.stateOrNull();
       newSeal = context.sealOrNull();
@@ -241,6 +244,7 @@ public final class TimelineStateMachine implements StateMachine {
         context.raiseFloor(raise.timeMillis());
         yield CommandResult.Done.INSTANCE;
       }
+      case Command.Erase erase -> ErasureMarks.erase(context, erase);
       case Command.Seal c -> seal(context, c);
       case Command.Unseal c -> unseal(context, c);
       case Command.SetOptions set -> setOptions(context, set);
@@ -349,6 +353,9 @@ public final class TimelineStateMachine implements StateMachine {
       context.countInsert(timeline);
     }
     ApplyContext.Head newHead = head.withLast(put.sequenceId());
+    if (!head.exists()) {
+      newHead = context.beginAfterErasure(timeline, newHead, context.erasedAtMillis(timeline));
+    }
     context.setHead(timeline, newHead);
     return new PutResult.Done(newHead.lastSequenceId(), present != null, context.stamp);
   }

@@ -47,6 +47,7 @@
  * 17 UNSEAL          := mergeId i64
  * 18 SET_VERSIONED_OPTIONS := clusterVersion u8 | revision i64 | options bytes
  * 19 RAISE_ID_FLOOR  := time i64
+ * 20 ERASE           := time i64 | salt bytes | count varint | prefix bytes * count
  * </pre>
  *
  * <p><b>Fields.</b> {@code options}: {@code StoreOptions} of store.proto. {@code announcement}: an
@@ -90,6 +91,10 @@
  *            value format u8 | mergeId i64 | index i64 | term i64, where it is sealed, or 0         (little-endian)
  *            key 05
  *            value format u8 | time i64 | throughSequenceId i64 | indexOffset i64                 (little-endian)
+ *            key 20
+ *            value format u8 | salt bytes | appliedTime i64, of the last erasure                  (little-endian)
+ *            key 21 | hash of an erased identifier or prefix
+ *            value format u8 | erasureTime i64 | appliedTime i64                                  (little-endian)
  * SKIPPED_IDS key timeline
  *            value format u8 | count varint | (after i64 | through i64) * count                   (little-endian)
  * RETENTION  key timeline

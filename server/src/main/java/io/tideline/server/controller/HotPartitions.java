@@ -5,7 +5,6 @@ import io.tideline.manager.LoadHistory;
 import io.tideline.manager.LoadSplit;
 import io.tideline.proto.internal.v1.BeginSplit;
 import io.tideline.server.clock.MonotonicClock;
-import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.replica.PartitionLoad;
 import io.tideline.server.replica.PartitionReplica;
 import java.util.Collection;
@@ -83,12 +82,11 @@ final class HotPartitions {
     LoadSplit split = found.get();
     load.looked(split, now);
     LOG.info(
-        "partition {} has a load of {} a second, more than {}, and {} % of it in timeline {}: {}",
+        "partition {} has a load of {} a second, more than {}, and {} % of it in one timeline: {}",
         replica.partitionId(),
         perSecond,
         loadMax,
         split.hottestPercent(),
-        IdentifierCodec.describe(split.hottest()),
         split.isPossible()
             ? "it is split into " + (split.splitPoints().size() + 1)
             : "a split would not help, and is not tried for the next ten minutes");

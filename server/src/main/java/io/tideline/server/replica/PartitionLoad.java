@@ -89,6 +89,7 @@ public final class PartitionLoad {
         case Command.RaiseIdFloor c -> {}
         case Command.Flush c -> {}
         case Command.Split c -> {}
+        case Command.Erase c -> {}
         case Command.Seal c -> {}
         case Command.Unseal c -> {}
         case Command.SetOptions c -> {}

@@ -4,7 +4,6 @@ import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -18,9 +17,6 @@ import org.slf4j.LoggerFactory;
  * <p>Threading: safe for many threads; {@link #look} by one at a time.
  */
 final class TimelineLimits {
-
-  /** Of a timeline's identifier in the log; the longest have some kilobytes. */
-  private static final int SHOWN_BYTES_MAX = 64;
 
   private static final Logger LOG = LoggerFactory.getLogger(TimelineLimits.class);
 
@@ -60,12 +56,11 @@ final class TimelineLimits {
         now.add(limit);
       }
       if (!wasRefusing && limit.refusedPerSecond() > 0) {
+        // Without its identifier, which no erasure could take out of the log.
         LOG.info(
-            "partition {}: timeline {} gets {} entries a second; more than {} are refused until"
-                + " callers send less (partition.timeline_entries_max)",
+            "partition {}: a timeline gets {} entries a second; more than {} are refused until"
+                + " callers send less (partition.timeline_entries_max). `tideline top --timelines` names it",
             partitionId,
-            HexFormat.of()
-                .formatHex(limit.timeline(), 0, Math.min(limit.timeline().length, SHOWN_BYTES_MAX)),
             limit.askedPerSecond(),
             perSecondMax);
       }

@@ -173,6 +173,7 @@ public final class TimelineWatchers implements ChangeListener {
         case Command.DeleteEntry c -> changed(partitionId, c.timeline());
         case Command.Trim c -> changed(partitionId, c.timeline());
         case Command.DeleteTimeline c -> changed(partitionId, c.timeline());
+        case Command.Erase c -> erased(partitionId);
         // Nothing that a reader of entries would see.
         case Command.PutMeta c -> {}
         case Command.DeleteMeta c -> {}
@@ -187,6 +188,16 @@ public final class TimelineWatchers implements ChangeListener {
         case Command.ChangeCatalog c -> {}
       }
     }
+  }
+
+  /** Erasures are rare and slow, so all who watch the partition may look. */
+  private void erased(long partitionId) {
+    chains.forEach(
+        (key, chain) -> {
+          if (key.partitionId() == partitionId) {
+            tell(key, chain);
+          }
+        });
   }
 
   @Override

@@ -284,7 +284,7 @@ final class CommandFormatTest {
   }
 
   private static Command randomCommand(Random random) {
-    return switch (random.nextInt(17)) {
+    return switch (random.nextInt(18)) {
       case 0 ->
           new Command.Append(
               bytes(random, 40),
@@ -342,6 +342,11 @@ final class CommandFormatTest {
               List.of(bytes(random, 40), bytes(random, 40)), random.nextLong(1, Long.MAX_VALUE));
       case 14 -> new Command.Seal(random.nextLong(1, Long.MAX_VALUE));
       case 15 -> new Command.Unseal(random.nextLong(1, Long.MAX_VALUE));
+      case 16 ->
+          new Command.Erase(
+              random.nextLong(1, Long.MAX_VALUE),
+              bytes(random, 16),
+              List.of(text("a"), text("bc")));
       default -> new Command.ChangeCatalog(bytes(random, 300));
     };
   }

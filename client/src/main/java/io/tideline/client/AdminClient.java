@@ -4,10 +4,12 @@ import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.CancelMoveRequest;
 import io.tideline.proto.v1.DrainNodeRequest;
 import io.tideline.proto.v1.DrainNodeResponse;
+import io.tideline.proto.v1.FinalizeUpgradeRequest;
 import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.GetNodeStatusRequest;
 import io.tideline.proto.v1.ListHotTimelinesRequest;
 import io.tideline.proto.v1.ListNodesRequest;
+import io.tideline.proto.v1.ListNodesResponse;
 import io.tideline.proto.v1.ListOperatorsRequest;
 import io.tideline.proto.v1.ListPartitionsRequest;
 import io.tideline.proto.v1.ListPartitionsResponse;
@@ -60,18 +62,42 @@ public final class AdminClient {
 
   /** All nodes of the cluster. */
   public List<NodeInfo> nodes() {
+    return listNodes().getNodesList().stream().map(WireStores::fromWire).toList();
+  }
+
+  /** The active cluster version, and which one each node supports. */
+  public ClusterVersions versions() {
+    return ClusterVersions.fromWire(listNodes());
+  }
+
+  private ListNodesResponse listNodes() {
+    return Caller.await(
+        caller.call(
+            AdminServiceGrpc.getListNodesMethod(),
+            ListNodesRequest.getDefaultInstance(),
+            WriteKind.READ,
+            "",
+            settings),
+        false);
+  }
+
+  /**
+   * Ends a rolling upgrade: switches on the features and formats of the new version. No node can go
+   * back afterwards. May be repeated. Errors: CONDITION_FAILED, naming the nodes that do not answer
+   * or are not upgraded; the status UNIMPLEMENTED if the asked node itself runs 0.2.0.
+   *
+   * @return the cluster version that is active now
+   */
+  public String finalizeUpgrade() {
     return Caller.await(
             caller.call(
-                AdminServiceGrpc.getListNodesMethod(),
-                ListNodesRequest.getDefaultInstance(),
-                WriteKind.READ,
+                AdminServiceGrpc.getFinalizeUpgradeMethod(),
+                FinalizeUpgradeRequest.getDefaultInstance(),
+                WriteKind.REPEATABLE,
                 "",
                 settings),
-            false)
-        .getNodesList()
-        .stream()
-        .map(WireStores::fromWire)
-        .toList();
+            true)
+        .getClusterVersion();
   }
 
   /** All partitions as the answering node sees them. */

@@ -18,6 +18,7 @@ import io.tideline.tools.cluster.OperatorCommands;
 import io.tideline.tools.cluster.PartitionCommands;
 import io.tideline.tools.cluster.StatusCommand;
 import io.tideline.tools.cluster.TopCommand;
+import io.tideline.tools.cluster.UpgradeCommands;
 import io.tideline.tools.data.ClientErrors;
 import io.tideline.tools.data.ConnectionOptions;
 import io.tideline.tools.data.CursorCommands;
@@ -277,6 +278,7 @@ public final class Main implements Runnable {
             new NodeCommands.Group(),
             new NodeCommands.ListNodes(context),
             new NodeCommands.Show(context),
+            new UpgradeCommands.Check(context),
             new NodeCommands.Drain(context),
             new NodeCommands.Undrain(context),
             new NodeCommands.Remove(context)),
@@ -293,7 +295,8 @@ public final class Main implements Runnable {
             new StatusCommand(context),
             new ClusterCommands.Health(context),
             new ClusterCommands.Plan(context),
-            new ClusterCommands.Balance(context)),
+            new ClusterCommands.Balance(context),
+            new UpgradeCommands.Finalize(context)),
         CommandTree.of(
             new OperatorCommands.Group(),
             new OperatorCommands.ListOperators(context),

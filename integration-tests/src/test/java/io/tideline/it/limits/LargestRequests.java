@@ -396,6 +396,7 @@ final class LargestRequests {
             smallest("AdminService/RemoveNode"),
             smallest("AdminService/PlanCluster"),
             smallest("AdminService/SetBalance"),
+            smallest("AdminService/FinalizeUpgrade"),
             smallest("AdminService/ListOperators"),
             smallest("AdminService/ListHotTimelines")));
   }

@@ -35,6 +35,7 @@ import io.tideline.server.service.admin.OperatorCalls;
 import io.tideline.server.service.admin.PartitionListing;
 import io.tideline.server.service.admin.SplitCalls;
 import io.tideline.server.service.admin.StoreCalls;
+import io.tideline.server.service.admin.UpgradeCalls;
 import io.tideline.server.service.read.BatchReads;
 import io.tideline.server.service.read.ManyTimelineReads;
 import io.tideline.server.service.read.SyncReads;
@@ -47,6 +48,7 @@ import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.NodeInfo;
 import io.tideline.server.service.routing.StoreProtos;
 import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.rpc.CallRunner;
 import io.tideline.server.service.rpc.ServiceTable;
 import io.tideline.server.service.search.IndexDescriptions;
@@ -237,6 +239,7 @@ public final class GrpcServices {
     SearchCalls search =
         new SearchCalls(
             stores,
+            new VersionGate(catalog, stores),
             new ScatterSearch.Ways(searches, new ReplicaSearches(members, peer, monotonic)));
     IndexDescriptions descriptions = new IndexDescriptions(members, stores, searches, calls);
     LateRefusals lateRefusals = new LateRefusals(monotonic, callsPerConnection);
@@ -471,6 +474,9 @@ public final class GrpcServices {
         .on(AdminServiceGrpc.getRemoveNodeMethod(), nodes::removeNode)
         .on(AdminServiceGrpc.getPlanClusterMethod(), balance::plan)
         .on(AdminServiceGrpc.getSetBalanceMethod(), balance::setBalance)
+        .on(
+            AdminServiceGrpc.getFinalizeUpgradeMethod(),
+            new UpgradeCalls(controller, stores)::finalizeUpgrade)
         .on(AdminServiceGrpc.getListOperatorsMethod(), operators::list)
         .on(AdminServiceGrpc.getListHotTimelinesMethod(), hotTimelines::list)
         .build();

@@ -110,6 +110,7 @@ final class SameAsGrpcTest {
       DrainNode {"nodeId":"<GetNodeStatus.node_id>","undo":true}
       RemoveNode {"nodeId":"gone"}
       SetBalance {"enabled":true}
+      FinalizeUpgrade {}
       PlanCluster {}
       FlushPartitions {"partitionId":<CreateStore.partitions.0.partition_id>}
       SplitPartition {"partitionId":<CreateStore.partitions.0.partition_id>,"splitPoint":$I}

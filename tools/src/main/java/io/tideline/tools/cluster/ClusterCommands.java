@@ -3,6 +3,7 @@ package io.tideline.tools.cluster;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.ClusterPlan;
+import io.tideline.client.ClusterVersions;
 import io.tideline.client.NodeInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.tools.cli.Column;
@@ -82,13 +83,15 @@ public final class ClusterCommands {
       Output output = outputOptions.output(context);
       List<NodeInfo> nodes;
       List<PartitionView> partitions;
+      ClusterVersions versions;
       try (TidelineClient client = connection.connect()) {
         nodes = client.admin().nodes();
+        versions = client.admin().versions();
         partitions = PartitionView.of(client.admin().replicas(""));
       }
       List<Diagnosis.Problem> problems = Diagnosis.of(nodes, partitions, lagMax);
       Diagnosis.State state = Diagnosis.state(problems);
-      report(output, state, nodes, partitions, problems);
+      report(output, state, nodes, versions, partitions, problems);
       return ExitCode.okIf(state == Diagnosis.State.HEALTHY);
     }
 
@@ -96,6 +99,7 @@ public final class ClusterCommands {
         Output output,
         Diagnosis.State state,
         List<NodeInfo> nodes,
+        ClusterVersions versions,
         List<PartitionView> partitions,
         List<Diagnosis.Problem> problems) {
       long alive = nodes.stream().filter(NodeInfo::alive).count();
@@ -122,6 +126,8 @@ public final class ClusterCommands {
         lines.add("- " + problem.what());
         lines.add("  " + problem.advice());
       }
+      json.put("finalize_due", versions.isFinalizeDue());
+      UpgradeCommands.nextStep(versions).ifPresent(lines::add);
       if (connection.isPlainText() && nodes.stream().anyMatch(Diagnosis::isOnNetwork)) {
         json.put("open_to_network", true);
         lines.add(

@@ -2,6 +2,7 @@ package io.tideline.tools.cluster;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.ClusterPlan;
+import io.tideline.client.ClusterVersions;
 import io.tideline.client.NodeInfo;
 import io.tideline.client.Operator;
 import io.tideline.client.PartitionStatus;
@@ -30,7 +31,8 @@ import picocli.CommandLine.Mixin;
       "",
       "FEW COPIES counts partitions of which fewer copies serve than their store asks for. 'cluster",
       "health' says what is wrong and what to do, 'top' shows the load. With --output json: one",
-      "object. The exit code is 0 whatever the state.",
+      "object. The exit code is 0 whatever the state. VERSION is the active cluster version, and",
+      "SUPPORTS the newest one of each node's program.",
       "",
       "Examples:",
       "  tideline cluster status",
@@ -46,6 +48,7 @@ public final class StatusCommand implements Callable<Integer> {
           Column.text("CLUSTER", "state"),
           new Column(
               "NODES", false, row -> row.path("nodes_alive") + " of " + row.path("node_count")),
+          Column.text("VERSION", "cluster_version"),
           Column.number("STORES", "stores"),
           Column.number("PARTITIONS", "partitions"),
           Column.number("NO LEADER", "without_leader"),
@@ -59,6 +62,7 @@ public final class StatusCommand implements Callable<Integer> {
       List.of(
           Column.text("NODE", "node"),
           Column.text("STATE", "state"),
+          Column.text("SUPPORTS", "supported_cluster_version"),
           Column.number("LEADS", "leads"),
           Column.number("COPIES", "replica_count"),
           Column.number("LOAD", "load"),
@@ -77,8 +81,10 @@ public final class StatusCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     ObjectNode json;
+    ClusterVersions versions;
     try (TidelineClient client = connection.connect()) {
-      json = look(client);
+      versions = client.admin().versions();
+      json = look(client, versions);
     }
     Output output = outputOptions.output(context);
     output.record(SUMMARY, json);
@@ -89,11 +95,12 @@ public final class StatusCommand implements Callable<Integer> {
         output.gap();
         output.list(OperatorCommands.COLUMNS, Json.objects(json, "operators"), "");
       }
+      UpgradeCommands.nextStep(versions).ifPresent(output::note);
     }
     return ExitCode.OK;
   }
 
-  private static ObjectNode look(TidelineClient client) {
+  private static ObjectNode look(TidelineClient client, ClusterVersions versions) {
     List<NodeInfo> nodes = client.admin().nodes();
     ReplicaListing listing = client.admin().replicas("");
     List<PartitionStatus> replicas = listing.replicas();
@@ -108,6 +115,8 @@ public final class StatusCommand implements Callable<Integer> {
     json.put("state", Diagnosis.state(Diagnosis.of(nodes, partitions, LAG_MAX)).name())
         .put("node_count", nodes.size())
         .put("nodes_alive", nodes.stream().filter(NodeInfo::alive).count())
+        .put("cluster_version", versions.active())
+        .put("finalize_due", versions.isFinalizeDue())
         .put("stores", stores.size())
         .put("partitions", partitions.stream().filter(StatusCommand::isOfStore).count())
         .put("without_leader", partitions.stream().filter(p -> p.leader().isEmpty()).count())
@@ -122,8 +131,16 @@ public final class StatusCommand implements Callable<Integer> {
         .put(
             "blocked",
             plan.moves().stream().filter(m -> m.state() == ClusterPlan.State.BLOCKED).count());
+    Map<String, String> supported =
+        versions.nodes().stream()
+            .collect(
+                Collectors.toMap(ClusterVersions.Node::nodeId, ClusterVersions.Node::supported));
     nodes.stream()
-        .map(node -> NodeShare.of(replicas, node.nodeId()).putInto(NodeCommands.json(node)))
+        .map(
+            node ->
+                NodeShare.of(replicas, node.nodeId())
+                    .putInto(NodeCommands.json(node))
+                    .put("supported_cluster_version", supported.getOrDefault(node.nodeId(), "")))
         .forEach(json.putArray("nodes")::add);
     operators.stream().map(OperatorCommands::json).forEach(json.putArray("operators")::add);
     return json;

@@ -1,6 +1,7 @@
 package io.tideline.server.service.admin;
 
 import io.tideline.manager.CatalogImage;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.NodePlace;
 import io.tideline.manager.balance.Emptying;
 import io.tideline.proto.internal.v1.ClusterNode;
@@ -83,7 +84,9 @@ public final class NodeCalls {
 
   public Reply listNodes(ListNodesRequest request, CallContext context)
       throws InterruptedException {
-    ListNodesResponse.Builder reply = ListNodesResponse.newBuilder();
+    ListNodesResponse.Builder reply =
+        ListNodesResponse.newBuilder()
+            .setClusterVersion(catalog.image().activeVersion().toString());
     if (request.getSelfOnly()) {
       return Reply.of(reply.addNodes(thisNode()).build());
     }
@@ -130,6 +133,7 @@ public final class NodeCalls {
         .setRaftAddress(address.raftAddress())
         .setHttpAddress(address.httpAddress())
         .setAlive(true)
+        .setSupportedClusterVersion(ClusterVersion.NEWEST.toString())
         .addAllWarnings(warnings.get())
         .build();
   }

@@ -83,6 +83,8 @@ public final class GroupLog implements Closeable {
   private final MonotonicClock monotonic;
   private final LogCounters counters = new LogCounters();
   private final ConcurrentMap<Long, LogGroup> groups = new ConcurrentHashMap<>();
+  private final DestroyedGroups destroyed = new DestroyedGroups();
+  private final LogHolds holds;
   private final RequestQueue queue;
   private final SegmentAllocator allocator;
   private final LogWriter writer;
@@ -115,6 +117,7 @@ public final class GroupLog implements Closeable {
     this.listener = listener;
     this.directoryLock = directoryLock;
     this.segments = recovered.segments();
+    this.holds = new LogHolds(segments, monotonic);
     this.cache = new EntryCache(options.cacheBytes());
     this.queue = new RequestQueue(options.queueBytes());
     recovered.groups().forEach((id, index) -> groups.put(id, new LogGroup(id, this, index)));
@@ -144,6 +147,8 @@ public final class GroupLog implements Closeable {
             writer,
             counters,
             groups,
+            destroyed,
+            this::isHeld,
             listener);
     this.thread = Thread.ofPlatform().name("log-writer").daemon().unstarted(this::run);
   }
@@ -253,6 +258,28 @@ public final class GroupLog implements Closeable {
   /** The group, unless there is nothing of it; makes none. */
   public Optional<LogGroup> existing(long id) {
     return Optional.ofNullable(groups.get(id));
+  }
+
+  /** As {@link #existing}, or what a {@linkplain #holds hold} has kept of a destroyed group. */
+  public Optional<LogGroup> readable(long id) {
+    return existing(id).filter(group -> group.index().isKnown()).or(() -> destroyed.find(id));
+  }
+
+  /** Keep entries for those who copy the log. */
+  public LogHolds holds() {
+    return holds;
+  }
+
+  /** Holds may keep half of the soft limit, and an eighth while others need the disk. */
+  private boolean isHeld(Segment segment) {
+    long newerBytes = segments.bytesFrom(Segments.location(segment.number(), segment.size()));
+    return newerBytes < softLimitBytes / (diskShort ? 8 : 2) && holds.keeps(segment.number());
+  }
+
+  void keepIfHeld(LogGroup group) {
+    if (holds.isAnyTaken()) {
+      destroyed.keep(group);
+    }
   }
 
   /** Ids of all groups that have entries, meta or a position, ascending. */

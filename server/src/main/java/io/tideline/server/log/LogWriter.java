@@ -417,6 +417,7 @@ final class LogWriter {
         group.unpinLast();
       }
       case LogRequest.Destroy destroy -> {
+        group.destroying();
         index.destroy(segments);
         unforcedPrefixes.remove(group);
         group.unpinLast();

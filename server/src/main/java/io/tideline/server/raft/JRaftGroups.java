@@ -553,6 +553,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
             partitionId,
             state,
             index -> NodeFacts.membershipAt(node, index),
+            logGroup,
             logCut,
             unstored.join(logGroup::lastIndex));
     options.setFsm(stateMachine);

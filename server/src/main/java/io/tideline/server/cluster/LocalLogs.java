@@ -12,6 +12,8 @@ import io.tideline.proto.internal.v1.LogServiceGrpc;
 import io.tideline.proto.internal.v1.ReadLogRequest;
 import io.tideline.proto.internal.v1.ReadLogResponse;
 import io.tideline.proto.internal.v1.ReplicaLog;
+import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Timeout;
 import io.tideline.server.log.GroupLog;
 import io.tideline.server.log.LogEntry;
 import io.tideline.server.log.LogGroup;
@@ -24,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongFunction;
 
 /**
@@ -39,16 +42,25 @@ public final class LocalLogs extends LogServiceGrpc.LogServiceImplBase {
   /** What an entry takes in memory beside its bytes. */
   private static final int ENTRY_OVERHEAD_BYTES = 100;
 
+  /** The reader looks for a seal, which is far smaller. */
+  private static final int LAST_DATA_BYTES_MAX = 1 << 10;
+
   /** A read index takes a round trip. After longer the reader does better to ask another node. */
   private static final long CONFIRM_MILLIS = 3_000;
 
+  /** How long a call waits for entries that are committed to reach this node's disk. */
+  private static final long STORED_MILLIS = 500;
+
   private final GroupLog log;
+  private final MonotonicClock monotonic;
   private final LongFunction<Optional<PartitionReplica>> replicas;
 
   /**
    * @param replicas the replicas on this node, by partition
    */
-  public LocalLogs(GroupLog log, LongFunction<Optional<PartitionReplica>> replicas) {
+  public LocalLogs(
+      GroupLog log, LongFunction<Optional<PartitionReplica>> replicas, MonotonicClock monotonic) {
+    this.monotonic = monotonic;
     this.log = log;
     this.replicas = replicas;
   }
@@ -84,19 +96,24 @@ public final class LocalLogs extends LogServiceGrpc.LogServiceImplBase {
   }
 
   ReadLogResponse read(ReadLogRequest request) throws IOException {
-    List<CompletableFuture<String>> problems =
+    List<CompletableFuture<String>> confirming =
         request.getPartitionsList().stream().map(this::confirm).toList();
+    List<String> problems = confirming.stream().map(CompletableFuture::join).toList();
+    Timeout stored = monotonic.after(STORED_MILLIS, TimeUnit.MILLISECONDS);
     ReadLogResponse.Builder response = ReadLogResponse.newBuilder();
     long roomBytes = ANSWER_BYTES;
     for (int i = 0; i < problems.size(); i++) {
       LogRead asked = request.getPartitions(i);
       ReplicaLog.Builder answer = response.addPartitionsBuilder();
-      answer.setProblem(problems.get(i).join());
+      answer.setProblem(problems.get(i));
       answer.setConfirmed(asked.getConfirm() && answer.getProblem().isEmpty());
       Optional<LogGroup> group = log.readable(asked.getPartitionId());
       if (group.isEmpty()) {
         answer.setConfirmed(false);
-      } else if (findEnd(group.get(), asked, answer)) {
+      } else if (findEnd(group.get(), asked, stored, answer)) {
+        if (asked.getWithLastData()) {
+          addLastData(group.get(), asked.getLastIndex(), answer);
+        }
         roomBytes = addEntries(group.get(), asked.getLastIndex() + 1, roomBytes, answer);
       }
     }
@@ -126,7 +143,7 @@ public final class LocalLogs extends LogServiceGrpc.LogServiceImplBase {
   }
 
   /** Sets how far the log is committed; false if the reader's log is not a prefix of this one. */
-  private boolean findEnd(LogGroup group, LogRead asked, ReplicaLog.Builder answer)
+  private boolean findEnd(LogGroup group, LogRead asked, Timeout stored, ReplicaLog.Builder answer)
       throws IOException {
     LogGroup.Committed noted = group.committed();
     LogPosition end = new LogPosition(noted.index(), noted.term());
@@ -137,6 +154,9 @@ public final class LocalLogs extends LogServiceGrpc.LogServiceImplBase {
       var status = replica.get().status();
       end = status.applied().position().index() > end.index() ? status.applied().position() : end;
       appliedIndex = Math.max(status.appliedIndex(), end.index());
+    }
+    while (group.lastIndex() < end.index() && replica.isPresent() && !stored.isExpired()) {
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
     }
     long cutIndex = group.firstIndex() - 1;
     boolean isStored = end.index() <= cutIndex || termAt(group, end.index()) == end.term();
@@ -159,6 +179,14 @@ public final class LocalLogs extends LogServiceGrpc.LogServiceImplBase {
   private static long termAt(LogGroup group, long index) throws IOException {
     LogEntry entry = group.read(index);
     return entry == null ? 0 : entry.term();
+  }
+
+  private static void addLastData(LogGroup group, long index, ReplicaLog.Builder answer)
+      throws IOException {
+    LogEntry entry = index <= answer.getCommittedIndex() ? group.read(index) : null;
+    if (entry != null && entry.tag() == 0 && entry.payload().length <= LAST_DATA_BYTES_MAX) {
+      answer.setLastData(UnsafeByteOperations.unsafeWrap(entry.payload()));
+    }
   }
 
   /** Returns the room that is left. */

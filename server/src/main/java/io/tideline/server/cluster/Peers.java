@@ -87,6 +87,11 @@ public final class Peers implements AutoCloseable {
     return offers;
   }
 
+  /** The logs of all nodes. */
+  public ClusterLogs logs(LocalLogs local) {
+    return new ClusterLogs(members, channels, local);
+  }
+
   /** Merges of partitions, as far as other nodes carry them out. */
   public PeerMerges merges() {
     return merges;

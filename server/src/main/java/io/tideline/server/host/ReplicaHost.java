@@ -13,6 +13,8 @@ import io.tideline.server.catalog.PartitionRouter;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.ClusterClock;
+import io.tideline.server.cluster.ClusterLogs;
+import io.tideline.server.cluster.LocalLogs;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.NodeHeartbeat;
@@ -495,6 +497,11 @@ public final class ReplicaHost implements AutoCloseable {
   /** What other nodes read snapshots of partitions from. */
   public BindableService snapshotService() {
     return transfers.service();
+  }
+
+  /** Holds and reads the logs of all nodes, for backups. */
+  public ClusterLogs logs() {
+    return peers.logs(new LocalLogs(log, this::replica, monotonic));
   }
 
   /** Sends and receives snapshots; for its figures. */

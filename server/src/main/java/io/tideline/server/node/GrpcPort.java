@@ -121,6 +121,7 @@ final class GrpcPort {
             stock(health.getHealthService()),
             ServerInterceptors.intercept(peers, new InboundGuard()),
             ServerInterceptors.intercept(host.snapshotService(), new InboundGuard()),
+            ServerInterceptors.intercept(host.logs().service(), new InboundGuard()),
             stock(ProtoReflectionServiceV1.newInstance()),
             stock(reflectionV1Alpha()))
         .map(EagerRequests::of)

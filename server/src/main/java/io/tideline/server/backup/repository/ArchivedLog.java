@@ -81,6 +81,10 @@ public final class ArchivedLog {
     objects.put(Layout.lineage(lineage.getPartitionId()), lineage.toByteArray());
   }
 
+  public PartitionLineage lineage(long partitionId) throws IOException {
+    return objects.get(Layout.lineage(partitionId), PartitionLineage.parser());
+  }
+
   public List<PartitionLineage> lineages() throws IOException {
     List<PartitionLineage> lineages = new ArrayList<>();
     for (Stored object : store.list(Layout.LINEAGE)) {

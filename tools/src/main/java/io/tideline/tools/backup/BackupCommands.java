@@ -2,9 +2,7 @@ package io.tideline.tools.backup;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tideline.proto.internal.v1.ArchiveProgress;
-import io.tideline.proto.internal.v1.BackupManifest;
-import io.tideline.proto.internal.v1.SnapshotFile;
+import io.tideline.server.backup.repository.BackupListing;
 import io.tideline.server.backup.repository.Prune;
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.backup.repository.RepositoryKey;
@@ -80,45 +78,35 @@ public final class BackupCommands {
 
     private int list(Repository repository) throws IOException {
       Output output = format.output(context);
-      List<String> unreadable = new ArrayList<>();
-      List<BackupManifest> backups =
-          repository.backups((_, failure) -> unreadable.add(failure.getMessage()));
-      ArchiveProgress archive =
-          repository.log().progress().orElse(ArchiveProgress.getDefaultInstance());
+      BackupListing listing = BackupListing.of(repository);
       output.list(
           COLUMNS,
-          backups.stream().map(backup -> json(repository, backup, archive)),
+          listing.backups().stream().map(backup -> json(repository, backup)),
           "No backups in " + repository.location() + ".");
-      if (!output.isJson() && !backups.isEmpty()) {
+      if (!output.isJson() && !listing.restorable().isEmpty()) {
         output.gap();
         context.out().println("Times that can be restored:");
-        for (RestorableTimes.Span span : RestorableTimes.of(backups, archive)) {
+        for (RestorableTimes.Span span : listing.restorable()) {
           String from = Humans.time(span.fromMillis());
           String through = Humans.time(span.throughMillis());
           context.out().println("  " + (from.equals(through) ? from : from + " to " + through));
         }
       }
-      unreadable.forEach(output::warn);
-      return unreadable.isEmpty() ? ExitCode.OK : ExitCode.DATA;
+      listing.unreadable().forEach(output::warn);
+      return listing.unreadable().isEmpty() ? ExitCode.OK : ExitCode.DATA;
     }
 
-    private static ObjectNode json(
-        Repository repository, BackupManifest backup, ArchiveProgress archive) {
-      long bytes =
-          backup.getPartitionsList().stream()
-              .flatMap(partition -> partition.getFilesList().stream())
-              .mapToLong(SnapshotFile::getSize)
-              .sum();
+    private static ObjectNode json(Repository repository, BackupListing.Backup backup) {
       return Json.object()
-          .put("id", backup.getId())
-          .put("time_ms", backup.getTimeMs())
-          .put("restorable_through_ms", RestorableTimes.through(backup, archive))
-          .put("partitions", backup.getPartitionsCount())
-          .put("bytes", bytes)
-          .put("sent_bytes", backup.getSentBytes())
+          .put("id", backup.id())
+          .put("time_ms", backup.timeMillis())
+          .put("restorable_through_ms", backup.throughMillis())
+          .put("partitions", backup.partitions())
+          .put("bytes", backup.bytes())
+          .put("sent_bytes", backup.sentBytes())
           .put("encrypted", repository.isEncrypted())
-          .put("cluster_id", backup.getClusterId())
-          .put("cluster_version", backup.getClusterVersion());
+          .put("cluster_id", repository.clusterId())
+          .put("cluster_version", backup.clusterVersion());
     }
   }
 

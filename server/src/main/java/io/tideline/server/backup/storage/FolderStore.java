@@ -204,6 +204,9 @@ final class FolderStore implements ObjectStore {
   }
 
   private TargetException failure(String verb, Path path, IOException cause) {
+    if (cause instanceof TargetException told) {
+      return told;
+    }
     String attempt = "cannot " + verb + " " + path + ": ";
     if (cause instanceof DiskFullException
         || SystemError.ENOSPC.isReasonOf(cause)

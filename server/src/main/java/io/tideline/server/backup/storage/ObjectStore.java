@@ -36,7 +36,9 @@ public interface ObjectStore extends Closeable {
    */
   static ObjectStore of(String target, TargetSettings settings) throws TargetException {
     try {
-      return new FolderStore(new RealFileSystem(), TargetName.folder(target));
+      return TargetName.isUrl(target)
+          ? new S3Store(TargetName.bucket(target), settings)
+          : new FolderStore(new RealFileSystem(), TargetName.folder(target));
     } catch (IllegalArgumentException wrong) {
       throw new TargetException(
           TargetException.Kind.INVALID, "the backup target " + wrong.getMessage(), wrong);

@@ -220,5 +220,5 @@ backup:
   s3_instance_role: false
 
 store:
-  # How long a dropped store keeps its data and its name. It cannot be brought back meanwhile.
+  # How long a dropped store keeps its data and its name. 'tideline store recover' brings it back meanwhile.
   drop_grace_ms: 3d

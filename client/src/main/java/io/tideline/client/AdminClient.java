@@ -16,6 +16,7 @@ import io.tideline.proto.v1.ListPartitionsResponse;
 import io.tideline.proto.v1.MergePartitionsRequest;
 import io.tideline.proto.v1.MergePartitionsResponse;
 import io.tideline.proto.v1.MoveReplicaRequest;
+import io.tideline.proto.v1.NodeDescriptor;
 import io.tideline.proto.v1.PlanClusterRequest;
 import io.tideline.proto.v1.PlanClusterResponse;
 import io.tideline.proto.v1.RemoveNodeRequest;
@@ -68,6 +69,11 @@ public final class AdminClient {
   /** The active cluster version, and which one each node supports. */
   public ClusterVersions versions() {
     return ClusterVersions.fromWire(listNodes());
+  }
+
+  /** Size of the files that dropped stores keep, on all nodes that answer. */
+  public long droppedBytes() {
+    return listNodes().getNodesList().stream().mapToLong(NodeDescriptor::getDroppedBytes).sum();
   }
 
   private ListNodesResponse listNodes() {

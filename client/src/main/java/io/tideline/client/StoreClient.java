@@ -9,7 +9,11 @@ import io.tideline.proto.v1.DescribeIndexesRequest;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.DescribeStoreResponse;
 import io.tideline.proto.v1.DropStoreRequest;
+import io.tideline.proto.v1.EstimateRemovalRequest;
+import io.tideline.proto.v1.EstimateRemovalResponse;
 import io.tideline.proto.v1.ListStoresRequest;
+import io.tideline.proto.v1.PurgeStoreRequest;
+import io.tideline.proto.v1.RecoverStoreRequest;
 import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import java.time.Duration;
@@ -225,8 +229,8 @@ public final class StoreClient {
   }
 
   /**
-   * Drops a store: no node describes or lists it from then on, and it cannot be brought back.
-   * Errors: STORE_NOT_FOUND.
+   * Drops a store: no node describes or lists it from then on, until {@link #recover}. Errors:
+   * STORE_NOT_FOUND.
    *
    * @return the time after which its data is deleted; until then its name is not free
    */
@@ -244,5 +248,73 @@ public final class StoreClient {
                     settings),
                 true)
             .getRecoverableUntilMs());
+  }
+
+  /**
+   * Brings a dropped store back whole; returns when all its partitions accept writes. Errors:
+   * STORE_NOT_FOUND once its data is deleted, CONDITION_FAILED if it is not dropped,
+   * FEATURE_NOT_ACTIVE.
+   */
+  public StoreInfo recover(String store) {
+    RecoverStoreRequest request =
+        RecoverStoreRequest.newBuilder().setName(store).setRequestId(requestIds.next()).build();
+    return WireStores.fromWire(
+        Caller.await(
+                caller.call(
+                    StoreServiceGrpc.getRecoverStoreMethod(),
+                    request,
+                    WriteKind.REPEATABLE,
+                    store,
+                    settings),
+                true)
+            .getStore());
+  }
+
+  /**
+   * Deletes a dropped store for good; its name is free on return. Errors: STORE_NOT_FOUND,
+   * CONDITION_FAILED if it is not dropped.
+   */
+  public void purge(String store) {
+    PurgeStoreRequest.Builder request = PurgeStoreRequest.newBuilder().setName(store);
+    // With its id, a retry cannot hit the next store of that name.
+    for (StoreInfo known : listWithDropped()) {
+      if (known.name().equals(store)) {
+        request.setStoreId(known.storeId());
+      }
+    }
+    Caller.await(
+        caller.call(
+            StoreServiceGrpc.getPurgeStoreMethod(),
+            request.build(),
+            WriteKind.REPEATABLE,
+            store,
+            settings),
+        true);
+  }
+
+  /**
+   * About how much a store would lose to the TTL and the retention limits of an alteration. Changes
+   * nothing. Errors: STORE_NOT_FOUND, OUT_OF_RANGE.
+   */
+  public RemovalEstimate estimateRemoval(String store, StoreAlteration alteration) {
+    EstimateRemovalRequest request =
+        EstimateRemovalRequest.newBuilder()
+            .setName(store)
+            .setOptions(WireStores.toRequest(store, alteration).getOptions())
+            .build();
+    EstimateRemovalResponse estimate =
+        Caller.await(
+            caller.call(
+                StoreServiceGrpc.getEstimateRemovalMethod(),
+                request,
+                WriteKind.READ,
+                store,
+                settings),
+            false);
+    return new RemovalEstimate(
+        estimate.getEntries(),
+        estimate.getBytes(),
+        estimate.getRemovedEntries(),
+        estimate.getRemovedBytes());
   }
 }

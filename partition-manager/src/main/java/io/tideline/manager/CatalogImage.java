@@ -297,6 +297,7 @@ public final class CatalogImage {
           case STORE_READY -> stores.ready(change.getStoreReady());
           case ALTER_STORE -> stores.alter(change.getAlterStore());
           case DROP_STORE -> stores.drop(change.getDropStore(), entryTimeMillis);
+          case RECOVER_STORE -> stores.recover(change.getRecoverStore());
           case PURGE_STORE -> stores.purge(change.getPurgeStore());
           case FORGET_STORE -> stores.forget(change.getForgetStore());
           case BEGIN_RESTORE ->

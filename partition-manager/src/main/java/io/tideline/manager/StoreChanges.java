@@ -6,6 +6,7 @@ import io.tideline.proto.internal.v1.AlterStore;
 import io.tideline.proto.internal.v1.CatalogOutcome;
 import io.tideline.proto.internal.v1.CreateStore;
 import io.tideline.proto.internal.v1.DropStore;
+import io.tideline.proto.internal.v1.RecoverStore;
 import io.tideline.proto.internal.v1.StoreExists;
 import io.tideline.proto.internal.v1.StoreRecord;
 import io.tideline.proto.internal.v1.StoreState;
@@ -208,6 +209,23 @@ final class StoreChanges {
       }
     }
     return Optional.empty();
+  }
+
+  CatalogOutcome recover(RecoverStore recover) {
+    return edit.store(recover.getStoreId())
+        .filter(store -> store.state() == StoreState.DROPPED || store.state() == StoreState.LIVE)
+        .map(store -> store.state() == StoreState.LIVE ? store : recovered(store, recover))
+        .map(Outcomes::done)
+        .orElseGet(() -> notFound(recover.getStoreId()));
+  }
+
+  private StoreDescriptor recovered(StoreDescriptor dropped, RecoverStore recover) {
+    return edit.put(
+        dropped.with(
+            dropped.facts().toBuilder()
+                .setState(StoreState.LIVE)
+                .clearDropTimeMs()
+                .setRequestId(recover.getRequestId())));
   }
 
   /** What is half made or dropped may be purged; what is live may not. */

@@ -22,6 +22,7 @@ import io.tideline.tools.cluster.UpgradeCommands;
 import io.tideline.tools.data.ClientErrors;
 import io.tideline.tools.data.ConnectionOptions;
 import io.tideline.tools.data.CursorCommands;
+import io.tideline.tools.data.DroppedStoreCommands;
 import io.tideline.tools.data.EditCommands;
 import io.tideline.tools.data.FanOutCommand;
 import io.tideline.tools.data.HeadsCommand;
@@ -207,6 +208,8 @@ public final class Main implements Runnable {
         new StoreCommands.Describe(context),
         new StoreCommands.Alter(context),
         new StoreCommands.Drop(context),
+        new DroppedStoreCommands.Recover(context),
+        new DroppedStoreCommands.Purge(context),
         CommandTree.of(
             new IndexCommands.Group(),
             new IndexCommands.Add(context),

@@ -163,6 +163,16 @@ class RealNodeTest {
     run(ExitCode.USAGE, "store", "drop", "threads");
     run(ExitCode.OK, "store", "drop", "threads", "--yes");
     run(ExitCode.FAILED, "store", "describe", "threads");
+    assertThat(run(ExitCode.OK, "cluster", "status", "-o", "json"))
+        .containsPattern("\"dropped_bytes\":[1-9]");
+    run(ExitCode.OK, "store", "recover", "threads");
+    assertThat(run("store", "alter", "threads", "--retain-entries=1").err())
+        .contains("About 0 of its 2 entries would go");
+    assertThat(run("store", "purge", "threads", "--yes").err()).contains("drop it first");
+    run(ExitCode.OK, "store", "drop", "threads", "--yes");
+    run(ExitCode.USAGE, "store", "purge", "threads");
+    run(ExitCode.OK, "store", "purge", "threads", "--yes");
+    assertThat(run("store", "recover", "threads").err()).contains("only a backup has it");
   }
 
   @Test

@@ -209,18 +209,4 @@ class BadInputIT {
     wire.stores().dropStore(DropStoreRequest.newBuilder().setName(store).build());
     assertThat(content().entries()).isEqualTo(before.entries());
   }
-
-  static Stream<BadRequest> unbuilt() {
-    return UnbuiltOperations.all();
-  }
-
-  @ParameterizedTest
-  @MethodSource("unbuilt")
-  void whatIsNotBuiltYetSaysSo(BadRequest call) {
-    Refusal refusal = Wire.refusalOf(() -> call.send().accept(node.wire()));
-
-    assertThat(refusal.code()).isEqualTo(Status.Code.UNIMPLEMENTED);
-    assertThat(refusal.reason()).isEqualTo(ErrorReason.ERROR_REASON_NOT_IMPLEMENTED);
-    assertThat(refusal.message()).isNotBlank();
-  }
 }

@@ -178,6 +178,8 @@ final class LargestRequests {
             entry("StoreService/AlterStore", AlterStoreRequest.newBuilder().setName(DENSE).build()),
             entry("StoreService/DropStore", DropStoreRequest.newBuilder().setName("none").build()),
             smallest("StoreService/RecoverStore"),
+            smallest("StoreService/PurgeStore"),
+            smallest("StoreService/EstimateRemoval"),
             entry(
                 "TimelineService/Append",
                 AppendRequest.newBuilder()

@@ -19,6 +19,7 @@ import io.tideline.proto.internal.v1.CreateStore;
 import io.tideline.proto.internal.v1.DrainNode;
 import io.tideline.proto.internal.v1.DropStore;
 import io.tideline.proto.internal.v1.MoveStage;
+import io.tideline.proto.internal.v1.RecoverStore;
 import io.tideline.proto.v1.PlannedMove;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.CatalogLog;
@@ -110,6 +111,16 @@ public final class Controller {
    */
   public CompletableFuture<WriteOutcome<Changed>> dropStore(DropStore request) {
     return submitWhileWanted(() -> stores.drop(request));
+  }
+
+  /** Brings a dropped store back. Completes when its partitions accept writes. May be repeated. */
+  public CompletableFuture<WriteOutcome<Changed>> recoverStore(RecoverStore request) {
+    return submitWhileWanted(() -> stores.recover(request));
+  }
+
+  /** Deletes a dropped store now. Completes when this node has deleted its files. */
+  public CompletableFuture<WriteOutcome<Changed>> purgeStore(long storeId) {
+    return submitWhileWanted(() -> stores.purge(storeId));
   }
 
   /** Until when a dropped store keeps its data, milliseconds since the epoch. */

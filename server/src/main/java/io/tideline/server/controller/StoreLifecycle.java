@@ -6,6 +6,7 @@ import io.tideline.proto.internal.v1.AlterStore;
 import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.CreateStore;
 import io.tideline.proto.internal.v1.DropStore;
+import io.tideline.proto.internal.v1.RecoverStore;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.catalog.CatalogLog;
 import io.tideline.server.catalog.Changed;
@@ -23,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates, alters, drops and deletes stores.
+ * Creates, alters, drops, recovers and deletes stores.
  *
  * <p>Creating a store is three steps: it is registered as CREATING, its partitions are opened, it
  * becomes LIVE. A crash between them is made good at the next start, by going on from where it
@@ -101,17 +102,40 @@ final class StoreLifecycle {
 
   /** As {@link Controller#alterStore}. */
   WriteOutcome<Changed> alter(AlterStore request) throws InterruptedException {
-    WriteOutcome<Changed> outcome = log.change(CatalogChange.newBuilder().setAlterStore(request));
+    return whenServed(
+        log.change(CatalogChange.newBuilder().setAlterStore(request)),
+        "the options are stored, but not all partitions use them");
+  }
+
+  /** As {@link Controller#recoverStore}. */
+  WriteOutcome<Changed> recover(RecoverStore request) throws InterruptedException {
+    return whenServed(
+        log.change(CatalogChange.newBuilder().setRecoverStore(request)),
+        "the store is recovered, but not all partitions serve yet");
+  }
+
+  /** The outcome of a change, once all partitions of its store take writes with its options. */
+  private WriteOutcome<Changed> whenServed(WriteOutcome<Changed> outcome, String otherwise)
+      throws InterruptedException {
     if (Changed.storeOf(outcome).isPresent()) {
       StoreDescriptor store = Changed.storeOf(outcome).get();
       try {
         follower.open(List.of(store), partitions::openUnlessFailed);
         options.await(store);
       } catch (IOException e) {
-        LOG.warn("store {} has partitions with old options", store.name(), e);
-        return new WriteOutcome.Unknown<>(
-            "the options are stored, but not all partitions use them: " + e.getMessage());
+        LOG.warn("store {}: {}", store.name(), otherwise, e);
+        return new WriteOutcome.Unknown<>(otherwise + ": " + e.getMessage());
       }
+    }
+    return outcome;
+  }
+
+  /** As {@link Controller#purgeStore}. */
+  WriteOutcome<Changed> purge(long storeId) throws InterruptedException {
+    WriteOutcome<Changed> outcome = log.change(CatalogChange.newBuilder().setPurgeStore(storeId));
+    Optional<StoreDescriptor> purging = Changed.storeOf(outcome);
+    if (purging.isPresent()) {
+      delete(purging.get());
     }
     return outcome;
   }

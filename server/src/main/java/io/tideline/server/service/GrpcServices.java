@@ -26,6 +26,7 @@ import io.tideline.server.service.admin.AdminCalls;
 import io.tideline.server.service.admin.BalanceCalls;
 import io.tideline.server.service.admin.ClusterNodes;
 import io.tideline.server.service.admin.DiskMoveListing;
+import io.tideline.server.service.admin.DroppedStoreCalls;
 import io.tideline.server.service.admin.HotTimelineCalls;
 import io.tideline.server.service.admin.LeaderCalls;
 import io.tideline.server.service.admin.MergeCalls;
@@ -33,6 +34,7 @@ import io.tideline.server.service.admin.MoveCalls;
 import io.tideline.server.service.admin.NodeCalls;
 import io.tideline.server.service.admin.OperatorCalls;
 import io.tideline.server.service.admin.PartitionListing;
+import io.tideline.server.service.admin.RemovalEstimates;
 import io.tideline.server.service.admin.SplitCalls;
 import io.tideline.server.service.admin.StoreCalls;
 import io.tideline.server.service.admin.UpgradeCalls;
@@ -256,7 +258,10 @@ public final class GrpcServices {
         List.of(
             newsCalls.bindService(),
             storeService(
-                new StoreCalls(catalog, controller, members, stores, protos, cluster), runner),
+                new StoreCalls(catalog, controller, members, stores, protos, cluster),
+                new DroppedStoreCalls(catalog, controller, stores),
+                new RemovalEstimates(stores, forwarding, clock),
+                runner),
             timelineService(
                 stores,
                 forwarding,
@@ -380,13 +385,17 @@ public final class GrpcServices {
         .build();
   }
 
-  private static ServerServiceDefinition storeService(StoreCalls stores, CallRunner runner) {
+  private static ServerServiceDefinition storeService(
+      StoreCalls stores, DroppedStoreCalls dropped, RemovalEstimates estimates, CallRunner runner) {
     return new ServiceTable(StoreServiceGrpc.getServiceDescriptor(), runner, false)
         .on(StoreServiceGrpc.getCreateStoreMethod(), stores::create)
         .on(StoreServiceGrpc.getDescribeStoreMethod(), stores::describe, stores::describeToUser)
         .on(StoreServiceGrpc.getListStoresMethod(), stores::list)
         .on(StoreServiceGrpc.getAlterStoreMethod(), stores::alter)
         .on(StoreServiceGrpc.getDropStoreMethod(), stores::drop)
+        .on(StoreServiceGrpc.getRecoverStoreMethod(), dropped::recover)
+        .on(StoreServiceGrpc.getPurgeStoreMethod(), dropped::purge)
+        .on(StoreServiceGrpc.getEstimateRemovalMethod(), estimates::estimate)
         .build();
   }
 

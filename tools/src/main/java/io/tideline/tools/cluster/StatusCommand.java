@@ -58,6 +58,11 @@ public final class StatusCommand implements Callable<Integer> {
           Column.number("OPERATORS", "operator_count"),
           Column.number("BLOCKED", "blocked"));
 
+  private static final List<Column> DROPPED =
+      List.of(
+          Column.number("DROPPED STORES", "dropped_stores"),
+          Column.size("DROPPED BYTES", "dropped_bytes"));
+
   private static final List<Column> NODES =
       List.of(
           Column.text("NODE", "node"),
@@ -89,6 +94,10 @@ public final class StatusCommand implements Callable<Integer> {
     Output output = outputOptions.output(context);
     output.record(SUMMARY, json);
     if (!output.isJson()) {
+      if (json.path("dropped_stores").asInt() > 0) {
+        output.gap();
+        output.record(DROPPED, json);
+      }
       output.gap();
       output.list(NODES, Json.objects(json, "nodes"), "");
       if (!json.path("operators").isEmpty()) {
@@ -105,7 +114,8 @@ public final class StatusCommand implements Callable<Integer> {
     ReplicaListing listing = client.admin().replicas("");
     List<PartitionStatus> replicas = listing.replicas();
     List<PartitionView> partitions = PartitionView.of(listing);
-    List<StoreInfo> stores = client.stores().list();
+    List<StoreInfo> all = client.stores().listWithDropped();
+    List<StoreInfo> stores = all.stream().filter(store -> store.dropTime().isEmpty()).toList();
     List<Operator> operators = client.admin().operators();
     ClusterPlan plan = client.admin().plan();
 
@@ -118,6 +128,8 @@ public final class StatusCommand implements Callable<Integer> {
         .put("cluster_version", versions.active())
         .put("finalize_due", versions.isFinalizeDue())
         .put("stores", stores.size())
+        .put("dropped_stores", all.size() - stores.size())
+        .put("dropped_bytes", all.size() == stores.size() ? 0 : client.admin().droppedBytes())
         .put("partitions", partitions.stream().filter(StatusCommand::isOfStore).count())
         .put("without_leader", partitions.stream().filter(p -> p.leader().isEmpty()).count())
         .put(

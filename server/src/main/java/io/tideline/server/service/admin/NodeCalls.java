@@ -24,6 +24,7 @@ import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerAdmin;
 import io.tideline.server.controller.Controller;
+import io.tideline.server.partition.DroppedBytes;
 import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -58,6 +59,7 @@ public final class NodeCalls {
   private final Supplier<List<String>> warnings;
   private final ClusterNodes cluster;
   private final BalanceCalls balance;
+  private final DroppedBytes dropped;
 
   public NodeCalls(
       Catalog catalog,
@@ -80,6 +82,7 @@ public final class NodeCalls {
     this.warnings = warnings;
     this.cluster = cluster;
     this.balance = balance;
+    this.dropped = new DroppedBytes(localReplicas.disks());
   }
 
   public Reply listNodes(ListNodesRequest request, CallContext context)
@@ -134,6 +137,7 @@ public final class NodeCalls {
         .setHttpAddress(address.httpAddress())
         .setAlive(true)
         .setSupportedClusterVersion(ClusterVersion.NEWEST.toString())
+        .setDroppedBytes(dropped.bytes(catalog.image()))
         .addAllWarnings(warnings.get())
         .build();
   }

@@ -345,7 +345,7 @@ public final class StoreCalls {
             dropped
                 ? "a dropped store still holds the name \""
                     + exists.getName()
-                    + "\"; use another name, or wait until its data is deleted (store.drop_grace_ms)"
+                    + "\"; recover it (`tideline store recover`), or free the name (`tideline store purge`)"
                 : "there is a store \"" + exists.getName() + "\" already; use it, or another name")
         .withStore(exists.getName())
         .withField("name")

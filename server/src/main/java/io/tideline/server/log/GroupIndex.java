@@ -95,6 +95,12 @@ final class GroupIndex {
     return indexes;
   }
 
+  synchronized boolean isLiveIn(long index, long segment) {
+    return index >= durableFirst
+        && index <= last
+        && Segments.segmentOf(locations[at(index)]) == segment;
+  }
+
   /** Bytes of the live records in a segment. */
   synchronized long liveBytesIn(long segment) {
     long bytes = 0;

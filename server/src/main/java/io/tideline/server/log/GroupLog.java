@@ -1,6 +1,7 @@
 package io.tideline.server.log;
 
 import io.tideline.lsm.CorruptionException;
+import io.tideline.lsm.Reclaimed;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.StorageFile;
 import io.tideline.server.clock.MonotonicClock;
@@ -89,6 +90,7 @@ public final class GroupLog implements Closeable {
   private final SegmentAllocator allocator;
   private final LogWriter writer;
   private final LogCollector collector;
+  private final LogReclaim reclaim;
   private final Thread thread;
   private volatile boolean closed;
   private volatile boolean diskShort;
@@ -150,6 +152,10 @@ public final class GroupLog implements Closeable {
             destroyed,
             this::isHeld,
             listener);
+    this.reclaim = new LogReclaim(segments, writer, holds, counters, groups);
+    if (tail != null) {
+      segments.mayHaveGarbage(segments.newest().number());
+    }
     this.thread = Thread.ofPlatform().name("log-writer").daemon().unstarted(this::run);
   }
 
@@ -289,6 +295,19 @@ public final class GroupLog implements Closeable {
         .map(Map.Entry::getKey)
         .sorted()
         .toList();
+  }
+
+  /**
+   * Takes all entries off the disk that were given up before the call: truncated ones, and those of
+   * destroyed groups. It copies the live entries of their segments, between other requests.
+   *
+   * @return completes on the writer thread when the segments are durably deleted, which a
+   *     {@linkplain #holds hold} delays; fails if the disk is full or an entry cannot be read
+   */
+  public CompletableFuture<Reclaimed> reclaim() {
+    CompletableFuture<Reclaimed> done = reclaim.request();
+    queue.wake();
+    return done;
   }
 
   /** Where its files are. */
@@ -476,8 +495,12 @@ public final class GroupLog implements Closeable {
           reportedMillis = monotonic.millis();
         }
         collector.collect();
+        if (reclaim.step()) {
+          queue.wake();
+        }
         busySinceMillis = NOT_BUSY;
       }
+      reclaim.end(new IOException("the log is closed"));
       writer.idle();
     } catch (Throwable t) {
       fail(t, batch == null ? List.of() : batch);
@@ -487,7 +510,7 @@ public final class GroupLog implements Closeable {
 
   /** How long to wait for requests, 0 if there is nothing else to do. */
   private long idleNanos() {
-    return writer.hasIdleWork() || collector.isStuck() ? idleNanos : 0;
+    return writer.hasIdleWork() || collector.isStuck() || reclaim.isUnderWay() ? idleNanos : 0;
   }
 
   /** Those who wait for space try again and again, so a full log is never idle. */
@@ -507,6 +530,7 @@ public final class GroupLog implements Closeable {
     } finally {
       batch.forEach(request -> request.done().completeExceptionally(failure));
       stranded.forEach(request -> request.done().completeExceptionally(failure));
+      reclaim.end(failure);
     }
   }
 }

@@ -233,7 +233,7 @@ final class LogCollector {
         .forEach(copy -> counters.addRewrittenEntry());
   }
 
-  private static LogEntry read(Segment segment, LogGroup group, long index) throws IOException {
+  static LogEntry read(Segment segment, LogGroup group, long index) throws IOException {
     GroupIndex.Place place = group.index().locate(index);
     if (place == null) {
       throw new AssertionError(

@@ -487,6 +487,16 @@ final class LogWriter {
   }
 
   /**
+   * Goes on to a new segment, so that the current one can be deleted; nothing may be staged.
+   *
+   * @return null, or why there is no room for one
+   */
+  @Nullable LogFullException endSegment() throws IOException {
+    DiskFullException full = roll(0, controlReserve(), false);
+    return full == null ? null : logFull(full);
+  }
+
+  /**
    * Goes on to a new segment with room for {@code bytes}; nothing may be staged.
    *
    * @param reserve half of what it must have room for besides

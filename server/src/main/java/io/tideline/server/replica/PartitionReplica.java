@@ -490,6 +490,11 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     return engine.get().isDamaged() && !group.isShared();
   }
 
+  /** Its present engine. Another takes the place of it when a snapshot is installed. */
+  public Engine engine() {
+    return engine.get();
+  }
+
   /** Where its engine lives. */
   public Path directory() {
     return home.directory();

@@ -130,6 +130,12 @@ final class CatalogEdit {
     return nextPartitionId;
   }
 
+  /** Leaves out so many ids of stores, and of partitions. */
+  void skipIds(int count) {
+    nextStoreId += count;
+    nextPartitionId += count;
+  }
+
   long takeStoreId() {
     return nextStoreId++;
   }

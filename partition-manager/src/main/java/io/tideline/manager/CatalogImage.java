@@ -333,6 +333,7 @@ public final class CatalogImage {
                       edit, change.getAccess().getByEntryTime() ? entryTimeMillis : timeMillis)
                   .apply(change.getAccess());
           case ACTIVATE_VERSION -> new VersionChanges(edit).activate(change.getActivateVersion());
+          case UNSAFE_RECOVERY -> new RecoveryChanges(edit, change.getUnsafeRecovery()).apply();
           case CHANGE_NOT_SET -> throw new IllegalArgumentException("the change is empty");
         };
     return edit.end(outcome);

@@ -44,6 +44,7 @@ final class ArchitectureTest {
           .layer("service")
           .layer("backup")
           .layer("controller")
+          .layer("recovery")
           .layer("catalog")
           .layer("partition")
           .layer("cluster", "raft")

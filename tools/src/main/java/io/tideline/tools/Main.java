@@ -18,6 +18,7 @@ import io.tideline.tools.cluster.OperatorCommands;
 import io.tideline.tools.cluster.PartitionCommands;
 import io.tideline.tools.cluster.StatusCommand;
 import io.tideline.tools.cluster.TopCommand;
+import io.tideline.tools.cluster.UnsafeRecoverCommand;
 import io.tideline.tools.cluster.UpgradeCommands;
 import io.tideline.tools.data.ClientErrors;
 import io.tideline.tools.data.ConnectionOptions;
@@ -299,6 +300,7 @@ public final class Main implements Runnable {
             new ClusterCommands.Health(context),
             new ClusterCommands.Plan(context),
             new ClusterCommands.Balance(context),
+            new UnsafeRecoverCommand(context),
             new UpgradeCommands.Finalize(context)),
         CommandTree.of(
             new OperatorCommands.Group(),

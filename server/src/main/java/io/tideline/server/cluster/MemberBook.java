@@ -28,6 +28,11 @@ public interface MemberBook {
         }
 
         @Override
+        public void entered(int incarnation) throws IOException {
+          throw new IOException("this node cannot keep another incarnation than its first");
+        }
+
+        @Override
         public int incarnation() {
           return GroupMembers.FIRST_INCARNATION;
         }
@@ -53,4 +58,7 @@ public interface MemberBook {
 
   /** Which member of the catalog's group this node is, as it was told when it entered. */
   int incarnation();
+
+  /** Makes this node another member of the catalog's group. Durable on return. */
+  void entered(int incarnation) throws IOException;
 }

@@ -117,6 +117,11 @@ public final class Members {
     return book.incarnation();
   }
 
+  /** As {@link MemberBook#entered}. */
+  public void enter(int incarnation) throws IOException {
+    book.entered(incarnation);
+  }
+
   /** As {@link MemberBook#entry}. */
   public Optional<JoinResponse> entry() throws IOException, InterruptedException {
     return book.entry();

@@ -82,6 +82,11 @@ public final class Peers implements AutoCloseable {
     return new PeerVersions(members, channels);
   }
 
+  /** What other nodes know for an unsafe recovery, and of one. */
+  public PeerRecovery recovery() {
+    return new PeerRecovery(members, channels);
+  }
+
   /** Copies of other nodes' replicas. */
   public ReplicaOffers offers() {
     return offers;

@@ -90,7 +90,7 @@ final class NodeJoins implements Joins {
     }
     requireReachable(request, members);
     if (!isCurrent()) {
-      throw Status.UNAVAILABLE.withDescription("the catalog has no leader yet").asException();
+      throw Status.UNAVAILABLE.withDescription(NO_LEADER).asException();
     }
     Optional<String> tooOld = tooOld(request);
     if (tooOld.isPresent()) {

@@ -94,6 +94,15 @@ public enum Failpoint {
   /** All replicas of a restore take writes, and their stores are not live. */
   RESTORE_SEEDED,
 
+  /** The catalog's log has an unsafe recovery, and its only voter does not know its new name. */
+  RECOVERY_LOGGED,
+
+  /** It knows that name, and has not applied the recovery. */
+  RECOVERY_DECIDED,
+
+  /** The log of a recovered partition has its only voter, which does not run. */
+  RECOVERY_PARTITION_FORCED,
+
   /** The files of a partition are deleted, and the log still knows its group. */
   FILES_DELETED;
 

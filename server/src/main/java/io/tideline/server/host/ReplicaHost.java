@@ -14,6 +14,7 @@ import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.cluster.ClusterLogs;
+import io.tideline.server.cluster.Joins;
 import io.tideline.server.cluster.LocalLogs;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
@@ -39,6 +40,11 @@ import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.partition.ReplicaFailures;
 import io.tideline.server.partition.ReplicaRepair;
 import io.tideline.server.raft.JRaftGroups;
+import io.tideline.server.recovery.ForcedGroups;
+import io.tideline.server.recovery.GenerationWatch;
+import io.tideline.server.recovery.LocalCopies;
+import io.tideline.server.recovery.RecoveryCalls;
+import io.tideline.server.recovery.RecoveryCoordinator;
 import io.tideline.server.replica.Admission;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.Replica;
@@ -139,6 +145,8 @@ public final class ReplicaHost implements AutoCloseable {
   private final CatalogReconciler reconciler;
   private final NodeListInquiry inquiry;
   private final MembershipWatch membership;
+  private final GenerationWatch generations;
+  private final RecoveryCalls recovery;
   private final ReplicaRepair repair;
   private final HostWarnings warnings;
   private final LogWatch logWatch;
@@ -264,6 +272,14 @@ public final class ReplicaHost implements AutoCloseable {
     this.inquiry =
         new NodeListInquiry(settings.members(), settings.dataId(), catalog::image, answers);
     this.membership = new MembershipWatch(settings, catalog, control.joins(), answers, fatal);
+    LocalCopies copies =
+        new LocalCopies(
+            settings.members(), settings.dataId(), log, fileSystem, partitions, catalogReplica);
+    partitions.onOpening(new ForcedGroups(copies));
+    this.generations = new GenerationWatch(copies, peers.recovery(), answers);
+    this.recovery =
+        new RecoveryCalls(
+            copies, new RecoveryCoordinator(copies, metadata.log(), peers.recovery(), clock));
     this.warnings =
         new HostWarnings(
             admission,
@@ -297,7 +313,16 @@ public final class ReplicaHost implements AutoCloseable {
   public void serve(boolean givesUpOnlyCopies) throws IOException, InterruptedException {
     logWatch.start();
     upkeep.sampleDisk(logSpaceLow.get());
+    if (givesUpOnlyCopies && !settings.members().isAlone()) {
+      LOG.warn(
+          "--accept-loss gives up only sole replicas on this node's lost disk. It cannot replace a"
+              + " majority. {}",
+          Joins.IF_MOST_DISKS_ARE_LOST);
+    }
     awaitCatalog();
+    // Fenced nodes may have a majority among themselves.
+    generations.askAll().join();
+    requireNotFenced();
     // Before anybody takes this data for the node's newest, and so refuses the right disk.
     List<PartitionDescriptor> lost = control.disk().lostWithDisk();
     if (!lost.isEmpty() && !givesUpOnlyCopies) {
@@ -314,6 +339,9 @@ public final class ReplicaHost implements AutoCloseable {
       awaitCatalog();
     }
     control.loop().resume();
+    if (givesUpOnlyCopies && lost.isEmpty() && !settings.members().isAlone()) {
+      LOG.info("--accept-loss has found no sole replica to give up");
+    }
     if (isLossExpected) {
       LOG.info("the data is complete: no need to rejoin, nothing is lost");
     }
@@ -348,6 +376,7 @@ public final class ReplicaHost implements AutoCloseable {
       if (cause != null) {
         throw new IOException("the node failed while it started: " + cause.getMessage(), cause);
       }
+      requireNotFenced();
       if (catalogReplica.isReady() && isCurrent()) {
         // A removed node that has called meanwhile may have told of itself.
         settings.members().settle(catalog().image().nodes());
@@ -359,14 +388,24 @@ public final class ReplicaHost implements AutoCloseable {
         look = monotonic.after(MAINTENANCE_MILLIS, TimeUnit.MILLISECONDS);
         clocks.look();
         inquiry.meetStranger();
+        generations.look();
       }
       if (tell.isExpired()) {
         tell = monotonic.after(WAITING_TOLD_SECONDS, TimeUnit.SECONDS);
         LOG.info(
-            "waiting for a majority of the members {}; start the others", settings.members().all());
+            "waiting for a majority of the members {}; start the others. {}",
+            settings.members().all(),
+            Joins.IF_MOST_DISKS_ARE_LOST);
         inquiry.requireMember();
       }
       TimeUnit.MILLISECONDS.sleep(CATALOG_RETRY_MILLIS);
+    }
+  }
+
+  private void requireNotFenced() throws NotAMemberException {
+    Optional<String> why = generations.dismissal();
+    if (why.isPresent()) {
+      throw new NotAMemberException(why.get());
     }
   }
 
@@ -494,6 +533,16 @@ public final class ReplicaHost implements AutoCloseable {
         control::makeMerged);
   }
 
+  /** What an unsafe recovery calls; answers also before {@link #serve} returns. */
+  public BindableService recoveryService() {
+    return recovery;
+  }
+
+  /** That of the last unsafe recovery which this node has applied; 0 if there was none. */
+  public long generation() {
+    return catalogReplica.image().nodes().getRecovery().getGeneration();
+  }
+
   /** What other nodes read snapshots of partitions from. */
   public BindableService snapshotService() {
     return transfers.service();
@@ -603,6 +652,10 @@ public final class ReplicaHost implements AutoCloseable {
       clocks.look();
       inquiry.meetStranger();
       membership.look();
+      generations
+          .dismissal()
+          .map(NotAMemberException::new)
+          .ifPresentOrElse(fatal, generations::look);
       List<PartitionReplica> due = upkeep.look(closed::get);
       repair.look();
       control.loop().tick(due);

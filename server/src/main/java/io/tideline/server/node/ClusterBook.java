@@ -117,6 +117,11 @@ final class ClusterBook implements MemberBook {
   }
 
   @Override
+  public void entered(int incarnation) throws IOException {
+    directory.entered(incarnation);
+  }
+
+  @Override
   public int incarnation() {
     return directory.identity().incarnation();
   }

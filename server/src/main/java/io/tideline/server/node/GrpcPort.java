@@ -121,6 +121,7 @@ final class GrpcPort {
             stock(health.getHealthService()),
             ServerInterceptors.intercept(peers, new InboundGuard()),
             ServerInterceptors.intercept(host.snapshotService(), new InboundGuard()),
+            ServerInterceptors.intercept(host.recoveryService(), new InboundGuard()),
             ServerInterceptors.intercept(host.logs().service(), new InboundGuard()),
             stock(ProtoReflectionServiceV1.newInstance()),
             stock(reflectionV1Alpha()))
@@ -133,7 +134,7 @@ final class GrpcPort {
     List<ServerInterceptor> guards =
         List.of(
             new AccessGuard(door, runner, transport.plainNodes()),
-            new ClusterGuard(host.members()));
+            new ClusterGuard(host.members(), host::generation));
     guards.forEach(builder::intercept);
     builder.intercept(new RetryBackoff());
     CallThreads.use(builder, threads);

@@ -6,6 +6,7 @@ import io.tideline.client.ClusterPlan;
 import io.tideline.client.ClusterVersions;
 import io.tideline.client.NodeInfo;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Humans;
@@ -13,6 +14,7 @@ import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.OutputOptions;
 import io.tideline.tools.cli.ToolContext;
+import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.data.ConnectionOptions;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -88,6 +90,15 @@ public final class ClusterCommands {
         nodes = client.admin().nodes();
         versions = client.admin().versions();
         partitions = PartitionView.of(client.admin().replicas(""));
+      } catch (TidelineException refused) {
+        if (!LostMajority.isAwaited(refused)) {
+          throw refused;
+        }
+        throw new ToolException(
+            ExitCode.UNAVAILABLE,
+            String.valueOf(refused.getMessage()),
+            "Start the nodes that are down. " + LostMajority.ADVICE + ".",
+            refused);
       }
       List<Diagnosis.Problem> problems = Diagnosis.of(nodes, partitions, lagMax);
       Diagnosis.State state = Diagnosis.state(problems);

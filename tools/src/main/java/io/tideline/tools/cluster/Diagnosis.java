@@ -217,12 +217,14 @@ final class Diagnosis {
   }
 
   private static Problem noLeader(PartitionView view, String name) {
-    return new Problem(
-        State.UNAVAILABLE,
-        name + " has no leader",
+    String advice =
         view.silent().isEmpty()
             ? "an election takes seconds; if it lasts, look at the nodes' logs"
             : "an election takes seconds; if it lasts, start the nodes that are down: "
-                + String.join(", ", view.silent()));
+                + String.join(", ", view.silent());
+    return new Problem(
+        State.UNAVAILABLE,
+        name + " has no leader",
+        view.lacksMajority() ? advice + ". " + LostMajority.ADVICE : advice);
   }
 }

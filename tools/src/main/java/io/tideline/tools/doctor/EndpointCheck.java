@@ -7,6 +7,7 @@ import io.tideline.client.TidelineClientBuilder;
 import io.tideline.client.TidelineException;
 import io.tideline.server.host.ReplicaHost;
 import io.tideline.tools.cli.Humans;
+import io.tideline.tools.cluster.LostMajority;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -29,6 +30,12 @@ record EndpointCheck(
     Function<String, TidelineClientBuilder> clients)
     implements Check {
   private static final Duration PATIENCE = Duration.ofSeconds(2);
+
+  /** The node waits for silent nodes first. */
+  private static final Duration LISTING_PATIENCE = Duration.ofSeconds(5);
+
+  private static final String NO_MAJORITY =
+      "If it lasts, start the nodes that are down. " + LostMajority.ADVICE + ".";
 
   @Override
   public String name() {
@@ -54,8 +61,16 @@ record EndpointCheck(
                   + " partitions"));
       unsound(status).ifPresent(findings::add);
       findings.addAll(warnings(client.admin(), status.nodeId()));
+      majority(client.withDeadline(LISTING_PATIENCE).admin()).ifPresent(findings::add);
       return findings;
     } catch (TidelineException silent) {
+      if (LostMajority.isAwaited(silent)) {
+        return List.of(
+            Finding.warn(
+                name(),
+                "the node at " + endpoint + " is starting, and waits for a majority",
+                NO_MAJORITY));
+      }
       String message = "no node answers at " + endpoint + " (" + silent.code() + ")";
       return List.of(
           required
@@ -101,6 +116,25 @@ record EndpointCheck(
               name(),
               "node " + nodeId + " did not send its warnings (" + silent.code() + ")",
               "Try again; if it lasts, look at that node's log."));
+    }
+  }
+
+  private Optional<Finding> majority(AdminClient admin) {
+    try {
+      long groups = LostMajority.groups(admin.replicas(""));
+      return groups == 0
+          ? Optional.empty()
+          : Optional.of(
+              Finding.fail(
+                  name(),
+                  groups + " partitions have no majority, counting the catalog",
+                  NO_MAJORITY));
+    } catch (TidelineException silent) {
+      return Optional.of(
+          Finding.warn(
+              name(),
+              "the replicas of the cluster are unknown (" + silent.code() + ")",
+              NO_MAJORITY));
     }
   }
 

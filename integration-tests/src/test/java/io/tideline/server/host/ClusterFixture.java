@@ -293,6 +293,7 @@ final class ClusterFixture implements AutoCloseable {
                     "127.0.0.1", Integer.parseInt(grpc.substring(grpc.indexOf(':') + 1))))
             .addService(host.peerService())
             .addService(host.snapshotService())
+            .addService(host.logs().service())
             .build()
             .start();
     nodes[i] = new Node(host, resources, server);

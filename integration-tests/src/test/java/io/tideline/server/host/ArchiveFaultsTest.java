@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.lsm.KeyRange;
+import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.proto.internal.v1.SnapshotFile;
 import io.tideline.server.backup.archive.ArchiveStatus;
+import io.tideline.server.backup.replay.Drill;
 import io.tideline.server.backup.replay.NotCoveredException;
 import io.tideline.server.backup.replay.Replay;
 import io.tideline.server.backup.repository.Repository;
@@ -185,6 +187,12 @@ class ArchiveFaultsTest {
 
     assertThat(refusedKinds).contains("backups", "tables", "log", "lineage", "archive");
     assertThat(isRefused(end, expected)).isFalse();
+    Path work = node.newPath();
+    try (Repository repository = node.open()) {
+      assertThat(Drill.run(repository, new RealFileSystem(), work).stores())
+          .containsExactly(new Drill.Store(CHAT, 3, 3));
+    }
+    assertThat(work).doesNotExist();
   }
 
   @Test

@@ -1,5 +1,10 @@
 package io.tideline.tools.backup;
 
+import io.tideline.tools.cli.ToolException;
+import io.tideline.server.backup.replay.Drill;
+import io.tideline.lsm.fs.RealFileSystem;
+import java.time.Instant;
+import java.nio.file.Files;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.server.backup.repository.BackupListing;
@@ -120,6 +125,7 @@ public final class BackupCommands {
         "",
         "Examples:",
         "  tideline backup verify --from /mnt/backups/chat",
+        "  tideline backup verify --from /mnt/backups/chat --drill",
         "  tideline backup verify --from /mnt/backups/chat --discard-damaged",
       })
   public static final class Verify implements Callable<Integer> {
@@ -133,6 +139,20 @@ public final class BackupCommands {
             "Delete damaged tables, so that the next backup sends them again if the cluster still"
                 + " has them.")
     private boolean discards;
+
+    @Option(
+        names = "--drill",
+        description =
+            "If all is intact, also replay every store to the newest time, and count its entries.")
+    private boolean drills;
+
+    @Option(
+        names = "--work-dir",
+        paramLabel = "DIR",
+        description =
+            "Where a drill keeps its files, a few partitions at a time (default: the system's"
+                + " temporary directory).")
+    private Path workParent = Path.of(System.getProperty("java.io.tmpdir"));
 
     public Verify(ToolContext context) {
       this.context = context;
@@ -189,8 +209,43 @@ public final class BackupCommands {
                 : "New backups reuse damaged tables: run this with --discard-damaged, then make a"
                     + " new backup.");
       }
+      if (drills && problems.isEmpty()) {
+        drill(repository, lines, json);
+      }
       format.output(context).done(lines, json);
       return problems.isEmpty() ? ExitCode.OK : ExitCode.DATA;
+    }
+
+    private void drill(Repository repository, List<String> lines, ObjectNode json)
+        throws IOException {
+      if (!Files.isDirectory(workParent)) {
+        throw new ToolException(
+            ExitCode.USAGE,
+            "--work-dir " + workParent + " is no directory",
+            "Name one with room for a few partitions.");
+      }
+      Drill.Result drill =
+          Drill.run(
+              repository,
+              new RealFileSystem(),
+              Files.createTempDirectory(workParent, "tideline-drill-"));
+      ArrayNode stores =
+          json.putObject("drill").put("time_ms", drill.timeMillis()).putArray("stores");
+      lines.add(
+          "Replayed %s to %s."
+              .formatted(
+                  counted(drill.stores().size(), "store"),
+                  Instant.ofEpochMilli(drill.timeMillis())));
+      for (Drill.Store store : drill.stores()) {
+        stores
+            .addObject()
+            .put("name", store.name())
+            .put("timelines", store.timelines())
+            .put("entries", store.entries());
+        lines.add(
+            "  %s: timelines %d, entries %d"
+                .formatted(store.name(), store.timelines(), store.entries()));
+      }
     }
   }
 

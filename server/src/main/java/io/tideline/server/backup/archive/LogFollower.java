@@ -124,6 +124,10 @@ final class LogFollower {
       }
       TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
     }
+    if (wasRecovered(catalog.image())) {
+      lose(CATALOG, "the cluster went on after losing replicas, and may have lost writes");
+      return Optional.empty();
+    }
     followNewStores(catalog.image(), skipped);
     Set<Long> complete = new HashSet<>();
     // Copying may take long, so only passes that follow a failure use up the patience.
@@ -150,6 +154,14 @@ final class LogFollower {
   boolean copyAhead(long timeMillis) throws IOException, InterruptedException {
     Set<Long> complete = new HashSet<>();
     return pass(timeMillis, complete, false).isEmpty() && open(complete).isEmpty();
+  }
+
+  /** An unsafe recovery reuses log indexes, and changes partitions without their logs. */
+  private boolean wasRecovered(CatalogImage image) {
+    long recoveryMillis = image.nodes().getRecovery().getGeneration();
+    // One that a wrong clock has dated ahead would end every new backup's log too.
+    return recoveryMillis <= clock.millis()
+        && frontier.find(CATALOG).filter(c -> c.getCompleteThroughMs() < recoveryMillis).isPresent();
   }
 
   private void followNewStores(CatalogImage image, Set<Long> skipped) throws IOException {

@@ -1,12 +1,9 @@
 package io.tideline.tools.backup;
 
-import io.tideline.tools.cli.ToolException;
-import io.tideline.server.backup.replay.Drill;
-import io.tideline.lsm.fs.RealFileSystem;
-import java.time.Instant;
-import java.nio.file.Files;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.lsm.fs.RealFileSystem;
+import io.tideline.server.backup.replay.Drill;
 import io.tideline.server.backup.repository.BackupListing;
 import io.tideline.server.backup.repository.Prune;
 import io.tideline.server.backup.repository.Repository;
@@ -22,9 +19,12 @@ import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.OutputOptions;
 import io.tideline.tools.cli.Progress;
 import io.tideline.tools.cli.ToolContext;
+import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -161,7 +161,10 @@ final class LogFollower {
     long recoveryMillis = image.nodes().getRecovery().getGeneration();
     // One that a wrong clock has dated ahead would end every new backup's log too.
     return recoveryMillis <= clock.millis()
-        && frontier.find(CATALOG).filter(c -> c.getCompleteThroughMs() < recoveryMillis).isPresent();
+        && frontier
+            .find(CATALOG)
+            .filter(c -> c.getCompleteThroughMs() < recoveryMillis)
+            .isPresent();
   }
 
   private void followNewStores(CatalogImage image, Set<Long> skipped) throws IOException {

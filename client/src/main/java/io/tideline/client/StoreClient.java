@@ -9,6 +9,9 @@ import io.tideline.proto.v1.DescribeIndexesRequest;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.DescribeStoreResponse;
 import io.tideline.proto.v1.DropStoreRequest;
+import io.tideline.proto.v1.EraseRequest;
+import io.tideline.proto.v1.EraseResponse;
+import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.EstimateRemovalRequest;
 import io.tideline.proto.v1.EstimateRemovalResponse;
 import io.tideline.proto.v1.ListStoresRequest;
@@ -25,8 +28,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Creates, describes, changes and drops stores and their indexes. Get it from {@link
- * TidelineClient#stores()}.
+ * Creates, describes, changes and drops stores and their indexes, and erases timelines. Get it from
+ * {@link TidelineClient#stores()}.
  *
  * <p>Thread-safe. Every method blocks and throws {@link TidelineException}.
  */
@@ -316,5 +319,46 @@ public final class StoreClient {
         estimate.getBytes(),
         estimate.getRemovedEntries(),
         estimate.getRemovedBytes());
+  }
+
+  /** As {@link #erase(ErasureSpec, Consumer)}, without reports of progress. */
+  public ErasureResult erase(ErasureSpec spec) {
+    return erase(spec, waitsFor -> {});
+  }
+
+  /**
+   * Erases timelines for good, and returns when neither their content nor their identifiers are in
+   * a file of any node. That has no deadline; interrupt the thread to stop waiting. Once it has
+   * begun, the cluster completes it by itself. It may be repeated.
+   *
+   * <p>Errors: ERASURE_BLOCKED, STORE_NOT_FOUND, FEATURE_NOT_ACTIVE, TOO_MANY.
+   *
+   * @param progress told on this thread, every few seconds, what the erasure waits for
+   */
+  public ErasureResult erase(ErasureSpec spec, Consumer<String> progress) {
+    EraseRequest.Builder builder =
+        EraseRequest.newBuilder().setStore(spec.store()).setRequestId(requestIds.next());
+    spec.timelines().forEach(timeline -> builder.addTimelines(WireValues.toWire(timeline)));
+    spec.prefixes().forEach(prefix -> builder.addPrefixes(WireValues.toWire(prefix)));
+    EraseRequest request = builder.build();
+    while (true) {
+      try {
+        EraseResponse done =
+            Caller.await(
+                caller.call(
+                    ErasureServiceGrpc.getEraseMethod(),
+                    request,
+                    WriteKind.REPEATABLE,
+                    spec.store(),
+                    settings),
+                true);
+        return new ErasureResult(done.getBackupTargetsList(), done.getRelatedStoresList());
+      } catch (TidelineException e) {
+        if (e.code() != ErrorCode.ERASURE_RUNNING) {
+          throw e;
+        }
+        progress.accept(String.valueOf(e.getMessage()));
+      }
+    }
   }
 }

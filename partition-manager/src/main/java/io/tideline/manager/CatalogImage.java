@@ -54,6 +54,7 @@ public final class CatalogImage {
           Set.of(),
           ClusterNodes.getDefaultInstance(),
           AccessImage.EMPTY,
+          ErasureImage.EMPTY,
           ChangeTrail.begin());
 
   /**
@@ -72,6 +73,7 @@ public final class CatalogImage {
   private final Set<String> drained;
   private final ClusterNodes nodes;
   private final AccessImage access;
+  private final ErasureImage erasures;
   private final ChangeTrail trail;
 
   CatalogImage(
@@ -83,6 +85,7 @@ public final class CatalogImage {
       Set<String> drained,
       ClusterNodes nodes,
       AccessImage access,
+      ErasureImage erasures,
       ChangeTrail trail) {
     this.byId = byId;
     this.names = names;
@@ -92,6 +95,7 @@ public final class CatalogImage {
     this.drained = drained;
     this.nodes = nodes;
     this.access = access;
+    this.erasures = erasures;
     this.trail = trail;
   }
 
@@ -120,6 +124,7 @@ public final class CatalogImage {
                 Set.copyOf(drained),
                 nodes,
                 AccessImage.EMPTY,
+                ErasureImage.EMPTY,
                 ChangeTrail.begin()));
     stores.forEach(edit::load);
     return edit.image();
@@ -128,7 +133,27 @@ public final class CatalogImage {
   /** The same with the accounts that were persisted. */
   public CatalogImage with(AccessImage accounts) {
     return new CatalogImage(
-        byId, names, index, nextStoreId, nextPartitionId, drained, nodes, accounts, trail);
+        byId,
+        names,
+        index,
+        nextStoreId,
+        nextPartitionId,
+        drained,
+        nodes,
+        accounts,
+        erasures,
+        trail);
+  }
+
+  /** The same with the erasures that were persisted. */
+  public CatalogImage with(ErasureImage open) {
+    return new CatalogImage(
+        byId, names, index, nextStoreId, nextPartitionId, drained, nodes, access, open, trail);
+  }
+
+  /** The erasures that are not complete. */
+  public ErasureImage erasures() {
+    return erasures;
   }
 
   /** Accounts, with their grants and tokens. */
@@ -334,6 +359,7 @@ public final class CatalogImage {
                   .apply(change.getAccess());
           case ACTIVATE_VERSION -> new VersionChanges(edit).activate(change.getActivateVersion());
           case UNSAFE_RECOVERY -> new RecoveryChanges(edit, change.getUnsafeRecovery()).apply();
+          case ERASURE -> new ErasureChanges(edit).apply(change.getErasure(), timeMillis);
           case CHANGE_NOT_SET -> throw new IllegalArgumentException("the change is empty");
         };
     return edit.end(outcome);

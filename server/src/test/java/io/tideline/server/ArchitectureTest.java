@@ -43,8 +43,10 @@ final class ArchitectureTest {
           .layer("http", "host", "config")
           .layer("service")
           .layer("backup")
+          .layer("erasure")
           .layer("controller")
           .layer("recovery")
+          .layer("reclaim")
           .layer("catalog")
           .layer("partition")
           .layer("cluster", "raft")
@@ -159,6 +161,7 @@ final class ArchitectureTest {
             SERVER + ".controller..",
             SERVER + ".service.admin",
             SERVER + ".backup..",
+            SERVER + ".erasure",
             // The wiring.
             SERVER + ".service",
             SERVER + ".host",

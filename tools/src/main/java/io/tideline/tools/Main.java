@@ -25,6 +25,7 @@ import io.tideline.tools.data.ConnectionOptions;
 import io.tideline.tools.data.CursorCommands;
 import io.tideline.tools.data.DroppedStoreCommands;
 import io.tideline.tools.data.EditCommands;
+import io.tideline.tools.data.EraseCommand;
 import io.tideline.tools.data.FanOutCommand;
 import io.tideline.tools.data.HeadsCommand;
 import io.tideline.tools.data.IndexCommands;
@@ -167,6 +168,7 @@ public final class Main implements Runnable {
                 timelineCommands(context),
                 metaCommands(context),
                 cursorCommands(context),
+                new EraseCommand(context),
                 new SearchCommand(context)));
     commands.addAll(clusterCommands(context));
     commands.addAll(accessCommands(context));

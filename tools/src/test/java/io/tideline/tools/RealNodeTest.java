@@ -238,6 +238,11 @@ class RealNodeTest {
         .anyMatch(line -> line.startsWith(" 2 ") && line.contains("(recalled)"))
         .anyMatch(line -> line.startsWith(" 4 ") && line.contains("(entry 1 updated)"))
         .anyMatch(line -> line.startsWith(" 5 ") && line.contains("(entry 3 deleted)"));
+    append("edited", "gone", "text=secret");
+    run(ExitCode.USAGE, "erase", "edited", "gone");
+    run(ExitCode.USAGE, "erase", "edited", "--yes");
+    assertThat(run(ExitCode.OK, "erase", "edited", "gone", "--yes")).contains("Erased 1 timeline");
+    assertThat(run(ExitCode.OK, "timeline", "list", "edited")).doesNotContain("gone");
     run(ExitCode.USAGE, "timeline", "drop", "edited", "a");
     assertThat(run(ExitCode.OK, "timeline", "drop", "edited", "a", "--yes", "-o", "json"))
         .contains("\"last_sequence_id\":5");

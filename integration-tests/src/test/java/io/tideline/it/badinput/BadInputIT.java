@@ -87,6 +87,7 @@ class BadInputIT {
             BadWrites.all(),
             BadFanOuts.all(),
             BadCursors.all(),
+            BadErasures.all(),
             BadTails.all(),
             BadEdits.all(),
             BadReads.all(),

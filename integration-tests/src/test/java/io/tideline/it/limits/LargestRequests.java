@@ -27,6 +27,7 @@ import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.DropAccountRequest;
 import io.tideline.proto.v1.DropIssuerRequest;
 import io.tideline.proto.v1.DropStoreRequest;
+import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.FanOutRequest;
 import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.FilterList;
@@ -176,6 +177,9 @@ final class LargestRequests {
                 DescribeStoreRequest.newBuilder().setName(DENSE).build()),
             smallest("StoreService/ListStores"),
             entry("StoreService/AlterStore", AlterStoreRequest.newBuilder().setName(DENSE).build()),
+            entry(
+                "ErasureService/Erase",
+                EraseRequest.newBuilder().setStore("none").addAllTimelines(longNames).build()),
             entry("StoreService/DropStore", DropStoreRequest.newBuilder().setName("none").build()),
             smallest("StoreService/RecoverStore"),
             smallest("StoreService/PurgeStore"),

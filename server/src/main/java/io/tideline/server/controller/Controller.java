@@ -18,6 +18,7 @@ import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.CreateStore;
 import io.tideline.proto.internal.v1.DrainNode;
 import io.tideline.proto.internal.v1.DropStore;
+import io.tideline.proto.internal.v1.ErasureChange;
 import io.tideline.proto.internal.v1.MoveStage;
 import io.tideline.proto.internal.v1.RecoverStore;
 import io.tideline.proto.v1.PlannedMove;
@@ -231,6 +232,11 @@ public final class Controller {
     return versions.takeTurn()
         ? threads.submitInOrder(versions::look)
         : CompletableFuture.completedFuture(false);
+  }
+
+  /** Begins, advances or ends erasures. Completes when this node's image shows it. */
+  public CompletableFuture<WriteOutcome<Changed>> changeErasures(ErasureChange.Builder change) {
+    return change(CatalogChange.newBuilder().setErasure(change));
   }
 
   /** Changes accounts. Completes when this node's image shows it. */

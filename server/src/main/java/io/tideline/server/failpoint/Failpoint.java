@@ -103,6 +103,15 @@ public enum Failpoint {
   /** The log of a recovered partition has its only voter, which does not run. */
   RECOVERY_PARTITION_FORCED,
 
+  /** The catalog has an erasure, and no partition may know of it. */
+  ERASURE_BEGUN,
+  /** The logs of all its partitions have an erasure, and the catalog does not say so. */
+  ERASURE_DELIVERED,
+  /** A node's replicas have applied an erasure, and their files still have the bytes. */
+  ERASURE_CLEARING,
+  /** All nodes have cleared their files, and the catalog has not ended the erasure. */
+  ERASURE_CLEARED,
+
   /** The files of a partition are deleted, and the log still knows its group. */
   FILES_DELETED;
 

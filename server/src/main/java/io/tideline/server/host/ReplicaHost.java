@@ -40,6 +40,8 @@ import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.partition.ReplicaFailures;
 import io.tideline.server.partition.ReplicaRepair;
 import io.tideline.server.raft.JRaftGroups;
+import io.tideline.server.reclaim.NodeFiles;
+import io.tideline.server.reclaim.Reclaimer;
 import io.tideline.server.recovery.ForcedGroups;
 import io.tideline.server.recovery.GenerationWatch;
 import io.tideline.server.recovery.LocalCopies;
@@ -150,6 +152,7 @@ public final class ReplicaHost implements AutoCloseable {
   private final ReplicaRepair repair;
   private final HostWarnings warnings;
   private final LogWatch logWatch;
+  private final Reclaimer reclaimer;
 
   /** Whether it was told to get over a loss, and has found none so far. */
   private volatile boolean isLossExpected;
@@ -266,6 +269,9 @@ public final class ReplicaHost implements AutoCloseable {
             metadata.replicas(),
             handOver,
             new DamageLog(settings.dataDirectory()));
+    NodeFiles files =
+        new NodeFiles(fileSystem, catalog, catalogReplica, partitions, log, transfers);
+    this.reclaimer = new Reclaimer(files, monotonic);
     this.reconciler = new CatalogReconciler(catalog, control.loop(), partitions, upkeep, timer);
     follower.onFollowed(() -> upkeep.handOverToFirsts(partitions.replicas()));
     this.logWatch = new LogWatch(admission, groups::logHungMillis, upkeep::handOverIfRoomLacks);
@@ -482,6 +488,11 @@ public final class ReplicaHost implements AutoCloseable {
     return control.controller();
   }
 
+  /** Takes removed data off this node's disks now. */
+  public Reclaimer reclaimer() {
+    return reclaimer;
+  }
+
   /** The nodes of the cluster. */
   public Members members() {
     return settings.members();
@@ -691,6 +702,7 @@ public final class ReplicaHost implements AutoCloseable {
     }
     membership.close();
     logWatch.close();
+    reclaimer.close();
     partitions.stopOpening();
     control.stop();
     repair.close();

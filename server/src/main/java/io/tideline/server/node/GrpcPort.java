@@ -16,6 +16,7 @@ import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
+import io.tideline.server.erasure.Eraser;
 import io.tideline.server.host.ReplicaHost;
 import io.tideline.server.http.HttpPort;
 import io.tideline.server.metrics.NodeMetrics;
@@ -100,6 +101,7 @@ final class GrpcPort {
       HttpPort http,
       ReplicaHost host,
       Doorkeeper door,
+      Eraser eraser,
       CallRunner runner,
       InboundBudget inbound,
       NodeMetrics metrics,
@@ -153,6 +155,7 @@ final class GrpcPort {
             runner,
             door,
             host.clock(),
+            eraser,
             config.count(ConfigKey.MESSAGE_BYTES_MAX),
             config.count(ConfigKey.GRPC_CALLS_PER_CONNECTION),
             info,
@@ -161,6 +164,7 @@ final class GrpcPort {
             () ->
                 Stream.of(
                         host.warnings(),
+                        eraser.warnings(),
                         tls.map(NodeTls::warnings).orElse(List.of()),
                         door.warnings())
                     .flatMap(List::stream)

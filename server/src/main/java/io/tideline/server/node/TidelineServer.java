@@ -19,6 +19,7 @@ import io.tideline.server.config.LiveConfig;
 import io.tideline.server.config.MemoryPlan;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.config.SecurityMode;
+import io.tideline.server.erasure.Eraser;
 import io.tideline.server.host.ClosingStack;
 import io.tideline.server.host.HostSettings;
 import io.tideline.server.host.NotAMemberException;
@@ -241,6 +242,7 @@ public final class TidelineServer implements AutoCloseable {
             memory,
             audit -> opened("audit log", audit),
             monotonic);
+    Eraser eraser = opened("eraser", ErasureSetup.eraser(live, host, door, monotonic));
     InboundBudget inbound = new InboundBudget(memory.networkBytes(), monotonic);
     // Before the host serves: other members may need its snapshots to make a majority with it.
     GrpcPort grpc =
@@ -250,6 +252,7 @@ public final class TidelineServer implements AutoCloseable {
             http,
             host,
             door,
+            eraser,
             runner,
             inbound,
             metrics,
@@ -271,6 +274,7 @@ public final class TidelineServer implements AutoCloseable {
         .standsAt(
             new NodePlace(config.text(ConfigKey.NODE_ZONE), config.text(ConfigKey.NODE_RACK)));
 
+    eraser.start();
     metrics.observe(resources);
     memory.bindTo(metrics);
     replicaMetrics.observe(host.localReplicas()::partitions);

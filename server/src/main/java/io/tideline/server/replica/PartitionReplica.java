@@ -264,6 +264,11 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     return write.future();
   }
 
+  @Override
+  public long snapshotsInstalled() {
+    return engine.installs();
+  }
+
   /** Whether others have taken the place of the partition. */
   public boolean isSplit() {
     return lifecycle.isRetired();

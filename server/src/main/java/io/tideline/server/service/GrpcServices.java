@@ -2,10 +2,12 @@ package io.tideline.server.service;
 
 import io.grpc.ServerServiceDefinition;
 import io.tideline.proto.internal.v1.NodeAccessServiceGrpc;
+import io.tideline.proto.internal.v1.NodeErasureServiceGrpc;
 import io.tideline.proto.internal.v1.PartitionSearchServiceGrpc;
 import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
+import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.StoreServiceGrpc;
@@ -19,6 +21,7 @@ import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerAdmin;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.controller.Controller;
+import io.tideline.server.erasure.Eraser;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.replica.TimelineWatchers;
 import io.tideline.server.service.admin.AccessCalls;
@@ -27,6 +30,7 @@ import io.tideline.server.service.admin.BalanceCalls;
 import io.tideline.server.service.admin.ClusterNodes;
 import io.tideline.server.service.admin.DiskMoveListing;
 import io.tideline.server.service.admin.DroppedStoreCalls;
+import io.tideline.server.service.admin.ErasureCalls;
 import io.tideline.server.service.admin.HotTimelineCalls;
 import io.tideline.server.service.admin.LeaderCalls;
 import io.tideline.server.service.admin.MergeCalls;
@@ -181,6 +185,7 @@ public final class GrpcServices {
       CallRunner runner,
       Doorkeeper door,
       InstantSource clock,
+      Eraser eraser,
       int messageBytesMax,
       int callsPerConnection,
       Supplier<NodeInfo> node,
@@ -247,6 +252,7 @@ public final class GrpcServices {
     LateRefusals lateRefusals = new LateRefusals(monotonic, callsPerConnection);
     AdminCalls admin =
         new AdminCalls(localReplicas, node, messageBytesMax, logBytes, replayedEntries);
+    ErasureCalls erasures = new ErasureCalls(catalog, stores, eraser);
     return new GrpcServices(
         tails,
         newsElsewhere,
@@ -257,6 +263,12 @@ public final class GrpcServices {
         batchReads,
         List.of(
             newsCalls.bindService(),
+            new ServiceTable(ErasureServiceGrpc.getServiceDescriptor(), runner, false)
+                .on(ErasureServiceGrpc.getEraseMethod(), erasures::erase)
+                .build(),
+            new ServiceTable(NodeErasureServiceGrpc.getServiceDescriptor(), runner, false)
+                .on(NodeErasureServiceGrpc.getClearFilesMethod(), erasures::clearFiles)
+                .build(),
             storeService(
                 new StoreCalls(catalog, controller, members, stores, protos, cluster),
                 new DroppedStoreCalls(catalog, controller, stores),

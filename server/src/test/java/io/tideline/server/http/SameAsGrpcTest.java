@@ -104,6 +104,7 @@ final class SameAsGrpcTest {
       Trim {$S,$T,"throughSequenceId":1}
       DeleteMeta {$S,$T}
       DeleteTimeline {$S,$T}
+      Erase {$S,"timelines":[$I]}
       GetNodeStatus {}
       ListNodes {}
       ListPartitions {$S,"allNodes":true}

@@ -27,6 +27,7 @@ import io.tideline.proto.v1.BatchAppendItem;
 import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.DeleteRequest;
+import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.ErrorDetail;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.HeadsRequest;
@@ -335,6 +336,7 @@ final class HostileRequestTest {
             TimelineServiceGrpc.getServiceDescriptor(),
             MetaServiceGrpc.getServiceDescriptor(),
             CursorServiceGrpc.getServiceDescriptor(),
+            ErasureServiceGrpc.getServiceDescriptor(),
             SearchServiceGrpc.getServiceDescriptor(),
             AccessServiceGrpc.getServiceDescriptor(),
             AdminServiceGrpc.getServiceDescriptor())) {

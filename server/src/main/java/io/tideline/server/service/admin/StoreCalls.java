@@ -278,7 +278,7 @@ public final class StoreCalls {
     Changed changed = context.awaitApplied(future).result();
     CatalogOutcome outcome = changed.outcome();
     return switch (outcome.getOutcomeCase()) {
-      case DONE, DRAINED, NODES, ACCESS -> changed;
+      case DONE, DRAINED, NODES, ACCESS, ERASURE_ID -> changed;
       case STORE_EXISTS -> throw exists(outcome.getStoreExists()).toException();
       case STORE_NOT_FOUND ->
           throw Stores.notFound(outcome.getStoreNotFound()).withField("name").toException();

@@ -1,5 +1,7 @@
 package io.tideline.server.backup.repository;
 
+import io.tideline.proto.internal.v1.PartitionLineage;
+import java.util.stream.Stream;
 import io.tideline.proto.internal.v1.ArchiveProgress;
 import io.tideline.proto.internal.v1.BackupManifest;
 import io.tideline.proto.internal.v1.LogCursor;
@@ -43,6 +45,10 @@ public final class Verification {
   /** By message. */
   private final Map<String, Finding> findings = new TreeMap<>();
 
+  /** The listed objects that could not be read, by name. */
+  private final Map<String, Finding> bad = new HashMap<>();
+
+  private final Map<Long, PartitionLineage> lineages = new HashMap<>();
   private long doneBytes;
   private long totalBytes;
 
@@ -92,9 +98,8 @@ public final class Verification {
     ArchiveProgress archive = readableProgress();
     Map<String, Stored> objects = listAll();
     totalBytes = objects.values().stream().mapToLong(Stored::size).sum();
-    Map<String, Finding> bad = new HashMap<>();
     for (Stored object : objects.values()) {
-      read(object, tables, bad);
+      read(object, tables);
     }
 
     Map<Long, List<ChunkInfo>> log =
@@ -103,8 +108,11 @@ public final class Verification {
     Set<String> notPruned = Set.copyOf(repository.backupIds());
     for (BackupManifest backup : backups) {
       if (notPruned.contains(backup.getId())) {
-        checkTables(backup, objects.keySet(), bad);
-        checkLog(backup, archive, log, bad);
+        checkTables(backup, objects.keySet());
+        checkLog(new LogRanges(backup, backup.getLogEndsList(), lineages), log)
+            .forEach(finding -> noted(finding).backups().add(backup.getId()));
+        checkLog(new LogRanges(backup, continuing(backup, archive), lineages), log)
+            .forEach(this::noted);
       }
     }
     List<Problem> problems =
@@ -137,12 +145,15 @@ public final class Verification {
     return objects;
   }
 
-  private void read(Stored object, Map<String, SnapshotFile> tables, Map<String, Finding> bad)
+  private void read(Stored object, Map<String, SnapshotFile> tables)
       throws IOException {
     long before = doneBytes;
     try {
       SnapshotFile table = tables.get(object.name());
-      if (table == null) {
+      if (object.name().startsWith(Layout.LINEAGE + "/")) {
+        PartitionLineage lineage = repository.objects().get(object.name(), PartitionLineage.parser());
+        lineages.put(lineage.getPartitionId(), lineage);
+      } else if (table == null) {
         repository.objects().copy(object.name(), new Counter());
       } else {
         repository.tables().copy(table, new Counter());
@@ -166,7 +177,7 @@ public final class Verification {
     return failure;
   }
 
-  private void checkTables(BackupManifest backup, Set<String> present, Map<String, Finding> bad) {
+  private void checkTables(BackupManifest backup, Set<String> present) {
     for (String name : Prune.filesOf(backup).map(Layout::table).toList()) {
       Finding finding = present.contains(name) ? bad.get(name) : missing(name);
       if (finding != null) {
@@ -175,48 +186,41 @@ public final class Verification {
     }
   }
 
-  private void checkLog(
-      BackupManifest backup,
-      ArchiveProgress archive,
-      Map<Long, List<ChunkInfo>> log,
-      Map<String, Finding> bad) {
-    Map<Long, Long> starts = new HashMap<>();
-    Map<Long, Long> ends = new HashMap<>();
-    for (PartitionBackup part : backup.getPartitionsList()) {
-      starts.put(part.getLineage().getPartitionId(), part.getIndex());
-      ends.put(part.getLineage().getPartitionId(), part.getLastIndex());
+  /** The archive's cursors of the stores that a backup has, if it continues that without a gap. */
+  private static List<LogCursor> continuing(BackupManifest backup, ArchiveProgress archive) {
+    if (RestorableTimes.through(backup, archive) != archive.getCompleteThroughMs()) {
+      return List.of();
     }
-    for (LogCursor end : backup.getLogEndsList()) {
-      long partition = end.getLineage().getPartitionId();
-      starts.putIfAbsent(partition, Math.max(0, end.getLineage().getFirstIndex() - 1));
-      ends.merge(partition, end.getIndex(), Math::max);
+    Set<Long> stores =
+        backup.getPartitionsList().stream()
+            .map(part -> part.getLineage().getStoreId())
+            .collect(Collectors.toSet());
+    return archive.getCursorsList().stream()
+        .filter(cursor -> stores.contains(cursor.getLineage().getStoreId()))
+        .toList();
+  }
+
+  private List<Finding> checkLog(LogRanges needed, Map<Long, List<ChunkInfo>> log) {
+    List<Finding> wrong = new ArrayList<>();
+    for (long partition : needed.withoutLineage()) {
+      String name = Layout.lineage(partition);
+      wrong.add(bad.getOrDefault(name, missing(name)));
     }
-    Map<Long, Long> archived = new HashMap<>();
-    if (RestorableTimes.through(backup, archive) == archive.getCompleteThroughMs()) {
-      archive
-          .getCursorsList()
-          .forEach(end -> archived.put(end.getLineage().getPartitionId(), end.getIndex()));
-    }
-    starts.forEach(
-        (partition, start) -> {
-          List<ChunkInfo> chunks = log.getOrDefault(partition, List.of());
-          long end = ends.getOrDefault(partition, start);
-          long reached = ArchivedLog.reach(chunks, start);
-          if (reached < end) {
-            noted(hole(partition, reached)).backups().add(backup.getId());
-          } else if (reached < archived.getOrDefault(partition, 0L)) {
-            noted(hole(partition, reached));
-          }
-          for (ChunkInfo chunk : chunks) {
-            Finding finding = bad.get(Layout.chunk(chunk));
-            if (finding != null
-                && start < end
-                && chunk.lastIndex() > start
-                && chunk.firstIndex() <= end) {
-              noted(finding).backups().add(backup.getId());
-            }
-          }
-        });
+    needed
+        .byPartition()
+        .forEach(
+            (partition, range) -> {
+              List<ChunkInfo> chunks = log.getOrDefault(partition, List.of());
+              long reached = ArchivedLog.reach(chunks, range.after());
+              if (reached < range.through()) {
+                wrong.add(hole(partition, reached));
+              }
+              chunks.stream()
+                  .filter(range::overlaps)
+                  .flatMap(chunk -> Stream.ofNullable(bad.get(Layout.chunk(chunk))))
+                  .forEach(wrong::add);
+            });
+    return wrong;
   }
 
   private Finding missing(String name) {

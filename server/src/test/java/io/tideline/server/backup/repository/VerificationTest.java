@@ -2,9 +2,14 @@ package io.tideline.server.backup.repository;
 
 import static io.tideline.server.backup.repository.SampleBackups.START;
 import static io.tideline.server.backup.repository.SampleBackups.lineage;
+import static io.tideline.server.backup.repository.SampleBackups.manifest;
+import static io.tideline.server.backup.repository.SampleBackups.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.tideline.server.clock.MonotonicClock;
+import io.tideline.proto.internal.v1.BackupManifest;
+import io.tideline.proto.internal.v1.PartitionLineage;
 import io.tideline.proto.internal.v1.ArchiveProgress;
 import io.tideline.proto.internal.v1.LogCursor;
 import io.tideline.server.backup.repository.Verification.Problem;
@@ -81,6 +86,29 @@ final class VerificationTest extends RepositoryFixture {
     assertThat(problems())
         .map(Problem::message, Problem::backups)
         .containsExactly(tuple(folder() + "/log/1 lacks entry 36", List.of()));
+  }
+
+  @Test
+  void theLogIsFollowedThroughSplits() throws IOException {
+    create(false);
+    PartitionLineage middle = lineage(2, 1L).toBuilder().addParentEndIndexes(12).build();
+    PartitionLineage last = lineage(3, 2L).toBuilder().addParentEndIndexes(4).build();
+    BackupManifest backup =
+        manifest(START, partition(lineage(1), 10, 10, samples.table(1))).toBuilder()
+            .addLogEnds(LogCursor.newBuilder().setLineage(last).setIndex(2))
+            .build();
+    try (Lease lease = repository.lease(Lease.Purpose.BACKUP, MonotonicClock.SYSTEM)) {
+      repository.putBackup(backup, lease);
+    }
+    samples.chunk(3, 1, 2);
+    assertThat(problems()).map(Problem::object).containsExactly("lineage/2");
+
+    repository.log().putLineage(middle);
+    assertThat(problems()).map(Problem::object).containsExactly("log/1", "log/2");
+
+    samples.chunk(1, 11, 12);
+    samples.chunk(2, 1, 4);
+    assertThat(problems()).isEmpty();
   }
 
   @Test

@@ -17,6 +17,7 @@ import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.controller.Controller;
+import io.tideline.server.controller.Thresholds;
 import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.replica.ReadSettings;
 import io.tideline.server.replica.WriteOutcome;
@@ -265,12 +266,7 @@ final class ClusterFixture implements AutoCloseable {
             1 << 20,
             logBacklogBytesMax,
             reads,
-            Duration.ofDays(3),
-            0,
-            splitLoad,
-            0,
-            REPLACE_AFTER,
-            Duration.ZERO,
+            () -> new Thresholds(Duration.ofDays(3), 0, splitLoad, 0, REPLACE_AFTER, Duration.ZERO),
             dataIds.computeIfAbsent(i, node -> UUID.randomUUID().toString()),
             List.of());
     if (hasHdds) {

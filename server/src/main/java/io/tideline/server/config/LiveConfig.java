@@ -2,9 +2,13 @@ package io.tideline.server.config;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * The configuration that is in force on a running node. A reload reads its sources again. {@link
@@ -54,6 +58,13 @@ public final class LiveConfig {
   /** Always gives the value in force. */
   public LongSupplier number(ConfigKey key) {
     return () -> current.number(key);
+  }
+
+  /** Always gives what follows from the configuration in force, computed once for each change. */
+  public <T> Supplier<T> derived(Function<NodeConfig, T> function) {
+    AtomicReference<T> value = new AtomicReference<>();
+    follow(config -> value.set(function.apply(config)));
+    return () -> Objects.requireNonNull(value.get());
   }
 
   /** Calls a follower now, and after each reload that changes a live key. It must not fail. */

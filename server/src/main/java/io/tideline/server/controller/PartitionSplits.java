@@ -37,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -79,7 +80,7 @@ final class PartitionSplits {
   private final OptionsDelivery options;
   private final PartitionHost partitions;
   private final Peers peers;
-  private final long splitBytes;
+  private final Supplier<Thresholds> thresholds;
   private final MonotonicClock monotonic;
 
   private final HotPartitions hot;
@@ -96,10 +97,6 @@ final class PartitionSplits {
   /** Partitions that this node is splitting, or asking others about. */
   private final Set<Long> busy = ConcurrentHashMap.newKeySet();
 
-  /**
-   * @param splitBytes size of files above which a partition is split; 0 for never
-   * @param splitLoad load above which one is; 0 for never
-   */
   PartitionSplits(
       Catalog catalog,
       CatalogLog log,
@@ -107,13 +104,12 @@ final class PartitionSplits {
       OptionsDelivery options,
       PartitionHost partitions,
       Peers peers,
-      long splitBytes,
-      long splitLoad,
+      Supplier<Thresholds> thresholds,
       MonotonicClock monotonic) {
     this.monotonic = monotonic;
     this.pace = new SplitPace(monotonic);
-    this.splitBytes = splitBytes;
-    this.hot = new HotPartitions(splitLoad, monotonic);
+    this.thresholds = thresholds;
+    this.hot = new HotPartitions(() -> thresholds.get().splitLoad(), monotonic);
     this.catalog = catalog;
     this.log = log;
     this.router = router;
@@ -230,6 +226,7 @@ final class PartitionSplits {
 
   private Optional<BeginSplit> dueBySize() {
     looks = (looks + 1) % LOOKS_BETWEEN_SIZES;
+    long splitBytes = thresholds.get().splitBytes();
     if (splitBytes == 0 || looks != 0 || !busy.isEmpty()) {
       return Optional.empty();
     }

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,7 +46,7 @@ final class StoreLifecycle {
   private final CatalogFollower follower;
   private final OptionsDelivery options;
   private final Admission admission;
-  private final Duration dropGrace;
+  private final Supplier<Duration> dropGrace;
   private final InstantSource clock;
 
   StoreLifecycle(
@@ -54,7 +55,7 @@ final class StoreLifecycle {
       CatalogFollower follower,
       OptionsDelivery options,
       Admission admission,
-      Duration dropGrace,
+      Supplier<Duration> dropGrace,
       InstantSource clock) {
     this.log = log;
     this.partitions = partitions;
@@ -149,7 +150,7 @@ final class StoreLifecycle {
 
   /** As {@link Controller#dataKeptUntilMillis}. */
   long dataKeptUntilMillis(StoreDescriptor dropped) {
-    return dropped.dropTimeMillis() + dropGrace.toMillis();
+    return dropped.dropTimeMillis() + dropGrace.get().toMillis();
   }
 
   /** Whether {@link #lookAfter} has something to do. */

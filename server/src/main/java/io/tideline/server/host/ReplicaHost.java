@@ -220,7 +220,7 @@ public final class ReplicaHost implements AutoCloseable {
             timer,
             answers,
             settings.engineOptions().flushLogBytes(),
-            settings.timelineEntriesMax(),
+            () -> settings.thresholds().get().timelineEntriesMax(),
             settings.reads(),
             watchers,
             this::replicaFailed,
@@ -242,13 +242,7 @@ public final class ReplicaHost implements AutoCloseable {
     this.metadata = CatalogParts.of(catalogReplica, partitions, peers, monotonic);
     this.control =
         new ControlPlane(
-            new ControllerSettings(
-                settings.dataId(),
-                settings.dropGrace(),
-                settings.splitBytes(),
-                settings.splitLoad(),
-                settings.replaceAfter(),
-                settings.mergeAfter()),
+            new ControllerSettings(settings.dataId(), settings.thresholds()),
             metadata,
             partitions,
             follower,

@@ -414,7 +414,7 @@ public final class TidelineServer implements AutoCloseable {
       MemoryPlan memory,
       PeerTransport transport)
       throws InterruptedException, ConfigException, StartException, IOException {
-    HostSettings settings = HostSetup.settings(config, directory, memory, transport);
+    HostSettings settings = HostSetup.settings(live, directory, memory, transport);
     ClusterClock stamps = new ClusterClock(clock, expiryTimer, settings.members()::isAlone);
     return opened(
         "replicas", recovery.openHost(directory, settings, resources, stamps, this::onFatal));

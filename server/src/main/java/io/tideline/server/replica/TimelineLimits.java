@@ -5,6 +5,7 @@ import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,23 +22,24 @@ final class TimelineLimits {
   private static final Logger LOG = LoggerFactory.getLogger(TimelineLimits.class);
 
   private final long partitionId;
-  private final long perSecondMax;
+  private final LongSupplier entriesMax;
   private final MonotonicClock monotonic;
 
   /** Those that are held to the limit, hardly ever any. */
   private volatile List<TimelineLimit> held = List.of();
 
   /**
-   * @param perSecondMax entries a second that one timeline may get; 0 for any number
+   * @param entriesMax entries a second that one timeline may get; 0 for any number
    */
-  TimelineLimits(long partitionId, long perSecondMax, MonotonicClock monotonic) {
+  TimelineLimits(long partitionId, LongSupplier entriesMax, MonotonicClock monotonic) {
     this.partitionId = partitionId;
-    this.perSecondMax = perSecondMax;
+    this.entriesMax = entriesMax;
     this.monotonic = monotonic;
   }
 
   /** Whether a partition with so much load may have a timeline with too many entries. */
   boolean mayApply(long writesPerSecond) {
+    long perSecondMax = entriesMax.getAsLong();
     return perSecondMax > 0 && writesPerSecond > perSecondMax;
   }
 
@@ -49,10 +51,11 @@ final class TimelineLimits {
    * @param samples of them
    */
   void look(long millis, long writesPerSecond, List<LoadSampler.Sample> samples) {
+    long perSecondMax = entriesMax.getAsLong();
     List<TimelineLimit> now = new ArrayList<>();
     for (TimelineLimit limit : held) {
       boolean wasRefusing = limit.refusedPerSecond() > 0;
-      if (limit.endSecond(millis)) {
+      if (limit.endSecond(millis) && limit.perSecondMax() == perSecondMax) {
         now.add(limit);
       }
       if (!wasRefusing && limit.refusedPerSecond() > 0) {
@@ -65,7 +68,7 @@ final class TimelineLimits {
             perSecondMax);
       }
     }
-    if (mayApply(writesPerSecond)) {
+    if (perSecondMax > 0 && writesPerSecond > perSecondMax) {
       for (HotTimeline hot :
           HotTimeline.of(samples, writesPerSecond, List.of(), 0, Integer.MAX_VALUE)) {
         if (hot.writes() > perSecondMax && limitOf(now, hot.timeline()) == null) {

@@ -1,11 +1,9 @@
 package io.tideline.server.backup.repository;
 
-import io.tideline.proto.internal.v1.PartitionLineage;
-import java.util.stream.Stream;
 import io.tideline.proto.internal.v1.ArchiveProgress;
 import io.tideline.proto.internal.v1.BackupManifest;
 import io.tideline.proto.internal.v1.LogCursor;
-import io.tideline.proto.internal.v1.PartitionBackup;
+import io.tideline.proto.internal.v1.PartitionLineage;
 import io.tideline.proto.internal.v1.SnapshotFile;
 import io.tideline.server.backup.storage.ObjectStore.Stored;
 import io.tideline.server.backup.storage.TargetException;
@@ -22,6 +20,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Reads every object of a repository once against its checksums, and checks that each backup has
@@ -145,13 +144,13 @@ public final class Verification {
     return objects;
   }
 
-  private void read(Stored object, Map<String, SnapshotFile> tables)
-      throws IOException {
+  private void read(Stored object, Map<String, SnapshotFile> tables) throws IOException {
     long before = doneBytes;
     try {
       SnapshotFile table = tables.get(object.name());
       if (object.name().startsWith(Layout.LINEAGE + "/")) {
-        PartitionLineage lineage = repository.objects().get(object.name(), PartitionLineage.parser());
+        PartitionLineage lineage =
+            repository.objects().get(object.name(), PartitionLineage.parser());
         lineages.put(lineage.getPartitionId(), lineage);
       } else if (table == null) {
         repository.objects().copy(object.name(), new Counter());

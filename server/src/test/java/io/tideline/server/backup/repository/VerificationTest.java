@@ -7,13 +7,13 @@ import static io.tideline.server.backup.repository.SampleBackups.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.tideline.server.clock.MonotonicClock;
-import io.tideline.proto.internal.v1.BackupManifest;
-import io.tideline.proto.internal.v1.PartitionLineage;
 import io.tideline.proto.internal.v1.ArchiveProgress;
+import io.tideline.proto.internal.v1.BackupManifest;
 import io.tideline.proto.internal.v1.LogCursor;
+import io.tideline.proto.internal.v1.PartitionLineage;
 import io.tideline.server.backup.repository.Verification.Problem;
 import io.tideline.server.backup.storage.TargetException.Kind;
+import io.tideline.server.clock.MonotonicClock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -56,7 +56,7 @@ class UnsafeRecoveryTest {
 
   /** The commands of docs/operating/recovery.md. */
   private static final String PREVIEW =
-      "tideline cluster unsafe-recover --config conf/tideline.yaml --lost node-2,node-3";
+      "$ tideline cluster unsafe-recover --config conf/tideline.yaml --lost node-2,node-3";
 
   private static final String CONFIRMATION =
       "tideline cluster unsafe-recover --config conf/tideline.yaml --lost node-2,node-3 --yes";
@@ -389,7 +389,7 @@ class UnsafeRecoveryTest {
   private Told asWritten(TestCluster cluster, String command) throws IOException {
     String file = configFile(cluster, 0).toString();
     return run(
-        Stream.of(command.replace("node-", "n").split(" "))
+        Stream.of(command.replace("$ ", "").replace("node-", "n").split(" "))
             .skip(1)
             .map(word -> word.equals("conf/tideline.yaml") ? file : word)
             .toList());

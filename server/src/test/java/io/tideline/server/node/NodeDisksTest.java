@@ -41,6 +41,9 @@ final class NodeDisksTest {
   private static final Duration LONG = Duration.ofSeconds(30);
   private static final long RESERVE_BYTES = 1L << 30;
 
+  /** After a lost log, DENSE ids continue above the time in microseconds. */
+  private static final long ID_FLOOR_MIN = 1_000_000_000_000_000L;
+
   @TempDir Path directory;
   private Path data;
   private Path hdd;
@@ -430,7 +433,7 @@ final class NodeDisksTest {
                 InstantSource.system(), MonotonicClock.SYSTEM, new RealFileSystem()),
             Recovery.ACCEPT_LOSS)) {
       assertThat(node.scanned("library", "a")).isEqualTo(1);
-      assertThat(node.append("library", "a", "two")).isEqualTo(2);
+      assertThat(node.append("library", "a", "two")).isGreaterThan(ID_FLOOR_MIN);
     }
   }
 
@@ -455,7 +458,7 @@ final class NodeDisksTest {
 
   private void assertLibraryIsNotServed(String disks) throws Exception {
     try (TestNode node = start(disks)) {
-      assertThat(node.append("inbox", "b", "one")).isEqualTo(1);
+      assertThat(node.append("inbox", "b", "one")).isGreaterThan(ID_FLOOR_MIN);
       assertThatThrownBy(() -> node.append("library", "a", "again"))
           .isInstanceOf(StatusRuntimeException.class)
           .hasMessageContaining("cannot be opened");

@@ -374,7 +374,8 @@ class UnsafeRecoveryTest {
   private Path configFile(TestCluster cluster, int node) throws IOException {
     NodeConfig config = cluster.config(node);
     List<String> lines = new ArrayList<>();
-    for (ConfigKey key : List.of(ConfigKey.NODE_ID, ConfigKey.CLUSTER_MEMBERS, ConfigKey.TLS_DIRECTORY)) {
+    for (ConfigKey key :
+        List.of(ConfigKey.NODE_ID, ConfigKey.CLUSTER_MEMBERS, ConfigKey.TLS_DIRECTORY)) {
       lines.add(key.key() + ": \"" + config.text(key) + "\"");
     }
     for (ConfigKey key : List.of(ConfigKey.GRPC_PORT, ConfigKey.RAFT_PORT, ConfigKey.HTTP_PORT)) {

@@ -1,5 +1,9 @@
 package io.tideline.server.raft.transport;
 
+import java.util.concurrent.Executor;
+import com.alipay.sofa.jraft.rpc.impl.PingRequestProcessor;
+import com.alipay.sofa.jraft.rpc.RpcProcessor;
+import com.alipay.sofa.jraft.rpc.RpcContext;
 import com.alipay.remoting.BizContext;
 import com.alipay.remoting.Connection;
 import com.alipay.remoting.ExtendedNettyChannelHandler;
@@ -22,7 +26,7 @@ import java.util.List;
  * ping waits behind the message, and buffers on the way may hold megabytes.
  *
  * <p>A sign is a ping that wants no answer. It is sent only while bytes arrive and nothing is
- * answered, so never on a fast link.
+ * answered, so never on a fast link. It goes only to callers whose own pings say that they take it, because a node of 0.2.0 logs an error for each.
  *
  * <p>Threading: one for each accepted connection, confined to its network thread.
  */
@@ -30,6 +34,12 @@ public final class SignsOfLife extends ChannelDuplexHandler {
 
   /** A tenth of {@link PeerLink#PING_TIMEOUT_MILLIS}. */
   private static final long PAUSE_MILLIS = 500;
+
+  /** In place of a ping's time, which nobody reads: the caller takes signs. */
+  static final long TAKES_SIGNS = -1;
+
+  /** The attribute of such a caller's connection. */
+  private static final String WANTED = "takesSignsOfLife";
 
   private static final long NEVER = Long.MAX_VALUE;
 
@@ -69,6 +79,19 @@ public final class SignsOfLife extends ChannelDuplexHandler {
         });
   }
 
+  /** Answers pings, and notes which callers take signs. */
+  public static RpcProcessor<PingRequest> pings(Executor threads) {
+    return new PingRequestProcessor(threads) {
+      @Override
+      public void handleRequest(RpcContext context, PingRequest ping) {
+        if (ping.getSendTimestamp() == TAKES_SIGNS) {
+          context.getConnection().setAttribute(WANTED, true);
+        }
+        super.handleRequest(context, ping);
+      }
+    };
+  }
+
   /** Has a client take them. They need no handling: a link counts all bytes that it receives. */
   static void acceptAt(RpcClient client) {
     client.registerUserProcessor(
@@ -96,7 +119,10 @@ public final class SignsOfLife extends ChannelDuplexHandler {
     silentSinceMillis = Math.min(silentSinceMillis, now);
     pipeline.fireChannelRead(bytes);
     if (hasAnswered && silentSinceMillis <= now - PAUSE_MILLIS && server.isStarted()) {
-      server.oneway(pipeline.channel().attr(Connection.CONNECTION).get(), PeerLink.PING);
+      Connection caller = pipeline.channel().attr(Connection.CONNECTION).get();
+      if (caller.getAttribute(WANTED) != null) {
+ server.oneway(caller, PeerLink.PING);
+}
     }
   }
 

@@ -31,6 +31,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -72,8 +74,11 @@ class MixedVersionsIT {
         TidelineClient client = connect(1)) {
       ChildProcess old = startEarlier(data(0), place(0));
       await().atMost(PATIENCE).ignoreExceptions().until(() -> listens(ports.get(0).grpc()));
-      start(1);
+      // The first start of a cluster waits for all founders.
+      FutureTask<TestNode> second = new FutureTask<>(() -> start(1));
+      Thread.ofVirtual().start(second);
       start(2);
+      var _ = second.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
       old.awaitOutput("ready: gRPC", PATIENCE);
       await()
           .atMost(PATIENCE)
@@ -95,7 +100,9 @@ class MixedVersionsIT {
       assertThat(client.admin().versions().active()).isEqualTo("0.2");
       assertThat(client.admin().finalizeUpgrade()).isEqualTo("0.3");
       Path identity = data(0).resolve("IDENTITY");
-      await().atMost(PATIENCE).until(() -> Files.readString(identity).startsWith("tideline-data 2"));
+      await()
+          .atMost(PATIENCE)
+          .until(() -> Files.readString(identity).startsWith("tideline-data 2"));
       nodes.remove(0).close();
 
       assertEarlierIsRefused();
@@ -108,7 +115,10 @@ class MixedVersionsIT {
   private void writeOverAThinLinkFromTheOldLeader(TidelineClient client, ThinLink link)
       throws Exception {
     StoreSpec spec =
-        StoreSpec.builder("chat").identifierField("name", IdentifierType.STRING).replicas(3).build();
+        StoreSpec.builder("chat")
+            .identifierField("name", IdentifierType.STRING)
+            .replicas(3)
+            .build();
     long partition = client.stores().create(spec).partitions().getFirst().partitionId();
     client.admin().setBalance(false);
     // Now each commit needs the member behind the link.
@@ -168,32 +178,39 @@ class MixedVersionsIT {
         .toList();
   }
 
-  private void start(int node) throws Exception {
+  private TestNode start(int node) throws Exception {
     List<String> settings = new ArrayList<>(place(node));
     if (node == 1) {
       settings.replaceAll(s -> s.startsWith("network.bind") ? "network.bind_address=" + HIDDEN : s);
     }
-    nodes.put(
-        node,
+    TestNode started =
         TestNode.start(
             TestNode.config(data(node)).with(settings.toArray(String[]::new)),
-            InstantSource.system()));
+            InstantSource.system());
+    nodes.put(node, started);
+    return started;
   }
 
   private ChildProcess startEarlier(Path data, List<String> settings) throws IOException {
     JavaLaunch here = JavaLaunch.likeThisProcess(Main.class.getName(), "384m").withQuickCompiler();
     JavaLaunch launch =
         new JavaLaunch(
-            here.java(), here.jvmOptions(), PreviousRelease.toolsJar().toString(), here.mainClass());
+            here.java(),
+            here.jvmOptions(),
+            PreviousRelease.toolsJar().toString(),
+            here.mainClass());
     List<String> arguments = new ArrayList<>(List.of("server", "--data", data.toString()));
     Stream.concat(
             settings.stream(),
             Stream.of(
-                "memory.off_heap_bytes=256MiB", "log.segment_bytes=4MiB", "disk.reserve_bytes=1MiB"))
+                "memory.off_heap_bytes=256MiB",
+                "log.segment_bytes=4MiB",
+                "disk.reserve_bytes=1MiB"))
         .forEach(setting -> arguments.addAll(List.of("--set", setting)));
     String name = "earlier-" + earlier.size();
     ChildProcess node =
-        ChildProcess.start(name, launch.command(arguments), Map.of(), directory.resolve(name + ".log"));
+        ChildProcess.start(
+            name, launch.command(arguments), Map.of(), directory.resolve(name + ".log"));
     earlier.add(node);
     return node;
   }

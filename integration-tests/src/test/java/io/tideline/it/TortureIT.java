@@ -1,6 +1,5 @@
 package io.tideline.it;
 
-import io.tideline.it.harness.PreviousRelease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -8,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tideline.it.harness.Cli;
 import io.tideline.it.harness.Launcher;
 import io.tideline.it.harness.Nodes;
+import io.tideline.it.harness.PreviousRelease;
 import java.io.IOException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;

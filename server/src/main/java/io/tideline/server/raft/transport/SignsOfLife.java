@@ -1,9 +1,5 @@
 package io.tideline.server.raft.transport;
 
-import java.util.concurrent.Executor;
-import com.alipay.sofa.jraft.rpc.impl.PingRequestProcessor;
-import com.alipay.sofa.jraft.rpc.RpcProcessor;
-import com.alipay.sofa.jraft.rpc.RpcContext;
 import com.alipay.remoting.BizContext;
 import com.alipay.remoting.Connection;
 import com.alipay.remoting.ExtendedNettyChannelHandler;
@@ -12,7 +8,10 @@ import com.alipay.remoting.exception.RemotingException;
 import com.alipay.remoting.rpc.RpcClient;
 import com.alipay.remoting.rpc.RpcServer;
 import com.alipay.remoting.rpc.protocol.SyncUserProcessor;
+import com.alipay.sofa.jraft.rpc.RpcContext;
+import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
+import com.alipay.sofa.jraft.rpc.impl.PingRequestProcessor;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -20,13 +19,15 @@ import io.netty.channel.ChannelPromise;
 import io.tideline.server.clock.MonotonicClock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 
 /**
  * Tells the sender of a long message that its bytes are arriving. The sender cannot see that: its
  * ping waits behind the message, and buffers on the way may hold megabytes.
  *
  * <p>A sign is a ping that wants no answer. It is sent only while bytes arrive and nothing is
- * answered, so never on a fast link. It goes only to callers whose own pings say that they take it, because a node of 0.2.0 logs an error for each.
+ * answered, so never on a fast link. It goes only to callers whose own pings say that they take it,
+ * because a node of 0.2.0 logs an error for each.
  *
  * <p>Threading: one for each accepted connection, confined to its network thread.
  */
@@ -121,8 +122,8 @@ public final class SignsOfLife extends ChannelDuplexHandler {
     if (hasAnswered && silentSinceMillis <= now - PAUSE_MILLIS && server.isStarted()) {
       Connection caller = pipeline.channel().attr(Connection.CONNECTION).get();
       if (caller.getAttribute(WANTED) != null) {
- server.oneway(caller, PeerLink.PING);
-}
+        server.oneway(caller, PeerLink.PING);
+      }
     }
   }
 

@@ -153,7 +153,10 @@ public final class EarlierClient {
     expect(
         chat,
         List.of(2L),
-        () -> client.search().messages(search).hits().stream().map(hit -> hit.entry().sequenceId()).toList());
+        () ->
+            client.search().messages(search).hits().stream()
+                .map(hit -> hit.entry().sequenceId())
+                .toList());
   }
 
   private List<String> entries(TimelineKey timeline) {

@@ -1,11 +1,7 @@
 package io.tideline.lab.torture;
 
-import java.util.Optional;
-import java.util.Iterator;
-import java.nio.file.DirectoryStream;
-import java.util.stream.Stream;
-import io.tideline.client.PartitionInfo;
 import io.tideline.client.ErrorCode;
+import io.tideline.client.PartitionInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.tools.Main;
@@ -16,15 +12,19 @@ import java.io.File;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -117,7 +117,8 @@ final class RollingUpgrade implements Torture.Errand, AutoCloseable {
   }
 
   private void replace(int node, JavaLaunch program) throws IOException, InterruptedException {
-    diary.accept(LocalCluster.nodeId(node) + (program.equals(present) ? " is upgraded" : " goes back"));
+    diary.accept(
+        LocalCluster.nodeId(node) + (program.equals(present) ? " is upgraded" : " goes back"));
     stop(node);
     start(node, program);
   }

@@ -164,7 +164,11 @@ final class Torture {
    * @param endEarly once it is open no further fault begins
    */
   Result run(
-      List<Fault> faults, Errand errand, Consumer<String> diary, OnProgress progress, CountDownLatch endEarly)
+      List<Fault> faults,
+      Errand errand,
+      Consumer<String> diary,
+      OnProgress progress,
+      CountDownLatch endEarly)
       throws IOException, InterruptedException {
     boolean canMove =
         cluster.size() > COPIES
@@ -198,10 +202,11 @@ final class Torture {
             new Reshaping(partitionChanges, anyTimeline, changes, canMove, seed, nanoClock)) {
       workload.start(pace.crowd(), seed);
       long passed = 0;
-      while ((passed < length.toNanos() || reshaping.goesOn() || errand.goesOn()) && endEarly.getCount() > 0) {
+      while ((passed < length.toNanos() || reshaping.goesOn() || errand.goesOn())
+          && endEarly.getCount() > 0) {
         if (errand.goesOn()) {
- errand.step();
- }
+          errand.step();
+        }
         if (faults.isEmpty()) {
           Thread.sleep(Math.clamp((length.toNanos() - passed) / 1_000_000, 1, 1_000));
         } else {
@@ -211,7 +216,9 @@ final class Torture {
         passed = nanoClock.getAsLong() - begun;
         progress.at(
             history.acknowledged(),
-            Math.min((double) passed / length.toNanos(), Math.min(reshaping.fractionDone(), errand.goesOn() ? ALMOST_DONE : 1)));
+            Math.min(
+                (double) passed / length.toNanos(),
+                Math.min(reshaping.fractionDone(), errand.goesOn() ? ALMOST_DONE : 1)));
       }
       diary.accept("all is healed; the writers finish");
       reshaping.stop();

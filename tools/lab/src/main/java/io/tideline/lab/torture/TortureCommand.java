@@ -1,6 +1,5 @@
 package io.tideline.lab.torture;
 
-import java.util.function.Consumer;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.lab.LabCommand;
@@ -21,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -158,7 +158,9 @@ public final class TortureCommand extends LabCommand {
     if (earlierRelease != null) {
       require(
           RollingUpgrade.toolsJar(earlierRelease).isPresent(),
-          "--upgrade-from " + earlierRelease + " has no lib/tideline-tools-*.jar; name an unpacked release");
+          "--upgrade-from "
+              + earlierRelease
+              + " has no lib/tideline-tools-*.jar; name an unpacked release");
       require(
           nodes == Torture.COPIES && !faults.contains(Fault.CLOCK),
           "--upgrade-from needs --nodes 3, and does not go with the fault clock");

@@ -208,6 +208,16 @@ backup:
   # Where scheduled backups and the archive of the log go: a folder on this node, or s3://BUCKET/PREFIX. Each
   # cluster needs one of its own (docs/operating/backups.md).
   target: ""
+  # How often the cluster is backed up to the target; at least 1m. 0: only on request.
+  interval_ms: 24h
+  # Scheduled backups start at this time of day, in UTC, and every interval from there.
+  start_time: "00:00"
+  # After each scheduled backup, those that are older than this are deleted. 0: they are kept for ever.
+  keep_ms: 14d
+  # So many of the newest backups stay, whatever their age.
+  keep_count: 3
+  # How fast a backup copies tables. 0: at 64MiB a second while this node takes writes, and else at full speed.
+  bytes_per_second: 0
   # A file from `tideline backup keygen`. With it, new targets are encrypted. Keep a copy elsewhere: without the
   # key, nobody can read the backups.
   key_file: ""

@@ -166,6 +166,11 @@ public final class TidelineClient implements AutoCloseable {
     return new AdminClient(core.caller(), settings);
   }
 
+  /** Makes backups. */
+  public BackupClient backups() {
+    return new BackupClient(core.caller(), settings);
+  }
+
   /** Manages accounts, their rights and their tokens. */
   public AccessClient access() {
     return new AccessClient(core.caller(), settings);

@@ -349,6 +349,7 @@ public final class CatalogImage {
           case FORGET_NODE -> members.forget(change.getForgetNode());
           case NEW_DISK -> new DiskChanges(edit).newDisk(change.getNewDisk());
           case COPY_RENEWED -> new DiskChanges(edit).renewed(change.getCopyRenewed());
+          case BACKUP_MADE_MS -> members.backupMade(change.getBackupMadeMs());
           case BALANCE -> members.balance(change.getBalance());
           case PAUSE_BALANCE_MS ->
               members.pauseBalance(entryTimeMillis + change.getPauseBalanceMs());

@@ -78,6 +78,9 @@ final class ArchitectureTest {
   private static final PackageOrder BACKUP =
       new PackageOrder(SERVER + ".backup")
           // Jobs first; then what works without a cluster.
+          .layer("create")
+          .layer("archive")
+          .layer("replay")
           .layer("repository")
           .layer("storage");
 

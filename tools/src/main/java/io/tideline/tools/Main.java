@@ -8,6 +8,7 @@ import io.tideline.tools.access.IssuerKeyCommands;
 import io.tideline.tools.access.LoginCommands;
 import io.tideline.tools.access.TokenCommands;
 import io.tideline.tools.backup.BackupCommands;
+import io.tideline.tools.backup.BackupCreateCommand;
 import io.tideline.tools.certs.CertsCommands;
 import io.tideline.tools.cli.ErrorReports;
 import io.tideline.tools.cli.ExitCode;
@@ -263,6 +264,7 @@ public final class Main implements Runnable {
   private static CommandTree backupCommands(ToolContext context) {
     return CommandTree.of(
         new BackupCommands.Group(),
+        new BackupCreateCommand(context),
         new BackupCommands.ListBackups(context),
         new BackupCommands.Verify(context),
         new BackupCommands.PruneBackups(context),

@@ -117,6 +117,10 @@ public final class PeerCalls {
     this.self = self;
   }
 
+  ReplicaOffers offers() {
+    return new ReplicaOffers(channels);
+  }
+
   /** Begins to hear of news in timelines of another node's replicas. */
   public StreamObserver<FollowRequest> follow(Member target, StreamObserver<FollowResponse> news) {
     return NewsServiceGrpc.newStub(channels.to(target, PeerChannels.Use.NEWS)).follow(news);

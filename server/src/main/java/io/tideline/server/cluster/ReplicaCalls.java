@@ -193,7 +193,7 @@ final class ReplicaCalls extends ReplicaServiceGrpc.ReplicaServiceImplBase {
     var _ =
         replica
             .get()
-            .offerSnapshot()
+            .offerSnapshot(request.getSettleMs())
             .whenComplete(
                 (offer, error) -> {
                   if (error == null) {

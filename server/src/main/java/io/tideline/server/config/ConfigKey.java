@@ -98,6 +98,18 @@ public enum ConfigKey {
   REPLACE_AFTER("partition.replace_after_ms", ConfigType.MILLIS, 5L * 60_000, 0, 365L * 86_400_000),
 
   BACKUP_TARGET("backup.target", "", TextForm.TARGET.orEmpty()),
+  BACKUP_INTERVAL(
+      "backup.interval_ms", ConfigType.MILLIS_OR_NEVER, 86_400_000, 60_000, 365L * 86_400_000),
+  BACKUP_START_TIME("backup.start_time", "00:00", TextForm.TIME_OF_DAY),
+  /** An hour at least: "30" or "6m" are meant as days or months, and would delete backups. */
+  BACKUP_KEEP(
+      "backup.keep_ms",
+      ConfigType.MILLIS_OR_EVER,
+      14L * 86_400_000,
+      3_600_000,
+      3_650L * 86_400_000),
+  BACKUP_KEEP_COUNT("backup.keep_count", ConfigType.NUMBER, 3, 1, 100_000),
+  BACKUP_RATE("backup.bytes_per_second", ConfigType.AUTO_BYTES, 0, 64L << 10, 1L << 40),
   BACKUP_KEY_FILE("backup.key_file", "", TextForm.PATH.orEmpty()),
   BACKUP_S3_ENDPOINT("backup.s3_endpoint", "", TextForm.ENDPOINT.orEmpty()),
   BACKUP_S3_REGION("backup.s3_region", "us-east-1", TextForm.NAME),
@@ -203,7 +215,10 @@ public enum ConfigKey {
   private long number(String text) {
     long value = Objects.requireNonNull(type).parse(text);
     boolean isSpecial =
-        value == 0 && (type == ConfigType.AUTO_BYTES || type == ConfigType.MILLIS_OR_EVER);
+        value == 0
+            && (type == ConfigType.AUTO_BYTES
+                || type == ConfigType.MILLIS_OR_EVER
+                || type == ConfigType.MILLIS_OR_NEVER);
     if (!isSpecial && (value < min || value > max)) {
       throw new IllegalArgumentException(
           "is " + text + ", outside " + min + ".." + max + type.unit());

@@ -40,6 +40,8 @@ record TextForm(boolean isList, Reader reader) {
       matching("[0-9A-Za-z.:%_-]+", "a host name or an IP address, without port or brackets");
   static final TextForm UUID =
       matching("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", "a UUID").inLowerCase();
+  static final TextForm TIME_OF_DAY =
+      matching("([01][0-9]|2[0-3]):[0-5][0-9]", "a time of day in UTC, for example 02:30");
   static final TextForm BOOLEAN = new TextForm(false, (text, _) -> bool(text.strip()));
   static final TextForm PATH = new TextForm(false, TypedPaths::read);
   static final TextForm TARGET = new TextForm(false, TextForm::target);

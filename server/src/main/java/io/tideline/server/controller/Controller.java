@@ -239,6 +239,11 @@ public final class Controller {
     return change(CatalogChange.newBuilder().setErasure(change));
   }
 
+  /** Tells all nodes the time of a backup that was made. May be repeated. */
+  public CompletableFuture<WriteOutcome<Changed>> noteBackup(long timeMillis) {
+    return change(CatalogChange.newBuilder().setBackupMadeMs(timeMillis));
+  }
+
   /** Changes accounts. Completes when this node's image shows it. */
   public CompletableFuture<WriteOutcome<Changed>> changeAccess(AccessChange change) {
     AccessChange timed = change.toBuilder().setByEntryTime(true).build();

@@ -100,6 +100,7 @@ final class GrpcPort {
       InetSocketAddress address,
       HttpPort http,
       ReplicaHost host,
+      BackupSetup backups,
       Doorkeeper door,
       Eraser eraser,
       CallRunner runner,
@@ -125,6 +126,7 @@ final class GrpcPort {
             ServerInterceptors.intercept(host.snapshotService(), new InboundGuard()),
             ServerInterceptors.intercept(host.recoveryService(), new InboundGuard()),
             ServerInterceptors.intercept(host.logs().service(), new InboundGuard()),
+            ServerInterceptors.intercept(backups.duty().service(), new InboundGuard()),
             stock(ProtoReflectionServiceV1.newInstance()),
             stock(reflectionV1Alpha()))
         .map(EagerRequests::of)
@@ -150,6 +152,8 @@ final class GrpcPort {
             host.members(),
             host.peerAdmin(),
             host.peerCalls(),
+            backups.backups(),
+            backups.duty(),
             host.watchers(),
             new Tails.Threads(heartbeats, threads, clock),
             runner,
@@ -164,6 +168,7 @@ final class GrpcPort {
             () ->
                 Stream.of(
                         host.warnings(),
+                        backups.warnings(),
                         eraser.warnings(),
                         tls.map(NodeTls::warnings).orElse(List.of()),
                         door.warnings())

@@ -244,6 +244,7 @@ public final class TidelineServer implements AutoCloseable {
             monotonic);
     Eraser eraser = opened("eraser", ErasureSetup.eraser(live, host, door, monotonic));
     InboundBudget inbound = new InboundBudget(memory.networkBytes(), monotonic);
+    BackupSetup backups = new BackupSetup(live, host, monotonic);
     // Before the host serves: other members may need its snapshots to make a majority with it.
     GrpcPort grpc =
         new GrpcPort(
@@ -251,6 +252,7 @@ public final class TidelineServer implements AutoCloseable {
             grpcAddress,
             http,
             host,
+            backups,
             door,
             eraser,
             runner,
@@ -297,6 +299,8 @@ public final class TidelineServer implements AutoCloseable {
     }
     opened("ready file", ready::delete);
     opened("leaderships", host::handOver);
+    opened("backups", backups::close);
+    backups.start(metrics);
     serving = true;
     runner.started();
     grpc.markServing();

@@ -518,10 +518,11 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   /**
    * Flushes, and offers all of it for another member to copy.
    *
+   * @param settleMillis how long to wait after the flush for compactions to end
    * @return fails with an IOException if it cannot be had: a damaged table, a full disk, too many
    *     snapshots under way
    */
-  public CompletableFuture<SnapshotOffer> offerSnapshot() {
+  public CompletableFuture<SnapshotOffer> offerSnapshot(long settleMillis) {
     PartitionStatus.Role role = status().role();
     if (role != PartitionStatus.Role.LEADER && role != PartitionStatus.Role.FOLLOWER) {
       // Of one that is catching up the content ends somewhere in the past.
@@ -529,8 +530,9 @@ public final class PartitionReplica implements Replica, AutoCloseable {
           new IOException("partition " + partitionId + " is " + role + " here"));
     }
     return flush()
+        .thenCompose(flushed -> flushes.settled(settleMillis))
         .thenApplyAsync(
-            flushed -> {
+            settled -> {
               try {
                 return engine.offer(partitionId, context.transfers());
               } catch (IOException e) {

@@ -6,6 +6,7 @@ import io.tideline.proto.internal.v1.NodeErasureServiceGrpc;
 import io.tideline.proto.internal.v1.PartitionSearchServiceGrpc;
 import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
+import io.tideline.proto.v1.BackupServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.MetaServiceGrpc;
@@ -13,6 +14,8 @@ import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.access.Doorkeeper;
+import io.tideline.server.backup.create.BackupDuty;
+import io.tideline.server.backup.create.Backups;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.LocalReplicas;
 import io.tideline.server.catalog.Router;
@@ -26,6 +29,7 @@ import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.replica.TimelineWatchers;
 import io.tideline.server.service.admin.AccessCalls;
 import io.tideline.server.service.admin.AdminCalls;
+import io.tideline.server.service.admin.BackupCalls;
 import io.tideline.server.service.admin.BalanceCalls;
 import io.tideline.server.service.admin.ClusterNodes;
 import io.tideline.server.service.admin.DiskMoveListing;
@@ -180,6 +184,8 @@ public final class GrpcServices {
       Members members,
       PeerAdmin peers,
       PeerCalls calls,
+      Backups backups,
+      BackupDuty backupDuty,
       TimelineWatchers watchers,
       Tails.Threads tailThreads,
       CallRunner runner,
@@ -287,6 +293,8 @@ public final class GrpcServices {
                 runner),
             metaService(new MetaCalls(stores, forwarding, messages), metas, gate, runner),
             cursorService(new CursorCalls(stores, forwarding), reads, gate, runner),
+            backupService(
+                new BackupCalls(backups, backupDuty, new VersionGate(catalog, stores)), runner),
             accessService(access, runner),
             nodeAccessService(access, runner),
             partitionSearchService(searches, runner),
@@ -408,6 +416,12 @@ public final class GrpcServices {
         .on(StoreServiceGrpc.getRecoverStoreMethod(), dropped::recover)
         .on(StoreServiceGrpc.getPurgeStoreMethod(), dropped::purge)
         .on(StoreServiceGrpc.getEstimateRemovalMethod(), estimates::estimate)
+        .build();
+  }
+
+  private static ServerServiceDefinition backupService(BackupCalls backups, CallRunner runner) {
+    return new ServiceTable(BackupServiceGrpc.getServiceDescriptor(), runner, false)
+        .onStream(BackupServiceGrpc.getCreateBackupMethod(), backups::create)
         .build();
   }
 

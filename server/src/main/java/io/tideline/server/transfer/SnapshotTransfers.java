@@ -266,6 +266,27 @@ public final class SnapshotTransfers implements AutoCloseable {
     return fetch;
   }
 
+  /** Takes over an offer of this node, to read it here. */
+  public OfferedSnapshot open(SnapshotOffer offer) {
+    return new LocalSnapshot(fileSystem, pins, offer.pin());
+  }
+
+  /** Takes over another member's offer, to read its files without keeping them. */
+  public OfferedSnapshot open(long partitionId, String uri) throws IOException {
+    SnapshotUri offer =
+        SnapshotUri.parse(uri)
+            .filter(
+                parsed -> parsed.partitionId() == partitionId && isMember.test(parsed.address()))
+            .orElseThrow(
+                () ->
+                    new IOException(
+                        "not a member's snapshot of partition " + partitionId + ": " + uri));
+    return RemoteSnapshot.open(
+        new SnapshotSource(shared.transport(), offer, shared.limits().callMillis()),
+        Math.max(1, shared.limits().idleMillis() / SnapshotFetch.ASKS_PER_IDLE_TIME),
+        () -> withdraw(offer));
+  }
+
   private void withdraw(SnapshotUri offer) {
     var _ =
         Thread.ofVirtual()

@@ -230,5 +230,8 @@ backup:
   s3_instance_role: false
 
 store:
+  # Recalled, replaced, deleted, trimmed and expired data leaves this node's disks within this time. Twice in it, the
+  # node rewrites the files that hold any, so a shorter time costs more writes. 0: only as compactions happen to.
+  reclaim_within_ms: 7d
   # How long a dropped store keeps its data and its name. 'tideline store recover' brings it back meanwhile.
   drop_grace_ms: 3d

@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -202,6 +203,23 @@ public final class AdminClient {
         .stream()
         .map(WireStores::fromWire)
         .toList();
+  }
+
+  /**
+   * Has every node take the store's recalled, replaced, deleted, trimmed and expired data off its
+   * disks now. Returns when each node is done or was not reached, however long that takes. The
+   * nodes go on if this thread is interrupted. Errors: STORE_NOT_FOUND.
+   *
+   * @param progress told about twice a second, on this thread
+   * @return by node id
+   */
+  public List<NodeCompaction> compact(String store, Consumer<List<NodeCompaction>> progress) {
+    return StoreCompaction.run(caller, settings, store, progress);
+  }
+
+  /** The same without progress. */
+  public List<NodeCompaction> compact(String store) {
+    return compact(store, nodes -> {});
   }
 
   /**

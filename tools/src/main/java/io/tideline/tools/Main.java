@@ -22,6 +22,7 @@ import io.tideline.tools.cluster.TopCommand;
 import io.tideline.tools.cluster.UnsafeRecoverCommand;
 import io.tideline.tools.cluster.UpgradeCommands;
 import io.tideline.tools.data.ClientErrors;
+import io.tideline.tools.data.CompactCommand;
 import io.tideline.tools.data.ConnectionOptions;
 import io.tideline.tools.data.CursorCommands;
 import io.tideline.tools.data.DroppedStoreCommands;
@@ -211,6 +212,7 @@ public final class Main implements Runnable {
         new StoreCommands.ListStores(context),
         new StoreCommands.Describe(context),
         new StoreCommands.Alter(context),
+        new CompactCommand(context),
         new StoreCommands.Drop(context),
         new DroppedStoreCommands.Recover(context),
         new DroppedStoreCommands.Purge(context),

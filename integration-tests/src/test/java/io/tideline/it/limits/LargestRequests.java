@@ -402,6 +402,7 @@ final class LargestRequests {
             smallest("AdminService/RemoveNode"),
             smallest("AdminService/PlanCluster"),
             smallest("AdminService/SetBalance"),
+            smallest("AdminService/CompactStore"),
             smallest("AdminService/FinalizeUpgrade"),
             smallest("AdminService/ListOperators"),
             smallest("AdminService/ListHotTimelines")));

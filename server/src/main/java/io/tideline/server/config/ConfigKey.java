@@ -116,10 +116,16 @@ public enum ConfigKey {
   BACKUP_S3_CREDENTIALS_FILE("backup.s3_credentials_file", "", TextForm.PATH.orEmpty()),
   BACKUP_S3_INSTANCE_ROLE("backup.s3_instance_role", "false", TextForm.BOOLEAN),
 
+  RECLAIM_WITHIN(
+      "store.reclaim_within_ms",
+      ConfigType.MILLIS_OR_EVER,
+      7L * 86_400_000,
+      1_000,
+      3_650L * 86_400_000),
   DROP_GRACE("store.drop_grace_ms", ConfigType.MILLIS, 3L * 86_400_000, 0, 365L * 86_400_000);
 
   private static final Set<ConfigKey> LIVE =
-      EnumSet.of(ENGINE_COMPACTION_RATE, ENGINE_SCRUB_PERIOD, ENGINE_SCRUB_RATE);
+      EnumSet.of(RECLAIM_WITHIN, ENGINE_COMPACTION_RATE, ENGINE_SCRUB_PERIOD, ENGINE_SCRUB_RATE);
 
   private final String key;
   private final @Nullable ConfigType type;

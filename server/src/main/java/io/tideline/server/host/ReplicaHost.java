@@ -41,6 +41,7 @@ import io.tideline.server.partition.ReplicaFailures;
 import io.tideline.server.partition.ReplicaRepair;
 import io.tideline.server.raft.JRaftGroups;
 import io.tideline.server.reclaim.NodeFiles;
+import io.tideline.server.reclaim.ReclaimSchedule;
 import io.tideline.server.reclaim.Reclaimer;
 import io.tideline.server.recovery.ForcedGroups;
 import io.tideline.server.recovery.GenerationWatch;
@@ -68,6 +69,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -153,6 +155,7 @@ public final class ReplicaHost implements AutoCloseable {
   private final HostWarnings warnings;
   private final LogWatch logWatch;
   private final Reclaimer reclaimer;
+  private final ReclaimSchedule reclaimSchedule;
 
   /** Whether it was told to get over a loss, and has found none so far. */
   private volatile boolean isLossExpected;
@@ -266,6 +269,8 @@ public final class ReplicaHost implements AutoCloseable {
     NodeFiles files =
         new NodeFiles(fileSystem, catalog, catalogReplica, partitions, log, transfers);
     this.reclaimer = new Reclaimer(files, monotonic);
+    this.reclaimSchedule =
+        new ReclaimSchedule(reclaimer, files, settings.dataDirectory(), clock::passed, monotonic);
     this.reconciler = new CatalogReconciler(catalog, control.loop(), partitions, upkeep, timer);
     follower.onFollowed(() -> upkeep.handOverToFirsts(partitions.replicas()));
     this.logWatch = new LogWatch(admission, groups::logHungMillis, upkeep::handOverIfRoomLacks);
@@ -487,6 +492,11 @@ public final class ReplicaHost implements AutoCloseable {
     return reclaimer;
   }
 
+  /** As {@link ReclaimSchedule#limitBy}. */
+  public void reclaimWithin(LongSupplier millis) {
+    reclaimSchedule.limitBy(millis);
+  }
+
   /** The nodes of the cluster. */
   public Members members() {
     return settings.members();
@@ -581,7 +591,9 @@ public final class ReplicaHost implements AutoCloseable {
 
   /** What an operator should see to on this node: what is wrong, and what to do. */
   public List<String> warnings() {
-    return warnings.all();
+    List<String> all = new ArrayList<>(warnings.all());
+    reclaimSchedule.warning().ifPresent(all::add);
+    return all;
   }
 
   /** Counters of the shared log. */
@@ -597,6 +609,7 @@ public final class ReplicaHost implements AutoCloseable {
   /** Registers the metrics of partitions, disks, log and writes. */
   public void bindTo(NodeMetrics metrics, FileSystem files) {
     IndexMetrics.bind(indexes, metrics);
+    reclaimSchedule.bindTo(metrics);
     HealthMetrics.bindReplicas(this::allReplicas, metrics);
     HealthMetrics.bindDisks(partitions.disks().all(), files, metrics);
     metrics.gauge(
@@ -664,6 +677,7 @@ public final class ReplicaHost implements AutoCloseable {
       List<PartitionReplica> due = upkeep.look(closed::get);
       repair.look();
       control.loop().tick(due);
+      reclaimSchedule.look();
     } catch (IOException | RuntimeException e) {
       LOG.error("maintenance failed and will be tried again", e);
     }

@@ -149,6 +149,7 @@ final class GrpcPort {
             host.router(),
             host.localReplicas(),
             host.controller(),
+            host.reclaimer(),
             host.members(),
             host.peerAdmin(),
             host.peerCalls(),

@@ -220,6 +220,7 @@ public final class TidelineServer implements AutoCloseable {
           resources.setBackgroundReadBytesPerSecond(now.number(ConfigKey.ENGINE_SCRUB_RATE));
         });
     ReplicaHost host = openHost(directory, resources, memory, transport);
+    host.reclaimWithin(live.number(ConfigKey.RECLAIM_WITHIN));
     opened("flush before the stop", () -> flush(host, directory));
     tls.ifPresent(it -> closing.watch(host.catalog(), host.members(), it));
 

@@ -26,12 +26,14 @@ import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.controller.Controller;
 import io.tideline.server.erasure.Eraser;
 import io.tideline.server.metrics.NodeMetrics;
+import io.tideline.server.reclaim.Reclaimer;
 import io.tideline.server.replica.TimelineWatchers;
 import io.tideline.server.service.admin.AccessCalls;
 import io.tideline.server.service.admin.AdminCalls;
 import io.tideline.server.service.admin.BackupCalls;
 import io.tideline.server.service.admin.BalanceCalls;
 import io.tideline.server.service.admin.ClusterNodes;
+import io.tideline.server.service.admin.CompactCalls;
 import io.tideline.server.service.admin.DiskMoveListing;
 import io.tideline.server.service.admin.DroppedStoreCalls;
 import io.tideline.server.service.admin.ErasureCalls;
@@ -181,6 +183,7 @@ public final class GrpcServices {
       Router router,
       LocalReplicas localReplicas,
       Controller controller,
+      Reclaimer reclaimer,
       Members members,
       PeerAdmin peers,
       PeerCalls calls,
@@ -301,6 +304,7 @@ public final class GrpcServices {
             searchService(search, descriptions, lateRefusals, runner),
             adminService(
                 admin,
+                new CompactCalls(reclaimer, members, peers, stores),
                 catalog,
                 localReplicas,
                 controller,
@@ -456,6 +460,7 @@ public final class GrpcServices {
 
   private static ServerServiceDefinition adminService(
       AdminCalls admin,
+      CompactCalls compaction,
       Catalog catalog,
       LocalReplicas localReplicas,
       Controller controller,
@@ -500,6 +505,7 @@ public final class GrpcServices {
         .on(AdminServiceGrpc.getListNodesMethod(), nodes::listNodes)
         .on(AdminServiceGrpc.getListPartitionsMethod(), partitions::listPartitions)
         .on(AdminServiceGrpc.getFlushPartitionsMethod(), admin::flush)
+        .on(AdminServiceGrpc.getCompactStoreMethod(), compaction::compact)
         .on(AdminServiceGrpc.getTransferLeaderMethod(), leaders::transferLeader)
         .on(AdminServiceGrpc.getSplitPartitionMethod(), splits::splitPartition)
         .on(AdminServiceGrpc.getMergePartitionsMethod(), merges::merge)

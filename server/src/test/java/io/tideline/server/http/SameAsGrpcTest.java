@@ -139,9 +139,10 @@ final class SameAsGrpcTest {
       DropIssuer {"name":$N}
       """;
 
-  /** Methods that cannot succeed here, and why. Only their refusals are compared. */
+  /** Methods whose replies cannot be compared here, and why. Only their refusals are compared. */
   private static final Map<String, String> ONLY_REFUSED =
       Map.of(
+          "CompactStore", "its reply tells how far it has come at that moment",
           "TransferLeader", "needs a second replica",
           "MoveReplica", "needs a second node",
           "CancelMove", "needs a move");

@@ -275,6 +275,14 @@ class UnsafeRecoveryTest {
     }
   }
 
+  @Test
+  void thePageHasTheCommandsThatAreRunHere() throws IOException {
+    Path root = Path.of("").toAbsolutePath();
+    root = Files.isDirectory(root.resolve("docs")) ? root : root.resolve("..");
+    assertThat(Files.readAllLines(root.resolve("docs/operating/recovery.md")))
+        .contains(PREVIEW, CONFIRMATION);
+  }
+
   /** Runs the first node in a process, and recovers until that ends. Returns all that was said. */
   private String killedAt(Failpoint step, TestCluster cluster) throws Exception {
     Path armed = Files.createDirectory(directory.resolve("at-" + step));

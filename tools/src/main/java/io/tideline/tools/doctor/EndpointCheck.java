@@ -60,8 +60,7 @@ record EndpointCheck(
                   + status.partitionCount()
                   + " partitions"));
       unsound(status).ifPresent(findings::add);
-      findings.addAll(warnings(client.admin(), status.nodeId()));
-      majority(client.withDeadline(LISTING_PATIENCE).admin()).ifPresent(findings::add);
+      findings.addAll(warnings(client.withDeadline(LISTING_PATIENCE).admin(), status.nodeId()));
       return findings;
     } catch (TidelineException silent) {
       if (LostMajority.isAwaited(silent)) {
@@ -105,36 +104,26 @@ record EndpointCheck(
   /** Asked by itself: a node that cannot tell them has answered all the same. */
   private List<Finding> warnings(AdminClient admin, String nodeId) {
     try {
-      return admin.nodes().stream()
+      List<Finding> findings = new ArrayList<>();
+      admin.nodes().stream()
           .filter(node -> node.nodeId().equals(nodeId))
           .flatMap(node -> node.warnings().stream())
-          .map(warning -> warned(nodeId, warning))
-          .toList();
+          .forEach(warning -> findings.add(warned(nodeId, warning)));
+      long groups = LostMajority.groups(admin.replicas(""));
+      if (groups > 0) {
+        findings.add(
+            Finding.fail(
+                name(),
+                groups + " partitions have no majority, counting the catalog",
+                NO_MAJORITY));
+      }
+      return findings;
     } catch (TidelineException silent) {
       return List.of(
           Finding.warn(
               name(),
               "node " + nodeId + " did not send its warnings (" + silent.code() + ")",
               "Try again; if it lasts, look at that node's log."));
-    }
-  }
-
-  private Optional<Finding> majority(AdminClient admin) {
-    try {
-      long groups = LostMajority.groups(admin.replicas(""));
-      return groups == 0
-          ? Optional.empty()
-          : Optional.of(
-              Finding.fail(
-                  name(),
-                  groups + " partitions have no majority, counting the catalog",
-                  NO_MAJORITY));
-    } catch (TidelineException silent) {
-      return Optional.of(
-          Finding.warn(
-              name(),
-              "the replicas of the cluster are unknown (" + silent.code() + ")",
-              NO_MAJORITY));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.tideline.tools.backup;
 
+import io.tideline.server.backup.storage.TargetName;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolException;
 import java.net.InetAddress;
@@ -14,7 +15,7 @@ final class NodeTargets {
   private NodeTargets() {}
 
   static boolean isFolder(String target) {
-    return !target.contains("://");
+    return !TargetName.isUrl(target);
   }
 
   /**

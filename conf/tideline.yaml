@@ -218,6 +218,10 @@ backup:
   keep_count: 3
   # How fast a backup copies tables. 0: at 64MiB a second while this node takes writes, and else at full speed.
   bytes_per_second: 0
+  # Whether the log is copied to the target too, so that any time between backups can be restored.
+  archive: false
+  # At least so often. The loss of the whole cluster costs the writes since the last copy.
+  archive_interval_ms: 60s
   # A file from `tideline backup keygen`. With it, new targets are encrypted. Keep a copy elsewhere: without the
   # key, nobody can read the backups.
   key_file: ""

@@ -1,6 +1,6 @@
 package io.tideline.server.node;
 
-import io.tideline.server.backup.archive.ArchiveStatus;
+import io.tideline.server.backup.archive.Archive;
 import io.tideline.server.backup.create.BackupDuty;
 import io.tideline.server.backup.create.BackupHealth;
 import io.tideline.server.backup.create.BackupSchedule;
@@ -20,6 +20,7 @@ import io.tideline.server.partition.PartitionDisks;
 import java.nio.file.Path;
 import java.time.LocalTime;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -34,6 +35,7 @@ final class BackupSetup {
   private final Backups backups;
   private final BackupDuty duty;
   private final BackupSchedule schedule;
+  private final Archive archive;
   private final BackupHealth health;
   private volatile BackupSettings settings;
 
@@ -60,7 +62,16 @@ final class BackupSetup {
         new BackupDuty(
             host.catalog(), host.members(), host.peerCalls(), () -> settings.target().isPresent());
     this.schedule = new BackupSchedule(cluster, backups, duty, () -> settings);
-    this.health = new BackupHealth(duty, schedule, () -> ArchiveStatus.OFF, () -> settings);
+    this.archive =
+        new Archive(
+            host.logs(),
+            host.catalog(),
+            () -> archiveTarget(live.current()),
+            host.clock(),
+            monotonic,
+            live.number(ConfigKey.BACKUP_ARCHIVE_INTERVAL),
+            schedule::backupWanted);
+    this.health = new BackupHealth(duty, schedule, archive::status, () -> settings);
   }
 
   private static BackupSettings settings(NodeConfig config, ReplicaHost host) {
@@ -78,6 +89,14 @@ final class BackupSetup {
                 Stream.of(config.dataDirectory()),
                 host.localReplicas().disks().all().stream().map(PartitionDisks.Disk::directory))
             .toList());
+  }
+
+  /** Empty unless this node should archive the log now. */
+  private Optional<Archive.Target> archiveTarget(NodeConfig config) {
+    BackupSettings now = settings;
+    return Boolean.parseBoolean(config.text(ConfigKey.BACKUP_ARCHIVE)) && duty.isOnDuty()
+        ? now.target().map(location -> new Archive.Target(location, now.access()))
+        : Optional.empty();
   }
 
   private static String absolute(String target) {
@@ -102,9 +121,11 @@ final class BackupSetup {
     backups.bindTo(metrics);
     health.bindTo(metrics);
     schedule.start();
+    archive.start();
   }
 
   void close() throws InterruptedException {
+    archive.close();
     schedule.close();
     backups.close();
   }

@@ -7,6 +7,7 @@ import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.DynamicMessage;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.CommitCursorsRequest;
+import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.CreateTokenRequest;
 import io.tideline.proto.v1.ListNodesRequest;
@@ -26,6 +27,7 @@ final class Contract {
               AppendRequest.getDescriptor(),
               Meta.getDescriptor(),
               CommitCursorsRequest.getDescriptor(),
+              EraseRequest.getDescriptor(),
               SearchMessagesRequest.getDescriptor(),
               CreateTokenRequest.getDescriptor(),
               ListNodesRequest.getDescriptor())

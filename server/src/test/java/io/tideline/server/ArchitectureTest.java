@@ -56,7 +56,8 @@ final class ArchitectureTest {
           .layer("tls")
           .layer("metrics")
           .layer("search")
-          .layer("command", "identifier", "log", "projection")
+          .layer("command", "log", "projection")
+          .layer("identifier")
           .layer("clock", "failpoint", "text");
 
   private static final PackageOrder SERVICE =

@@ -37,11 +37,13 @@ class RestoredErasuresTest {
   void onlyWhatWasWrittenBeforeAnErasureOfThisStoreIsLeftOut() throws Exception {
     try (MachineFixture fixture = new MachineFixture()) {
       fixture.apply(1_000, MachineFixture.options(SEQUENCE_MODE_DENSE, 0, DAY));
-      fixture.apply(2_000, new Command.Erase(2_000, SALT.toByteArray(), List.of(bytes(key("again")))));
+      fixture.apply(
+          2_000, new Command.Erase(2_000, SALT.toByteArray(), List.of(bytes(key("again")))));
       for (String name : List.of("again", "zoe-forgotten", "namesake", "other")) {
         fixture.apply(3_000, MachineFixture.append(key(name), "k", "text"));
       }
-      fixture.apply(3_000, new Command.PutMeta(bytes(key("meta")), Command.PutMeta.ANY_VERSION, bytes("m")));
+      fixture.apply(
+          3_000, new Command.PutMeta(bytes(key("meta")), Command.PutMeta.ANY_VERSION, bytes("m")));
       fixture.engine.flush().get();
       assertThat(fixture.filesContain("zoe-forgotten")).isTrue();
       List<Erasure> all =

@@ -171,6 +171,11 @@ public final class TidelineClient implements AutoCloseable {
     return new BackupClient(core.caller(), settings);
   }
 
+  /** Restores from backups. */
+  public RestoreClient restores() {
+    return new RestoreClient(core.caller(), settings);
+  }
+
   /** Manages accounts, their rights and their tokens. */
   public AccessClient access() {
     return new AccessClient(core.caller(), settings);

@@ -9,6 +9,7 @@ import io.tideline.tools.access.LoginCommands;
 import io.tideline.tools.access.TokenCommands;
 import io.tideline.tools.backup.BackupCommands;
 import io.tideline.tools.backup.BackupCreateCommand;
+import io.tideline.tools.backup.RestoreCommand;
 import io.tideline.tools.certs.CertsCommands;
 import io.tideline.tools.cli.ErrorReports;
 import io.tideline.tools.cli.ExitCode;
@@ -177,6 +178,7 @@ public final class Main implements Runnable {
     commands.addAll(
         List.of(
             backupCommands(context),
+            new RestoreCommand(context),
             certsCommands(context),
             new TopCommand(context),
             CommandTree.of(new ImCommand(context), new ImServeCommand(context)),

@@ -39,6 +39,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -71,6 +72,9 @@ final class ClusterFixture implements AutoCloseable {
   final Map<Integer, String> dataIds = new ConcurrentHashMap<>();
 
   final List<Throwable> fatal = Collections.synchronizedList(new ArrayList<>());
+
+  /** By how much the clocks of all nodes are ahead. */
+  final AtomicLong clocksAheadMillis = new AtomicLong();
 
   private record Node(ReplicaHost host, EngineResources resources, Server server) {}
 
@@ -280,7 +284,10 @@ final class ClusterFixture implements AutoCloseable {
         ReplicaHost.open(
             settings,
             resources,
-            new ClusterClock(InstantSource.system(), MonotonicClock.SYSTEM, () -> false),
+            new ClusterClock(
+                () -> InstantSource.system().instant().plusMillis(clocksAheadMillis.get()),
+                MonotonicClock.SYSTEM,
+                () -> false),
             fatal::add);
     String grpc = members.get(i).grpcAddress();
     Server server =

@@ -124,6 +124,8 @@ public final class StoreRestores {
     @Override
     public void close() {
       running.remove(id);
+      // An interrupt has cancelled the restore, and not this.
+      boolean isInterrupted = Thread.interrupted();
       try {
         for (StoreDescriptor store : restoring(log.stored())) {
           if (store.facts().getRequestId().equals(id)) {
@@ -131,7 +133,10 @@ public final class StoreRestores {
           }
         }
       } catch (InterruptedException e) {
-        Thread.currentThread().interrupt(); // The next look purges them.
+        isInterrupted = true; // The next look purges them.
+      }
+      if (isInterrupted) {
+        Thread.currentThread().interrupt();
       }
     }
   }

@@ -5,6 +5,7 @@ import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.manager.PartitionDescriptor;
+import io.tideline.server.backup.restore.RestoreParts;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.CatalogParts;
 import io.tideline.server.catalog.CatalogReplica;
@@ -154,6 +155,7 @@ public final class ReplicaHost implements AutoCloseable {
   private final ReplicaRepair repair;
   private final HostWarnings warnings;
   private final LogWatch logWatch;
+  private final RestoreParts restoreParts;
   private final Reclaimer reclaimer;
   private final ReclaimSchedule reclaimSchedule;
 
@@ -273,6 +275,19 @@ public final class ReplicaHost implements AutoCloseable {
         new ReclaimSchedule(reclaimer, files, settings.dataDirectory(), clock::passed, monotonic);
     this.reconciler = new CatalogReconciler(catalog, control.loop(), partitions, upkeep, timer);
     follower.onFollowed(() -> upkeep.handOverToFirsts(partitions.replicas()));
+    this.restoreParts =
+        new RestoreParts(
+            catalog,
+            control.restores(),
+            partitions.seeded(),
+            transfers,
+            settings.members(),
+            peers.calls(),
+            resources,
+            settings.engineOptions(),
+            partitionsDirectory.resolve(PartitionHost.TRANSFER).resolve("restore"),
+            clock,
+            monotonic);
     this.logWatch = new LogWatch(admission, groups::logHungMillis, upkeep::handOverIfRoomLacks);
     this.inquiry =
         new NodeListInquiry(settings.members(), settings.dataId(), catalog::image, answers);
@@ -495,6 +510,11 @@ public final class ReplicaHost implements AutoCloseable {
   /** As {@link ReclaimSchedule#limitBy}. */
   public void reclaimWithin(LongSupplier millis) {
     reclaimSchedule.limitBy(millis);
+  }
+
+  /** What restores use of this node. */
+  public RestoreParts restoreParts() {
+    return restoreParts;
   }
 
   /** The nodes of the cluster. */

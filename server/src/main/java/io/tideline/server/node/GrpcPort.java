@@ -13,6 +13,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.FixedRecvByteBufAllocator;
 import io.tideline.proto.v1.AccessMode;
 import io.tideline.server.access.Doorkeeper;
+import io.tideline.server.backup.restore.Restores;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
@@ -100,6 +101,7 @@ final class GrpcPort {
       InetSocketAddress address,
       HttpPort http,
       ReplicaHost host,
+      Restores restores,
       BackupSetup backups,
       Doorkeeper door,
       Eraser eraser,
@@ -149,6 +151,7 @@ final class GrpcPort {
             host.router(),
             host.localReplicas(),
             host.controller(),
+            restores,
             host.reclaimer(),
             host.members(),
             host.peerAdmin(),

@@ -7,6 +7,7 @@ import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.lsm.table.ZstdLibrary;
 import io.tideline.manager.NodePlace;
 import io.tideline.server.access.Doorkeeper;
+import io.tideline.server.backup.restore.Restores;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.cluster.Member;
@@ -253,6 +254,10 @@ public final class TidelineServer implements AutoCloseable {
             grpcAddress,
             http,
             host,
+            new Restores(
+                host.restoreParts(),
+                () -> live.current().backupTarget().orElse(""),
+                () -> live.current().targetSettings()),
             backups,
             door,
             eraser,

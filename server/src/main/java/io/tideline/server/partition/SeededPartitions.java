@@ -1,5 +1,6 @@
 package io.tideline.server.partition;
 
+import io.tideline.lsm.Engine;
 import io.tideline.lsm.EngineSnapshot;
 import io.tideline.lsm.EngineSnapshot.FileInfo;
 import io.tideline.lsm.EngineState;
@@ -9,6 +10,8 @@ import io.tideline.lsm.fs.StorageFile;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.server.failpoint.Failpoint;
+import io.tideline.server.raft.JRaftGroups;
+import io.tideline.server.replica.GroupMembers;
 import io.tideline.server.replica.RaftGroup.FirstElection;
 import io.tideline.server.replica.ReplicaContext;
 import io.tideline.server.transfer.FetchResult;
@@ -69,6 +72,16 @@ public final class SeededPartitions {
     this.self = self;
   }
 
+  /** Opens an engine that is to become a partition of a store, in any directory. */
+  public Engine openEngine(Path directory, StoreDescriptor store) throws IOException {
+    return files.openEngineIn(directory, store.options().getTtlMs());
+  }
+
+  /** The members that the engine of a new partition begins with, as engines store them. */
+  public byte[] membershipOf(PartitionDescriptor partition) {
+    return JRaftGroups.membershipOf(GroupMembers.first(self, partition.replicas()).voters());
+  }
+
   /**
    * Copies a snapshot that another node offers, and opens the replica. May be repeated.
    *
@@ -96,22 +109,21 @@ public final class SeededPartitions {
 
   /**
    * Takes the files of a closed engine on the disk of the data directory, and opens the replica.
-   * They are linked, or copied if the replica is on another disk.
+   * They are moved, or copied if the replica is on another disk.
    */
   public void take(Seed seed, Path engine) throws IOException, InterruptedException {
     Path target = place(seed);
-    Path staging = MergedFiles.unfinished(target).getFirst();
     EngineSnapshot source = EngineSnapshot.read(fileSystem, engine);
     if (Objects.equals(target.getParent(), disks.all().getFirst().directory())) {
       begin(
           seed,
           () -> {
-            link(source, staging);
-            fileSystem.rename(staging, target);
+            fileSystem.rename(engine, target);
             return source.state();
           });
       return;
     }
+    Path staging = MergedFiles.unfinished(target).getFirst();
     try (SnapshotReceiver receiver =
         SnapshotReceiver.begin(
             fileSystem, staging, target, source.files(), Set.of(), () -> false)) {
@@ -127,22 +139,6 @@ public final class SeededPartitions {
     files.requireSpace(id);
     disks.place(id, seed.store().options().getStorageType());
     return disks.path(id);
-  }
-
-  /** The manifest is copied: an engine appends to it. */
-  private void link(EngineSnapshot source, Path staging) throws IOException {
-    fileSystem.createDirectories(staging);
-    FileInfo manifest = source.files().getLast();
-    for (FileInfo table : source.files().subList(0, source.files().size() - 1)) {
-      fileSystem.link(source.directory().resolve(table.name()), staging.resolve(table.name()));
-    }
-    try (StorageFile from = source.open(fileSystem, manifest.name());
-        StorageFile to =
-            fileSystem.open(staging.resolve(manifest.name()), FileSystem.Mode.CREATE_NEW)) {
-      to.write(read(from, 0, Math.toIntExact(manifest.size())), 0);
-      to.force();
-    }
-    fileSystem.syncDirectory(staging);
   }
 
   private void copy(EngineSnapshot source, FileInfo file, SnapshotReceiver receiver)

@@ -398,7 +398,13 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
 
   /** The membership of a group with one voter and nobody else, as engines store it. */
   public static byte[] membershipOf(GroupMembers.Name only) {
-    return new Membership(List.of(Membership.peer(only)), List.of(), List.of(), List.of()).encode();
+    return membershipOf(List.of(only));
+  }
+
+  /** The same of several voters. */
+  public static byte[] membershipOf(List<GroupMembers.Name> voters) {
+    List<PeerId> peers = voters.stream().map(Membership::peer).toList();
+    return new Membership(peers, List.of(), List.of(), List.of()).encode();
   }
 
   private void forget(String groupId, Rejoin rejoin) {

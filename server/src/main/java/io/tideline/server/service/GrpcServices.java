@@ -4,18 +4,21 @@ import io.grpc.ServerServiceDefinition;
 import io.tideline.proto.internal.v1.NodeAccessServiceGrpc;
 import io.tideline.proto.internal.v1.NodeErasureServiceGrpc;
 import io.tideline.proto.internal.v1.PartitionSearchServiceGrpc;
+import io.tideline.proto.internal.v1.SeedServiceGrpc;
 import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.BackupServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.MetaServiceGrpc;
+import io.tideline.proto.v1.RestoreServiceGrpc;
 import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.backup.create.BackupDuty;
 import io.tideline.server.backup.create.Backups;
+import io.tideline.server.backup.restore.Restores;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.LocalReplicas;
 import io.tideline.server.catalog.Router;
@@ -45,6 +48,8 @@ import io.tideline.server.service.admin.NodeCalls;
 import io.tideline.server.service.admin.OperatorCalls;
 import io.tideline.server.service.admin.PartitionListing;
 import io.tideline.server.service.admin.RemovalEstimates;
+import io.tideline.server.service.admin.RestoreCalls;
+import io.tideline.server.service.admin.RestoredIndexes;
 import io.tideline.server.service.admin.SplitCalls;
 import io.tideline.server.service.admin.StoreCalls;
 import io.tideline.server.service.admin.UpgradeCalls;
@@ -107,6 +112,7 @@ public final class GrpcServices {
   private final LateRefusals lateRefusals;
   private final Memberships memberships;
   private final BatchReads batchReads;
+  private final RestoreCalls restoreCalls;
   private final List<ServerServiceDefinition> definitions;
 
   private GrpcServices(
@@ -117,6 +123,7 @@ public final class GrpcServices {
       LateRefusals lateRefusals,
       Memberships memberships,
       BatchReads batchReads,
+      RestoreCalls restoreCalls,
       List<ServerServiceDefinition> definitions) {
     this.tails = tails;
     this.newsElsewhere = newsElsewhere;
@@ -125,6 +132,7 @@ public final class GrpcServices {
     this.lateRefusals = lateRefusals;
     this.memberships = memberships;
     this.batchReads = batchReads;
+    this.restoreCalls = restoreCalls;
     this.definitions = definitions;
   }
 
@@ -151,11 +159,13 @@ public final class GrpcServices {
 
   /** Waits for what calls have left running, after the server has stopped. */
   public void close() {
+    restoreCalls.close();
     searches.close();
   }
 
   /** Ends what does not end by itself, before the server stops. */
   public void endStreams() {
+    restoreCalls.stop();
     lateRefusals.close();
     tails.stop();
     newsElsewhere.close();
@@ -183,6 +193,7 @@ public final class GrpcServices {
       Router router,
       LocalReplicas localReplicas,
       Controller controller,
+      Restores restores,
       Reclaimer reclaimer,
       Members members,
       PeerAdmin peers,
@@ -262,6 +273,14 @@ public final class GrpcServices {
     AdminCalls admin =
         new AdminCalls(localReplicas, node, messageBytesMax, logBytes, replayedEntries);
     ErasureCalls erasures = new ErasureCalls(catalog, stores, eraser);
+    RestoreCalls restoreCalls =
+        new RestoreCalls(
+            restores,
+            stores,
+            new VersionGate(catalog, stores),
+            cluster,
+            new RestoredIndexes(catalog, descriptions, monotonic),
+            monotonic);
     return new GrpcServices(
         tails,
         newsElsewhere,
@@ -270,6 +289,7 @@ public final class GrpcServices {
         lateRefusals,
         memberships,
         batchReads,
+        restoreCalls,
         List.of(
             newsCalls.bindService(),
             new ServiceTable(ErasureServiceGrpc.getServiceDescriptor(), runner, false)
@@ -299,6 +319,12 @@ public final class GrpcServices {
             backupService(
                 new BackupCalls(backups, backupDuty, new VersionGate(catalog, stores)), runner),
             accessService(access, runner),
+            new ServiceTable(RestoreServiceGrpc.getServiceDescriptor(), runner, false)
+                .onStream(RestoreServiceGrpc.getRestoreMethod(), restoreCalls::restore)
+                .build(),
+            new ServiceTable(SeedServiceGrpc.getServiceDescriptor(), runner, false)
+                .on(SeedServiceGrpc.getSeedReplicaMethod(), restoreCalls::seedReplica)
+                .build(),
             nodeAccessService(access, runner),
             partitionSearchService(searches, runner),
             searchService(search, descriptions, lateRefusals, runner),

@@ -35,6 +35,7 @@ import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.ListMetaRequest;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.PutMetaRequest;
+import io.tideline.proto.v1.RestoreServiceGrpc;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.SequenceMode;
@@ -339,6 +340,7 @@ final class HostileRequestTest {
             CursorServiceGrpc.getServiceDescriptor(),
             ErasureServiceGrpc.getServiceDescriptor(),
             SearchServiceGrpc.getServiceDescriptor(),
+            RestoreServiceGrpc.getServiceDescriptor(),
             AccessServiceGrpc.getServiceDescriptor(),
             BackupServiceGrpc.getServiceDescriptor(),
             AdminServiceGrpc.getServiceDescriptor())) {

@@ -264,7 +264,7 @@ public final class StoreValidator {
         "0 sets no limit; more entries can be kept in DENSE stores only");
   }
 
-  private static void validateReplicas(FieldPath path, int replicas) {
+  static void validateReplicas(FieldPath path, int replicas) {
     if (replicas != 0 && replicas != 1 && replicas != 3 && replicas != 5) {
       throw Check.refuse(
           ERROR_REASON_OUT_OF_RANGE,

@@ -79,7 +79,7 @@ final class ArchitectureTest {
   private static final PackageOrder BACKUP =
       new PackageOrder(SERVER + ".backup")
           // Jobs first; then what works without a cluster.
-          .layer("create")
+          .layer("create", "restore")
           .layer("archive")
           .layer("replay")
           .layer("repository")

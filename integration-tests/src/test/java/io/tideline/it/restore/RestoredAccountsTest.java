@@ -68,6 +68,8 @@ final class RestoredAccountsTest {
       TidelineClient operator =
           as(anybody, account(admin, "ops", Grant.onCluster(Right.OPERATE, Right.SECURE)));
       assertThat(operator.restores().plan(spec.withoutAccounts()).accounts()).isEmpty();
+      assertThat(fresh.tideline("restore --from ./../backups --dry-run --output json"))
+          .contains("\"dry_run\":true", "\"accounts\":[\"app\"]", "\"name\":\"later\"");
 
       RestorePlan done = operator.restores().restore(spec);
 

@@ -19,6 +19,7 @@ import io.tideline.proto.v1.MoveReplicaRequest;
 import io.tideline.proto.v1.NodeDescriptor;
 import io.tideline.proto.v1.PlanClusterRequest;
 import io.tideline.proto.v1.PlanClusterResponse;
+import io.tideline.proto.v1.ReloadConfigRequest;
 import io.tideline.proto.v1.RemoveNodeRequest;
 import io.tideline.proto.v1.SetBalanceRequest;
 import io.tideline.proto.v1.SplitPartitionRequest;
@@ -105,6 +106,29 @@ public final class AdminClient {
                 settings),
             true)
         .getClusterVersion();
+  }
+
+  /**
+   * Has nodes read their configuration files and certificates again, and apply the settings that
+   * can change while they run. A node that does not answer has an error in the result. Errors:
+   * CONDITION_FAILED if a configuration is wrong; no node has changed anything then.
+   *
+   * @param nodeId empty for all nodes
+   * @param dryRun only checks, and tells what would change
+   */
+  public List<NodeReload> reloadConfig(String nodeId, boolean dryRun) {
+    return Caller.await(
+            caller.call(
+                AdminServiceGrpc.getReloadConfigMethod(),
+                ReloadConfigRequest.newBuilder().setNodeId(nodeId).setDryRun(dryRun).build(),
+                WriteKind.REPEATABLE,
+                "",
+                settings),
+            true)
+        .getNodesList()
+        .stream()
+        .map(NodeReload::fromWire)
+        .toList();
   }
 
   /** All partitions as the answering node sees them. */

@@ -122,6 +122,7 @@ class RetryMatrixTest {
             c -> c.stores().erase(ErasureSpec.of("chat").withTimeline("ana"))),
         new Operation("RecoverStore", WriteKind.REPEATABLE, c -> c.stores().recover("chat")),
         new Operation("FlushPartitions", WriteKind.REPEATABLE, c -> c.admin().flushPartitions()),
+        new Operation("ReloadConfig", WriteKind.REPEATABLE, c -> c.admin().reloadConfig("", false)),
         new Operation("CreateIssuer", WriteKind.SINGLE, c -> c.access().createIssuer("app", none)),
         new Operation(
             "AlterIssuer", WriteKind.REPEATABLE, c -> c.access().alterIssuer("app", none)),

@@ -203,6 +203,18 @@ final class ArchitectureTest {
   }
 
   @Test
+  void theS3LibraryStaysInItsStore() {
+    noClasses()
+        .that()
+        .haveNameNotMatching(SERVER + "\\.backup\\.storage\\.S3(Store|Clients).*")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("software.amazon..")
+        .because("only a process that uses a bucket may pay for loading it")
+        .check(MAIN);
+  }
+
+  @Test
   void commandsKnowNoRequests() {
     noClasses()
         .that()

@@ -15,6 +15,7 @@ import io.tideline.tools.cli.ErrorReports;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cluster.ClusterCommands;
+import io.tideline.tools.cluster.ConfigCommands;
 import io.tideline.tools.cluster.NodeCommands;
 import io.tideline.tools.cluster.OperatorCommands;
 import io.tideline.tools.cluster.PartitionCommands;
@@ -310,6 +311,7 @@ public final class Main implements Runnable {
             new ClusterCommands.Balance(context),
             new UnsafeRecoverCommand(context),
             new UpgradeCommands.Finalize(context)),
+        CommandTree.of(new ConfigCommands.Group(), new ConfigCommands.Reload(context)),
         CommandTree.of(
             new OperatorCommands.Group(),
             new OperatorCommands.ListOperators(context),

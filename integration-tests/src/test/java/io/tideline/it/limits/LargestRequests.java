@@ -404,6 +404,7 @@ final class LargestRequests {
             smallest("AdminService/SetBalance"),
             smallest("AdminService/CompactStore"),
             smallest("AdminService/FinalizeUpgrade"),
+            smallest("AdminService/ReloadConfig"),
             smallest("AdminService/ListOperators"),
             smallest("AdminService/ListHotTimelines")));
   }

@@ -39,6 +39,8 @@ public enum ConfigKey {
       86_400_000,
       3_650L * 86_400_000),
 
+  LOGGING_LEVEL("logging.level", "", TextForm.oneOf("error", "warn", "info", "debug").orEmpty()),
+
   TLS_DIRECTORY("tls.directory", "", TextForm.PATH.orEmpty()),
   TLS_PUBLIC_DIRECTORY("tls.public_directory", "", TextForm.PATH.orEmpty()),
   TLS_RELOAD("tls.reload_ms", ConfigType.MILLIS, 30_000, 50, 3_600_000),
@@ -127,7 +129,20 @@ public enum ConfigKey {
   DROP_GRACE("store.drop_grace_ms", ConfigType.MILLIS, 3L * 86_400_000, 0, 365L * 86_400_000);
 
   private static final Set<ConfigKey> LIVE =
-      EnumSet.of(RECLAIM_WITHIN, ENGINE_COMPACTION_RATE, ENGINE_SCRUB_PERIOD, ENGINE_SCRUB_RATE);
+      EnumSet.of(
+          LOGGING_LEVEL,
+          GRPC_WAIT,
+          HTTP_ORIGINS,
+          ENGINE_COMPACTION_RATE,
+          ENGINE_SCRUB_PERIOD,
+          ENGINE_SCRUB_RATE,
+          SPLIT_BYTES,
+          SPLIT_LOAD,
+          TIMELINE_ENTRIES_MAX,
+          MERGE_AFTER,
+          REPLACE_AFTER,
+          DROP_GRACE,
+          RECLAIM_WITHIN);
 
   private final String key;
   private final @Nullable ConfigType type;
@@ -168,7 +183,7 @@ public enum ConfigKey {
 
   /** Whether a reload applies a new value. Every other key needs a restart. */
   public boolean isLive() {
-    return LIVE.contains(this);
+    return LIVE.contains(this) || section().equals("backup");
   }
 
   /** The environment variable of this key, for example "TIDELINE_GRPC_PORT". */

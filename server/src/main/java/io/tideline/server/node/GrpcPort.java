@@ -104,6 +104,7 @@ final class GrpcPort {
       Restores restores,
       BackupSetup backups,
       Doorkeeper door,
+      Reloads reloads,
       Eraser eraser,
       CallRunner runner,
       InboundBudget inbound,
@@ -178,6 +179,7 @@ final class GrpcPort {
                         door.warnings())
                     .flatMap(List::stream)
                     .toList(),
+            reloads,
             monotonic);
     services.definitions().stream().map(EagerRequests::of).forEach(builder::addService);
     services.bindTo(metrics);

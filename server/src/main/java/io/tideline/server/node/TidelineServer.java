@@ -81,6 +81,8 @@ public final class TidelineServer implements AutoCloseable {
   /** Set once the node serves; asked by calls. */
   private final CompletableFuture<NodeInfo> info = new CompletableFuture<>();
 
+  private final CompletableFuture<Reloads> reloader = new CompletableFuture<>();
+
   /** Completes with the error that ends this node, if one does. */
   private final CompletableFuture<Throwable> fatal = new CompletableFuture<>();
 
@@ -180,6 +182,7 @@ public final class TidelineServer implements AutoCloseable {
     requireCodecs();
     Machine.limitNetworkMemory(memory.networkBytes());
     Machine.stopLeakDetection();
+    ServerLogging.follow(live);
     log.info(
         "starting Tideline {} on Java {}, {} processors, pid {}",
         Machine.version(),
@@ -189,6 +192,8 @@ public final class TidelineServer implements AutoCloseable {
     log.info("memory: {}", memory.describe());
 
     Optional<NodeTls> tls = SecuritySetup.open(config, files).map(it -> opened("certificates", it));
+    Reloads reloads = new Reloads(live, tls);
+    reloader.complete(reloads);
     Closing closing = new Closing(config, files);
     PeerTransport transport = new PeerTransport(tls, closing.plainNodes());
     NodeMetrics metrics = opened("metrics", new NodeMetrics());
@@ -230,7 +235,7 @@ public final class TidelineServer implements AutoCloseable {
         new CallRunner(
             callMemory,
             metrics.rpc(),
-            config.number(ConfigKey.GRPC_WAIT),
+            live.number(ConfigKey.GRPC_WAIT),
             memory.networkBytes(),
             monotonic);
     runner.refuseUntilStarted();
@@ -260,6 +265,7 @@ public final class TidelineServer implements AutoCloseable {
                 () -> live.current().targetSettings()),
             backups,
             door,
+            reloads,
             eraser,
             runner,
             inbound,
@@ -355,7 +361,7 @@ public final class TidelineServer implements AutoCloseable {
             address,
             tls.orElse(null),
             config.securityMode() != SecurityMode.ENFORCE,
-            config.httpOrigins(),
+            live.derived(NodeConfig::httpOrigins),
             memory.httpBytes());
     try {
       return opened("HTTP port", HttpPort.open(settings, metrics, () -> serving, monotonic));
@@ -472,6 +478,11 @@ public final class TidelineServer implements AutoCloseable {
   /** Addresses with the ports that were chosen, and what else the node tells of itself. */
   public NodeInfo info() {
     return info.join();
+  }
+
+  /** Reads the configuration again, as for a signal: only the log tells the result. */
+  void reload() {
+    var _ = reloader.join().reload(false);
   }
 
   /** Waits for an error after which the node must not go on. */

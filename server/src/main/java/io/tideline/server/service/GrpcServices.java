@@ -37,6 +37,7 @@ import io.tideline.server.service.admin.BackupCalls;
 import io.tideline.server.service.admin.BalanceCalls;
 import io.tideline.server.service.admin.ClusterNodes;
 import io.tideline.server.service.admin.CompactCalls;
+import io.tideline.server.service.admin.ConfigCalls;
 import io.tideline.server.service.admin.DiskMoveListing;
 import io.tideline.server.service.admin.DroppedStoreCalls;
 import io.tideline.server.service.admin.ErasureCalls;
@@ -212,6 +213,7 @@ public final class GrpcServices {
       LongSupplier logBytes,
       LongSupplier replayedEntries,
       Supplier<List<String>> warnings,
+      ConfigCalls.Reloader reloader,
       MonotonicClock monotonic) {
     StoreProtos protos = new StoreProtos(catalog, localReplicas, members, node);
     Stores stores = new Stores(catalog, router, localReplicas, members, protos);
@@ -330,6 +332,7 @@ public final class GrpcServices {
             searchService(search, descriptions, lateRefusals, runner),
             adminService(
                 admin,
+                new ConfigCalls(members, cluster, calls, reloader),
                 new CompactCalls(reclaimer, members, peers, stores),
                 catalog,
                 localReplicas,
@@ -486,6 +489,7 @@ public final class GrpcServices {
 
   private static ServerServiceDefinition adminService(
       AdminCalls admin,
+      ConfigCalls config,
       CompactCalls compaction,
       Catalog catalog,
       LocalReplicas localReplicas,
@@ -544,6 +548,7 @@ public final class GrpcServices {
         .on(
             AdminServiceGrpc.getFinalizeUpgradeMethod(),
             new UpgradeCalls(controller, stores)::finalizeUpgrade)
+        .on(AdminServiceGrpc.getReloadConfigMethod(), config::reload)
         .on(AdminServiceGrpc.getListOperatorsMethod(), operators::list)
         .on(AdminServiceGrpc.getListHotTimelinesMethod(), hotTimelines::list)
         .build();

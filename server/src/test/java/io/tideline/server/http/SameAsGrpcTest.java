@@ -112,6 +112,7 @@ final class SameAsGrpcTest {
       RemoveNode {"nodeId":"gone"}
       SetBalance {"enabled":true}
       FinalizeUpgrade {}
+      ReloadConfig {}
       PlanCluster {}
       FlushPartitions {"partitionId":<CreateStore.partitions.0.partition_id>}
       SplitPartition {"partitionId":<CreateStore.partitions.0.partition_id>,"splitPoint":$I}

@@ -10,7 +10,9 @@ import io.tideline.client.TimelineKey;
 import io.tideline.it.harness.Seed;
 import io.tideline.it.restore.Content.Fact;
 import io.tideline.server.node.TestCluster;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -21,9 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 final class ColdCopyTest {
 
-  private static final String COPY = "tar -C /var/lib/tideline -czf /mnt/cold/node-1.tar.gz .";
-  private static final String EMPTY = "find /var/lib/tideline -mindepth 1 -delete";
-  private static final String PUT_BACK = "tar -C /var/lib/tideline -xzf /mnt/cold/node-1.tar.gz";
+  private static final Path PAGE = Path.of("../docs/operating/restore.md");
 
   @TempDir private Path directory;
 
@@ -36,14 +36,22 @@ final class ColdCopyTest {
       new Chats(client, "chat", List.of("a", "t"), Seed.random("ColdCopyTest")).change(40);
       List<Fact> content = Content.of(client, "chat");
 
-      whileStopped(cluster, COPY);
+      whileStopped(cluster, block("tar -C /var/lib/tideline -czf /mnt/cold/node-1.tar.gz ."));
       long lost = client.append(timeline, Message.of("text", "tide")).sequenceId();
-      whileStopped(cluster, EMPTY + " && " + PUT_BACK);
+      whileStopped(cluster, block("find /var/lib/tideline -mindepth 1 -delete"));
 
       var _ = client.stores().awaitIndexes("chat", PATIENCE);
       assertThat(Content.of(client, "chat")).isEqualTo(content);
       assertThat(client.append(timeline, Message.of("text", "gull")).sequenceId()).isEqualTo(lost);
     }
+  }
+
+  /** The page's commands from this line to the end of its block. */
+  private static String block(String firstLine) throws IOException {
+    String page = Files.readString(PAGE);
+    assertThat(page).contains(firstLine);
+    int start = page.indexOf(firstLine);
+    return page.substring(start, page.indexOf("```", start));
   }
 
   private void whileStopped(TestCluster cluster, String command) throws Exception {
@@ -54,7 +62,7 @@ final class ColdCopyTest {
               .replace("/var/lib/tideline", "\"$1\"")
               .replace("/mnt/cold/node-1.tar.gz", "\"$1.tar.gz\"");
       Process shell =
-          new ProcessBuilder("sh", "-c", here, "sh", cluster.config(i).dataDirectory().toString())
+          new ProcessBuilder("sh", "-ec", here, "sh", cluster.config(i).dataDirectory().toString())
               .redirectErrorStream(true)
               .start();
       String output = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -1,5 +1,6 @@
 package io.tideline.lab;
 
+import io.tideline.lab.bench.replication.BackupBenchCommand;
 import io.tideline.lab.bench.BenchCommands;
 import io.tideline.lab.bench.CompactionModelCommand;
 import io.tideline.lab.bench.cluster.ClusterBenchCommand;
@@ -62,6 +63,7 @@ public final class LabMain {
         .addSubcommand(new HotTimelineBenchCommand(context))
         .addSubcommand(new CatchUpBenchCommand(context))
         .addSubcommand(new RestartBenchCommand(context))
+        .addSubcommand(new BackupBenchCommand(context))
         .addSubcommand(new EchoNode());
   }
 }

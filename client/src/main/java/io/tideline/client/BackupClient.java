@@ -1,16 +1,11 @@
 package io.tideline.client;
 
-import io.grpc.Context;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
-import io.grpc.stub.ClientCalls;
 import io.tideline.proto.v1.BackupServiceGrpc;
 import io.tideline.proto.v1.CreateBackupRequest;
 import io.tideline.proto.v1.CreateBackupResponse;
 import io.tideline.proto.v1.CreatedBackup;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Iterator;
 import java.util.function.Consumer;
 
 /**
@@ -24,12 +19,10 @@ import java.util.function.Consumer;
  */
 public final class BackupClient {
 
-  private final Caller caller;
-  private final CallSettings settings;
+  private final FirstNodeStream stream;
 
   BackupClient(Caller caller, CallSettings settings) {
-    this.caller = caller;
-    this.settings = settings;
+    this.stream = new FirstNodeStream(caller, settings);
   }
 
   /** Backs the cluster up to the node's {@code backup.target}. Needs the right OPERATE. */
@@ -51,46 +44,12 @@ public final class BackupClient {
    *     cancelled
    */
   public BackupResult create(String target, Consumer<BackupProgress> progress) {
-    if (caller.isClosed()) {
-      throw new TidelineException(Caller.closedFailure(), null);
-    }
-    Context.CancellableContext call = Context.current().withCancellation();
-    Context outer = call.attach();
-    try {
-      return follow(
-          ClientCalls.blockingServerStreamingCall(
-              caller.channels().first(),
-              BackupServiceGrpc.getCreateBackupMethod(),
-              settings.callOptions(),
-              CreateBackupRequest.newBuilder().setTarget(target).build()),
-          progress);
-    } catch (StatusRuntimeException e) {
-      throw new TidelineException(failure(e), e.getCause());
-    } finally {
-      call.detachAndCancel(outer, null);
-    }
-  }
-
-  private static BackupResult follow(
-      Iterator<CreateBackupResponse> replies, Consumer<BackupProgress> progress) {
-    CreateBackupResponse last = CreateBackupResponse.getDefaultInstance();
-    while (replies.hasNext()) {
-      last = replies.next();
-      progress.accept(
-          new BackupProgress(
-              last.getNodeId(),
-              last.getTarget(),
-              last.getPartitions(),
-              last.getPartitionsDone(),
-              last.getBytes(),
-              last.getBytesDone(),
-              last.getBytesSent()));
-    }
-    if (!last.hasBackup()) {
-      throw Status.INTERNAL
-          .withDescription("the server answered without a backup")
-          .asRuntimeException();
-    }
+    CreateBackupResponse last =
+        stream.follow(
+            BackupServiceGrpc.getCreateBackupMethod(),
+            CreateBackupRequest.newBuilder().setTarget(target).build(),
+            reply -> progress.accept(progressOf(reply)),
+            CreateBackupResponse::hasBackup);
     CreatedBackup made = last.getBackup();
     return new BackupResult(
         made.getBackupId(),
@@ -104,15 +63,14 @@ public final class BackupClient {
         Duration.ofMillis(made.getDurationMs()));
   }
 
-  private static Failure failure(StatusRuntimeException e) {
-    if (Thread.currentThread().isInterrupted()) {
-      return Failure.local(
-          ErrorCode.CANCELLED,
-          Status.Code.CANCELLED,
-          "the thread was interrupted, which cancels the backup");
-    }
-    Status status = UnaryAttempt.asConnectionLost(e.getStatus());
-    // Repeating a backup does no harm.
-    return RetryRules.judge(ErrorDecoder.ofCall(status, e.getTrailers(), ""), WriteKind.READ, true);
+  private static BackupProgress progressOf(CreateBackupResponse reply) {
+    return new BackupProgress(
+        reply.getNodeId(),
+        reply.getTarget(),
+        reply.getPartitions(),
+        reply.getPartitionsDone(),
+        reply.getBytes(),
+        reply.getBytesDone(),
+        reply.getBytesSent());
   }
 }

@@ -1,6 +1,5 @@
 package io.tideline.lab;
 
-import io.tideline.lab.bench.replication.BackupBenchCommand;
 import io.tideline.lab.bench.BenchCommands;
 import io.tideline.lab.bench.CompactionModelCommand;
 import io.tideline.lab.bench.cluster.ClusterBenchCommand;
@@ -9,6 +8,7 @@ import io.tideline.lab.bench.engine.EngineBenchCommand;
 import io.tideline.lab.bench.fanout.FanOutBenchCommand;
 import io.tideline.lab.bench.idle.IdleBenchCommand;
 import io.tideline.lab.bench.peers.PeersBenchCommand;
+import io.tideline.lab.bench.replication.BackupBenchCommand;
 import io.tideline.lab.bench.replication.CatchUpBenchCommand;
 import io.tideline.lab.bench.replication.CreateBenchCommand;
 import io.tideline.lab.bench.replication.FailoverBenchCommand;

@@ -131,7 +131,9 @@ final class BackupSteps implements AutoCloseable {
     return client
         .heads(
             RESTORED,
-            IntStream.range(0, TIMELINES).mapToObj(i -> BenchStore.timeline(i).identifier()).toList())
+            IntStream.range(0, TIMELINES)
+                .mapToObj(i -> BenchStore.timeline(i).identifier())
+                .toList())
         .stream()
         .mapToLong(head -> head.orThrow().lastSequenceId())
         .sum();

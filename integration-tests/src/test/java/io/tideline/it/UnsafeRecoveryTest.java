@@ -260,7 +260,21 @@ class UnsafeRecoveryTest {
       cluster.node(0).createStore("chat", copies(3), "m");
       append(cluster.node(0), "chat", "a");
       assertThat(scanned(cluster.node(0), "chat", "a")).isEqualTo(1);
+      SplitPartitionRequest split =
+          SplitPartitionRequest.newBuilder()
+              .setPartitionId(partitionIds(cluster.node(0), "chat").getFirst())
+              .setSplitPoint(TestNode.timeline("f"))
+              .build();
       cluster.stop(0);
+      // The survivor has the split in its log and no successors, so the recovery undoes it.
+      killedAt(
+          Failpoint.SPLIT_COMMITTED,
+          cluster,
+          () -> {
+            if (health(cluster, 0).exitCode() == ExitCode.OK) {
+              var _ = patiently(() -> cluster.node(1).admin().splitPartition(split));
+            }
+          });
       lose(cluster, 1, 2);
 
       assertThat(killedAt(Failpoint.RECOVERY_LOGGED, cluster)).contains("The upgrade is finalized");
@@ -270,6 +284,7 @@ class UnsafeRecoveryTest {
       cluster.start(0);
       assertThat(awaitRecovery(cluster, 0, "--lost", "n2,n3")).contains("Recovered before");
       assertThat(scanned(cluster.node(0), "chat", "a")).isEqualTo(1);
+      assertThat(partitionIds(cluster.node(0), "chat")).hasSize(2).contains(split.getPartitionId());
       assertThat(append(cluster.node(0), "chat", "a")).isGreaterThan(2);
       assertThat(append(cluster.node(0), "chat", "z")).isGreaterThan(2);
     }
@@ -285,6 +300,21 @@ class UnsafeRecoveryTest {
 
   /** Runs the first node in a process, and recovers until that ends. Returns all that was said. */
   private String killedAt(Failpoint step, TestCluster cluster) throws Exception {
+    StringBuilder said = new StringBuilder();
+    killedAt(
+        step,
+        cluster,
+        () -> {
+          Told preview = recover(cluster, 0, "--lost", "n2,n3");
+          if (preview.exitCode() == ExitCode.USAGE) {
+            said.append(preview.text()).append(recover(cluster, 0, "--lost", "n2,n3", "--yes"));
+          }
+        });
+    return said.toString();
+  }
+
+  /** Runs the first node in a process until that ends at a step, to which {@code cause} leads. */
+  private void killedAt(Failpoint step, TestCluster cluster, Cause cause) throws Exception {
     Path armed = Files.createDirectory(directory.resolve("at-" + step));
     Files.createFile(armed.resolve(step.name()));
     List<String> command =
@@ -295,24 +325,24 @@ class UnsafeRecoveryTest {
     Path log = armed.resolve("log");
     Process node =
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
-    StringBuilder said = new StringBuilder();
     try {
-      await()
-          .atMost(PATIENCE)
-          .until(
-              () -> {
-                Told preview = recover(cluster, 0, "--lost", "n2,n3");
-                if (preview.exitCode() == ExitCode.USAGE) {
-                  said.append(preview.text());
-                  said.append(recover(cluster, 0, "--lost", "n2,n3", "--yes").text());
-                }
-                return !node.isAlive();
-              });
+      await().atMost(PATIENCE).until(() -> ended(node, cause));
       assertThat(node.exitValue()).as(Files.readString(log)).isEqualTo(Failpoint.EXIT_CODE);
-      return said.toString();
     } finally {
       node.destroyForcibly().waitFor();
     }
+  }
+
+  private static boolean ended(Process node, Cause cause) throws IOException {
+    if (node.isAlive()) {
+      cause.attempt();
+    }
+    return !node.isAlive();
+  }
+
+  /** What leads a node to a failpoint. It is attempted until the node has ended. */
+  private interface Cause {
+    void attempt() throws IOException;
   }
 
   private static StoreOptions copies(int replicas) {

@@ -61,13 +61,15 @@ public final class BackupBenchCommand extends LabCommand {
           decimal("Writers' p99 without a backup, ms", "p99_alone_ms"),
           decimal("Writers' p99 during a backup, ms", "p99_backup_ms"),
           decimal("  times that without", "p99_ratio"),
-          decimal("Backup's live heap at a tenth, MiB", "small_backup_heap_mib"),
+          decimal("Idle node's live heap at a tenth, MiB", "small_idle_heap_mib"),
+          decimal("  at full size", "large_idle_heap_mib"),
+          decimal("Live heap added by backups at a tenth, MiB", "small_backup_heap_mib"),
           decimal("  at full size", "large_backup_heap_mib"),
-          decimal("Backup's other memory at a tenth, MiB", "small_backup_native_mib"),
+          decimal("Other memory added by backups at a tenth, MiB", "small_backup_native_mib"),
           decimal("  at full size", "large_backup_native_mib"),
-          decimal("Restore's live heap at a tenth, MiB", "small_restore_heap_mib"),
+          decimal("Live heap added by restores at a tenth, MiB", "small_restore_heap_mib"),
           decimal("  at full size", "large_restore_heap_mib"),
-          decimal("Restore's other memory at a tenth, MiB", "small_restore_native_mib"),
+          decimal("Other memory added by restores at a tenth, MiB", "small_restore_native_mib"),
           decimal("  at full size", "large_restore_native_mib"),
           Column.number("Appends that failed", "failed_appends"),
           Column.number("Entries missing after a restore", "lost"));
@@ -152,8 +154,10 @@ public final class BackupBenchCommand extends LabCommand {
       throws IOException, InterruptedException {
     steps.settle();
     tell("measuring memory, " + size);
-    steps.memoryDuring(steps::backUp, rounds).putInto(report, size + "_backup");
-    steps.memoryDuring(steps::restore, rounds).putInto(report, size + "_restore");
+    BackupSteps.Memory idle = steps.mostOf(1);
+    idle.putInto(report, size + "_idle");
+    steps.memoryDuring(steps::backUp, rounds).minus(idle).putInto(report, size + "_backup");
+    steps.memoryDuring(steps::restore, rounds).minus(idle).putInto(report, size + "_restore");
   }
 
   private void measureTimes(BackupSteps steps, long appended, ObjectNode report)

@@ -40,6 +40,10 @@ final class BackupSteps implements AutoCloseable {
    * @param nativeBytes resident outside the heap, with memtables and caches
    */
   record Memory(long heapBytes, long nativeBytes) {
+    Memory minus(Memory idle) {
+      return new Memory(heapBytes - idle.heapBytes, nativeBytes - idle.nativeBytes);
+    }
+
     void putInto(ObjectNode json, String name) {
       json.put(name + "_heap_mib", LabCommand.rounded(heapBytes / MEBIBYTE));
       json.put(name + "_native_mib", LabCommand.rounded(nativeBytes / MEBIBYTE));
@@ -167,7 +171,7 @@ final class BackupSteps implements AutoCloseable {
     }
   }
 
-  private Memory mostOf(int samples) throws IOException, InterruptedException {
+  Memory mostOf(int samples) throws IOException, InterruptedException {
     long heap = 0;
     long outside = 0;
     for (int i = 0; i < samples; i++) {

@@ -33,8 +33,8 @@ class BackupBenchCommandTest {
                 "table_mib",
                 "backup_to_cp",
                 "restore_to_cp_synced",
-                "small_backup_heap_mib",
-                "large_restore_native_mib"))
+                "small_idle_heap_mib",
+                "large_idle_native_mib"))
         .allSatisfy(field -> assertThat(json.path(field).asDouble()).as(field).isPositive());
   }
 }

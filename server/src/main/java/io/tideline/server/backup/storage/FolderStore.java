@@ -30,6 +30,9 @@ import java.util.UUID;
  * nothing is written to the disk below it.
  */
 final class FolderStore implements ObjectStore {
+  /** One sync of a whole table would hold up the syncs of a log on the same disk. */
+  private static final long SYNC_BYTES = 4 << 20;
+
   private static final String UPLOAD_PREFIX = ".upload-";
 
   private final FileSystem disk;
@@ -241,6 +244,9 @@ final class FolderStore implements ObjectStore {
     public void write(byte[] bytes, int offset, int length) throws IOException {
       try {
         file.write(ByteBuffer.wrap(bytes, offset, length), position);
+        if (position / SYNC_BYTES != (position + length) / SYNC_BYTES) {
+          file.force();
+        }
         position += length;
       } catch (IOException e) {
         throw failure("write", path, e);

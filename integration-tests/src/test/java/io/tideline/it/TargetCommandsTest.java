@@ -39,6 +39,12 @@ class TargetCommandsTest {
     assertThat(run("list -o json" + from, ExitCode.OK).lines()).hasSize(3);
     assertThat(run("verify" + from, ExitCode.OK)).contains("3 backups", "all intact");
 
+    Path progress = Files.createDirectories(folder.resolve("archive")).resolve("progress");
+    Files.writeString(progress, "x");
+    assertThat(run("list" + from, ExitCode.DATA)).contains(ids).contains(progress + " is damaged");
+    assertThat(run("verify" + from, ExitCode.DATA)).doesNotContain("--discard-damaged");
+    Files.delete(progress);
+
     Path damaged = Files.writeString(folder.resolve("backups").resolve(ids.getFirst()), "x");
     assertThat(run("verify" + from, ExitCode.DATA)).contains(damaged + " is damaged");
     String delete = "prune --delete " + ids.getFirst() + from;

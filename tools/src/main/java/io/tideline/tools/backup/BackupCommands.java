@@ -204,8 +204,8 @@ public final class BackupCommands {
         lines.add("Deleted " + counted(discarded.size(), "damaged table") + ". Make a new backup.");
       } else if (!problems.isEmpty()) {
         lines.add(
-            discards
-                ? "Make a new backup."
+            result.problems().stream().noneMatch(Verification.Problem::isDamagedTable)
+                ? "Take these objects from a copy of the target. Without one, delete the damaged ones while the cluster still runs, and make a new backup."
                 : "New backups reuse damaged tables: run this with --discard-damaged, then make a"
                     + " new backup.");
       }

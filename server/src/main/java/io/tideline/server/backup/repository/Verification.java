@@ -32,7 +32,12 @@ public final class Verification {
    * @param object its name in the repository; for a hole in a log, the partition's folder
    * @param backups the ids of those that need it for their own time
    */
-  public record Problem(String object, Kind kind, String message, List<String> backups) {}
+  public record Problem(String object, Kind kind, String message, List<String> backups) {
+
+    public boolean isDamagedTable() {
+      return kind != Kind.MISSING && object.startsWith(Layout.TABLES + "/");
+    }
+  }
 
   public record Result(int backups, int objects, long bytes, List<Problem> problems) {}
 
@@ -73,7 +78,7 @@ public final class Verification {
       throws IOException {
     List<String> discarded = new ArrayList<>();
     for (Problem problem : result.problems()) {
-      if (problem.kind() != Kind.MISSING && problem.object().startsWith(Layout.TABLES + "/")) {
+      if (problem.isDamagedTable()) {
         repository.store().delete(problem.object());
         discarded.add(problem.object());
       }
@@ -169,7 +174,7 @@ public final class Verification {
     progress.update(doneBytes, totalBytes);
   }
 
-  private static TargetException aboutContent(TargetException failure) throws TargetException {
+  static TargetException aboutContent(TargetException failure) throws TargetException {
     if (failure.kind() != Kind.DAMAGED && failure.kind() != Kind.TOO_NEW) {
       throw failure;
     }

@@ -1,5 +1,6 @@
 package io.tideline.server.host;
 
+import static io.tideline.server.host.ArchivedCluster.applied;
 import static io.tideline.server.host.ArchivedCluster.soon;
 import static io.tideline.server.host.HostFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -7,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.lsm.KeyRange;
 import io.tideline.lsm.fs.RealFileSystem;
+import io.tideline.proto.internal.v1.RecoverStore;
 import io.tideline.proto.internal.v1.SnapshotFile;
 import io.tideline.server.backup.archive.ArchiveStatus;
 import io.tideline.server.backup.replay.Drill;
@@ -116,6 +118,85 @@ class ArchiveFaultsTest {
 
     node.assertReplays(CHAT, node.awaitArchived());
     assertThat(node.status().gaps()).isZero();
+  }
+
+  /** As when a disk is unmounted for a while, and the node sees the empty folder below it. */
+  @Test
+  void aTargetThatComesBackIsContinuedWhereItWasLeft() throws Exception {
+    node.backUp(() -> {});
+    node.startArchive(100);
+    node.append(CHAT, "a", "before");
+    long before = node.awaitArchived();
+
+    Path disk = node.betweenRounds(() -> Files.move(node.target, node.newPath()));
+    soon().until(() -> node.backupsWanted.get() > 0);
+    node.backUp(() -> node.append(CHAT, "a", "to the other folder"));
+    node.awaitArchived();
+    node.betweenRounds(
+        () -> {
+          Files.move(node.target, node.newPath());
+          return Files.move(disk, node.target);
+        });
+    node.append(CHAT, "a", "after");
+    long end = node.awaitArchived();
+
+    node.assertReplays(CHAT, before);
+    node.assertReplays(CHAT, end);
+  }
+
+  @Test
+  void damagedProgressIsReplacedAlsoAfterARestart() throws Exception {
+    Path progress = node.target.resolve("archive/progress");
+    node.backUp(() -> {});
+    node.startArchive(100);
+    node.append(CHAT, "a", "second");
+    long early = node.awaitArchived();
+    node.backUp(() -> {});
+    node.betweenRounds(() -> Files.writeString(progress, "damaged"));
+    node.awaitArchived();
+    node.assertReplays(CHAT, early);
+
+    node.stopArchive();
+    Files.writeString(progress, "damaged");
+    node.append(CHAT, "a", "third");
+    node.startArchive(100);
+    soon().until(node::status, s -> s.completeThroughMillis() > 0 || !s.failure().isEmpty());
+    assertThat(node.status().failure()).doesNotContain("damaged");
+    node.assertReplays(CHAT, node.awaitArchived());
+  }
+
+  @Test
+  void aRecoveredStoreGetsANewBackupOnlyIfTheNewestLacksIt() throws Exception {
+    node.backUp(() -> {});
+    node.startArchive(100);
+    dropAndRecover(() -> {});
+    node.append(CHAT, "a", "after the first recovery");
+    long first = node.awaitArchived();
+    assertThat(node.status().gaps()).isZero();
+
+    // A backup would follow a store that was just dropped from its first partition on.
+    node.split(CHAT, "m");
+    soon().until(() -> node.store(CHAT).allPartitions().count() == 2);
+    dropAndRecover(() -> node.backUp(() -> {}));
+    node.append(CHAT, "a", "after the second recovery");
+    node.awaitArchived();
+    assertThat(node.status().needsBase()).as("a prune may delete its only backup").isTrue();
+    node.backUp(() -> {});
+    soon().until(() -> !node.status().needsBase());
+    node.append(CHAT, "a", "last");
+
+    node.assertReplays(CHAT, node.awaitArchived());
+    node.assertReplays(CHAT, first);
+  }
+
+  private void dropAndRecover(ArchivedCluster.Meanwhile whileDropped) throws Exception {
+    RecoverStore recovery =
+        RecoverStore.newBuilder().setStoreId(node.store(CHAT).storeId()).build();
+    var drop = HostFixture.dropping(CHAT).toBuilder().setRequestId("drop " + node.now()).build();
+    applied(() -> node.host().controller().dropStore(drop).get());
+    node.awaitArchived();
+    whileDropped.run();
+    applied(() -> node.host().controller().recoverStore(recovery).get());
   }
 
   @Test

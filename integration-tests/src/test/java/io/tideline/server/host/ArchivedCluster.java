@@ -52,6 +52,7 @@ import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.core.ConditionFactory;
@@ -77,6 +78,7 @@ final class ArchivedCluster implements AutoCloseable {
   private final EngineResources resources = EngineResources.create(files, 16 << 20, 8 << 20, 1);
   private final Queue<Row> rows = new ConcurrentLinkedQueue<>();
   private final AtomicInteger names = new AtomicInteger();
+  private final Queue<Runnable> betweenRounds = new ConcurrentLinkedQueue<>();
   private @Nullable Archive archive;
 
   ArchivedCluster(Path directory, int size, long logBacklogBytesMax) throws Exception {
@@ -111,7 +113,11 @@ final class ArchivedCluster implements AutoCloseable {
   }
 
   void create(String name, String... splitPoints) throws Exception {
-    StoreOptions options = HostFixture.DENSE.toBuilder().setReplicas(cluster.size()).build();
+    create(name, cluster.size(), splitPoints);
+  }
+
+  void create(String name, int replicas, String... splitPoints) throws Exception {
+    StoreOptions options = HostFixture.DENSE.toBuilder().setReplicas(replicas).build();
     var creation =
         HostFixture.creation(name, options, splitPoints).toBuilder().setRequestId(name).build();
     applied(() -> host().controller().createStore(creation).get());
@@ -249,12 +255,22 @@ final class ArchivedCluster implements AutoCloseable {
         new Archive(
             host().logs(),
             host().catalog(),
-            () -> Optional.of(duty),
+            () -> {
+              Optional.ofNullable(betweenRounds.poll()).ifPresent(Runnable::run);
+              return Optional.of(duty);
+            },
             host().clock(),
             MonotonicClock.SYSTEM,
             () -> intervalMillis,
             backupsWanted::incrementAndGet);
     archive.start();
+  }
+
+  /** Runs a step on the archive's thread, so that no round sees half of it. */
+  <T> T betweenRounds(Callable<T> step) throws Exception {
+    FutureTask<T> task = new FutureTask<>(step);
+    betweenRounds.add(task);
+    return task.get(2, TimeUnit.MINUTES);
   }
 
   void stopArchive() {

@@ -11,6 +11,7 @@ import io.tideline.lsm.KeyRange;
 import io.tideline.lsm.RangeHash;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.proto.internal.v1.BeginMerge;
+import io.tideline.proto.internal.v1.BeginMove;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.backup.replay.NotCoveredException;
 import io.tideline.server.backup.replay.Replay;
@@ -19,6 +20,8 @@ import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandResult;
 import io.tideline.server.controller.MergeSteps;
 import io.tideline.server.replica.ReadOutcome;
+import io.tideline.server.replica.WriteOutcome;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -122,6 +125,44 @@ class PointInTimeTest {
       assertThat(newest.catalog().find(CHAT).orElseThrow().options()).isEqualTo(longer);
       assertThat(newest.catalog().find("born").orElseThrow().state()).isEqualTo(StoreState.DROPPED);
     }
+  }
+
+  /** The new replica begins with a snapshot, so only the deleted one had the early entries. */
+  @Test
+  void theLogOfASoleReplicaIsFollowedThroughAMove() throws Exception {
+    soon()
+        .until(
+            () -> nodes.host().controller().balance(false).get() instanceof WriteOutcome.Applied);
+    nodes.backUp(() -> {});
+    nodes.startArchive(200);
+    nodes.create("sole", 1);
+    nodes.awaitArchived();
+    nodes.stopArchive();
+
+    nodes.append("sole", "a", "before the move");
+    long before = nodes.now();
+    PartitionDescriptor partition = nodes.store("sole").partitions().getFirst();
+    int from = 0;
+    while (!partition.isOn(nodes.cluster.member(from).nodeId())) {
+      from++;
+    }
+    BeginMove move =
+        BeginMove.newBuilder()
+            .setPartitionId(partition.partitionId())
+            .setFrom(nodes.cluster.member(from).nodeId())
+            .setTo(nodes.cluster.member((from + 1) % 3).nodeId())
+            .build();
+    applied(() -> nodes.host().controller().moveReplica(move).get());
+    nodes.append("sole", "a", "during the move");
+    Path old = nodes.cluster.data(from).resolve("partitions/" + partition.partitionId());
+    soon().until(() -> !Files.exists(old));
+    nodes.append("sole", "a", "after the move");
+    nodes.startArchive(200);
+    long end = nodes.awaitArchived();
+
+    assertThat(nodes.status().gaps()).isZero();
+    nodes.assertReplays("sole", before);
+    nodes.assertReplays("sole", end);
   }
 
   @Test

@@ -209,13 +209,16 @@ public final class Archive implements AutoCloseable {
       roundMillis = monotonic.millis();
       marks = hold.marks();
       image = catalog.image();
+      if (record != null && !record.isAtTarget()) {
+        closeTarget();
+      }
       ArchiveRecord open = record;
       if (open == null) {
         Repository opened =
             Repository.openOrCreate(
                 target.location(), target.settings(), logs.members().clusterId());
         repository = opened;
-        open = new ArchiveRecord(logs, catalog, opened, clock);
+        open = new ArchiveRecord(logs, catalog, opened, clock, stored);
         record = open;
         stored = open.stored();
       }

@@ -8,6 +8,7 @@ import io.tideline.proto.internal.v1.ArchiveProgress;
 import io.tideline.proto.internal.v1.BackupManifest;
 import io.tideline.proto.internal.v1.LogCursor;
 import io.tideline.server.backup.repository.Repository;
+import io.tideline.server.backup.storage.TargetException;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.cluster.ClusterLogs;
@@ -15,6 +16,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -28,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * <p>The archive continues a backup. A store whose log is lost gets a gap, and rejoins with the
  * next backup. A gap of the catalog is one of all stores.
  *
- * <p>Threading: confined. After a failure it is read again from the target.
+ * <p>Threading: confined. It is read again after a failure, and when the target has another one.
  */
 final class ArchiveRecord {
 
@@ -48,16 +50,45 @@ final class ArchiveRecord {
   private ArchiveProgress stored;
   private boolean hasBackup;
 
-  ArchiveRecord(ClusterLogs logs, Catalog catalog, Repository repository, InstantSource clock)
+  /**
+   * @param known takes the place of a damaged object; the default instance begins with the newest
+   *     backup
+   */
+  ArchiveRecord(
+      ClusterLogs logs,
+      Catalog catalog,
+      Repository repository,
+      InstantSource clock,
+      ArchiveProgress known)
       throws IOException {
     this.repository = repository;
     this.clock = clock;
     this.follower =
         new LogFollower(logs, catalog, repository.log(), clock, MonotonicClock.SYSTEM, this::lost);
     this.frontier = follower.frontier();
-    this.stored = repository.log().progress().orElse(ArchiveProgress.getDefaultInstance());
+    this.stored = readIntact(repository).orElse(known);
     this.progress = stored.toBuilder().clearCursors();
     stored.getCursorsList().forEach(frontier::put);
+  }
+
+  private static Optional<ArchiveProgress> readIntact(Repository repository) throws IOException {
+    try {
+      return Optional.of(repository.log().progress().orElse(ArchiveProgress.getDefaultInstance()));
+    } catch (TargetException e) {
+      if (e.kind() != TargetException.Kind.DAMAGED) {
+        throw e;
+      }
+      LOG.warn("the archive of the log replaces its progress: {}", e.getMessage());
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * Whether the target still has this progress. If not, another node has written it, or another
+   * disk is mounted there, and the cursors may count chunks that the target lacks.
+   */
+  boolean isAtTarget() throws IOException {
+    return readIntact(repository).equals(Optional.of(stored));
   }
 
   /** What the target has. */
@@ -95,10 +126,20 @@ final class ArchiveRecord {
       }
       forgetBefore(ids.getFirst());
     }
+    Map<Long, List<LogCursor>> dropped =
+        frontier.all().stream()
+            .filter(cursor -> cursor.getState() == LogCursor.State.STOPPED)
+            .collect(Collectors.groupingBy(Frontier::storeOf));
     Optional<String> problem =
         frontier.find(CATALOG).isEmpty()
             ? Optional.empty()
             : follower.copyThrough(clock.millis(), lostStores(), PATIENCE_MILLIS);
+    for (Map.Entry<Long, List<LogCursor>> store : dropped.entrySet()) {
+      if (frontier.all().stream()
+          .anyMatch(c -> storeOf(c) == store.getKey() && c.getState() == LogCursor.State.RUNNING)) {
+        requireBase(store.getKey(), store.getValue());
+      }
+    }
     frontier.all().stream()
         .filter(cursor -> cursor.getState() != LogCursor.State.DELETED)
         .mapToLong(LogCursor::getCompleteThroughMs)
@@ -110,6 +151,22 @@ final class ArchiveRecord {
       stored = next;
     }
     return problem;
+  }
+
+  /**
+   * A recovered store that the newest backup has left out needs a new one. It would otherwise rest
+   * on an older backup, which a prune may delete.
+   */
+  private void requireBase(long storeId, List<LogCursor> whileDropped) throws IOException {
+    List<String> ids = repository.backupIds();
+    if (!ids.isEmpty()
+        && repository.backup(ids.getLast()).getLogEndsList().stream()
+            .noneMatch(end -> storeOf(end) == storeId)) {
+      var _ = frontier.removeIf(cursor -> storeOf(cursor) == storeId);
+      lost(
+          new LogFollower.Loss(
+              storeId, "a store was recovered that the newest backup lacks", whileDropped));
+    }
   }
 
   private boolean closesGap(String backupId) {

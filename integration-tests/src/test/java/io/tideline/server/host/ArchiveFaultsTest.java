@@ -14,7 +14,9 @@ import io.tideline.server.backup.archive.ArchiveStatus;
 import io.tideline.server.backup.replay.Drill;
 import io.tideline.server.backup.replay.NotCoveredException;
 import io.tideline.server.backup.replay.Replay;
+import io.tideline.server.backup.repository.ProgressListener;
 import io.tideline.server.backup.repository.Repository;
+import io.tideline.server.backup.repository.Verification;
 import io.tideline.server.backup.storage.ObjectStore;
 import io.tideline.server.backup.storage.TargetException;
 import io.tideline.server.backup.storage.TargetSettings;
@@ -274,6 +276,25 @@ class ArchiveFaultsTest {
           .containsExactly(new Drill.Store(CHAT, 3, 3));
     }
     assertThat(work).doesNotExist();
+  }
+
+  @Test
+  void verifyNamesMissingLogOfAStoreThatNoBackupHasYet() throws Exception {
+    node.backUp(() -> {});
+    node.startArchive(100);
+    node.create("late");
+    node.append("late", "a", "only in the log");
+    node.awaitArchived();
+    node.stopArchive();
+    String log = "log/" + node.store("late").partitions().getFirst().partitionId();
+
+    try (Repository repository = node.open()) {
+      assertThat(Verification.run(repository, ProgressListener.NONE).problems()).isEmpty();
+      Files.move(node.target.resolve(log), node.newPath());
+      assertThat(Verification.run(repository, ProgressListener.NONE).problems())
+          .extracting(Verification.Problem::object)
+          .containsExactly(log);
+    }
   }
 
   @Test

@@ -115,7 +115,8 @@ public final class Verification {
         checkTables(backup, objects.keySet());
         checkLog(new LogRanges(backup, backup.getLogEndsList(), lineages), log)
             .forEach(finding -> noted(finding).backups().add(backup.getId()));
-        checkLog(new LogRanges(backup, continuing(backup, archive), lineages), log)
+        boolean isNewest = backup.equals(backups.getLast());
+        checkLog(new LogRanges(backup, continuing(backup, archive, isNewest), lineages), log)
             .forEach(this::noted);
       }
     }
@@ -190,8 +191,12 @@ public final class Verification {
     }
   }
 
-  /** The archive's cursors of the stores that a backup has, if it continues that without a gap. */
-  private static List<LogCursor> continuing(BackupManifest backup, ArchiveProgress archive) {
+  /**
+   * The archive's cursors of the stores that a backup has, if it continues that without a gap. The
+   * newest backup also answers for the live stores that began after it.
+   */
+  private static List<LogCursor> continuing(
+      BackupManifest backup, ArchiveProgress archive, boolean isNewest) {
     if (RestorableTimes.through(backup, archive) != archive.getCompleteThroughMs()) {
       return List.of();
     }
@@ -200,7 +205,10 @@ public final class Verification {
             .map(part -> part.getLineage().getStoreId())
             .collect(Collectors.toSet());
     return archive.getCursorsList().stream()
-        .filter(cursor -> stores.contains(cursor.getLineage().getStoreId()))
+        .filter(
+            cursor ->
+                stores.contains(cursor.getLineage().getStoreId())
+                    || (isNewest && cursor.getState() == LogCursor.State.RUNNING))
         .toList();
   }
 

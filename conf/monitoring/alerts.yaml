@@ -224,3 +224,13 @@ groups:
           summary: >-
             The archive of the log on {{ $labels.instance }} has a gap. Later times cannot be restored until the next
             backup, which starts by itself; see docs/operating/backups.md#monitoring.
+
+      - alert: TidelineReclaimOverdue
+        expr: tideline_reclaim_overdue > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            {{ $labels.instance }} may hold removed data for longer than store.reclaim_within_ms.
+            'tideline cluster health' says why; see docs/operating/erasure.md#removed-data-leaves-the-disks.

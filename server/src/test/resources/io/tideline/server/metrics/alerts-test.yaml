@@ -335,6 +335,20 @@ tests:
         eval_time: 10m
         exp_samples: [{labels: '{alertname="TidelineArchiveGap", instance="ill"}', value: 1}]
 
+  - name: ReclaimOverdue, a node that catches up after its start is none
+    interval: 1m
+    input_series:
+      - series: tideline_reclaim_overdue{job="tideline", instance="ill"}
+        values: 1x40
+      - series: tideline_reclaim_overdue{job="tideline", instance="well"}
+        values: 1x20 0x20
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 29m30s
+      - expr: *fired
+        eval_time: 40m
+        exp_samples: [{labels: '{alertname="TidelineReclaimOverdue", instance="ill"}', value: 1}]
+
   - name: NoBackup, a daily cron job and a weekly schedule are none
     interval: 5m
     input_series:

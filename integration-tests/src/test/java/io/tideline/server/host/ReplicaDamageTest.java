@@ -24,6 +24,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -99,6 +100,9 @@ final class ReplicaDamageTest {
           .until(
               () -> HostFixture.refusal(node.submit("chat", "z1", "", "3")).reason(),
               Refusal.Reason.DAMAGED::equals);
+      Command erase = new Command.Erase(1, new byte[16], List.of(HostFixture.bytes("z0")));
+      assertThat(HostFixture.refusal(node.host.router().routed(node.host.catalog().find("chat").orElseThrow().partitions().getLast()).execute(erase)).reason())
+          .isEqualTo(Refusal.Reason.DAMAGED);
       assertThat(node.append("chat", "z", "", "new").sequenceId()).isEqualTo(1);
       assertThat(node.append("chat", "a1", "", "2").sequenceId()).isEqualTo(2);
       assertThat(node.fatal).isEmpty();

@@ -105,14 +105,21 @@ public final class ErasureMarks {
     return read(view, key(hash)).erasureMillis >= erasureMillis;
   }
 
-  static CommandResult erase(ApplyContext context, Command.Erase erase) throws IOException {
+  /** The prefixes of an erasure that a partition has yet to erase. */
+  public static List<byte[]> due(ReadView view, Command.Erase erase) throws IOException {
     ByteString salt = ByteString.copyFrom(erase.salt());
     List<byte[]> due = new ArrayList<>();
     for (byte[] prefix : erase.prefixes()) {
-      if (!isApplied(context.view, ErasureHash.of(salt, prefix), erase.timeMillis())) {
+      if (!isApplied(view, ErasureHash.of(salt, prefix), erase.timeMillis())) {
         due.add(prefix);
       }
     }
+    return due;
+  }
+
+  static CommandResult erase(ApplyContext context, Command.Erase erase) throws IOException {
+    ByteString salt = ByteString.copyFrom(erase.salt());
+    List<byte[]> due = due(context.view, erase);
     if (due.isEmpty()) {
       return CommandResult.Done.INSTANCE;
     }

@@ -6,6 +6,7 @@ import io.tideline.manager.ErasureImage;
 import io.tideline.proto.internal.v1.BeginErasure;
 import io.tideline.proto.internal.v1.ErasureChange;
 import io.tideline.proto.internal.v1.OpenErasure;
+import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.Changed;
 import io.tideline.server.clock.MonotonicClock;
@@ -111,7 +112,7 @@ public final class Eraser implements AutoCloseable {
     for (long storeId : storeIds()) {
       LOG.info("an erasure in store {} is open; this node does its part before it serves", storeId);
       ErasureRounds rounds = new ErasureRounds(storeId, cluster, files);
-      while (!(rounds.deliver().isEmpty() && files.clear(storeId))) {
+      while (!isDropped(storeId) && !doesOwnPart(storeId, rounds)) {
         if (forDisks.isExpired() || (forOthers.isExpired() && !files.isRewriting(storeId))) {
           LOG.warn(
               "an erasure in store {} cannot be finished here yet; it goes on while the node serves",
@@ -122,6 +123,17 @@ public final class Eraser implements AutoCloseable {
       }
     }
     threads.execute(this::watch);
+  }
+
+  /** Its partitions are closed: nobody can read them, and nothing can be cleared. */
+  private boolean isDropped(long storeId) {
+    return catalog.find(storeId).filter(store -> store.state() == StoreState.DROPPED).isPresent();
+  }
+
+  /** What is in the logs is cleared also while a partition lacks a later erasure. */
+  private boolean doesOwnPart(long storeId, ErasureRounds rounds) throws InterruptedException {
+    boolean isDelivered = rounds.deliver();
+    return files.clear(storeId) && isDelivered;
   }
 
   private List<Long> storeIds() {

@@ -91,7 +91,8 @@ public final class ErasureRounds {
 
   Progress run() throws InterruptedException {
     List<String> obstacles = new ArrayList<>();
-    List<String> waits = new ArrayList<>(deliver());
+    List<String> waits = new ArrayList<>();
+    deliver(waits, obstacles);
     if (store().filter(store -> store.state() == StoreState.DROPPED).isPresent()) {
       obstacles.add("the store was dropped meanwhile; purge or recover it");
     }
@@ -118,10 +119,15 @@ public final class ErasureRounds {
     return cluster.catalog.image().erasures().open(storeId);
   }
 
-  /** Brings each erasure into the logs of its partitions; returns what is missing for that. */
-  List<String> deliver() throws InterruptedException {
-    Map<Long, String> missing = new TreeMap<>();
-    List<String> waits = new ArrayList<>();
+  /** Brings each erasure into the logs of its partitions; returns whether all have them. */
+  boolean deliver() throws InterruptedException {
+    List<String> lacking = new ArrayList<>();
+    deliver(lacking, lacking);
+    return lacking.isEmpty();
+  }
+
+  private void deliver(List<String> waits, List<String> obstacles) throws InterruptedException {
+    Map<Long, WriteOutcome<CommandResult>> missing = new TreeMap<>();
     for (OpenErasure open : open()) {
       if (open.getKeysCount() > 0 && isDelivered(open, missing)) {
         Failpoint.ERASURE_DELIVERED.pass();
@@ -130,14 +136,22 @@ public final class ErasureRounds {
         delivered.remove(id);
       }
     }
-    waits.addAll(missing.values());
-    return waits;
+    missing.forEach(
+        (id, outcome) ->
+            (isLasting(outcome) ? obstacles : waits)
+                .add("partition " + id + " has not taken it, and may still be read: " + why(outcome)));
+  }
+
+  private static boolean isLasting(WriteOutcome<CommandResult> outcome) {
+    return outcome instanceof WriteOutcome.Refused<CommandResult>(Refusal refusal)
+        && (refusal.reason() == Refusal.Reason.DAMAGED
+            || refusal.reason() == Refusal.Reason.DISK_FULL);
   }
 
   /**
    * @param missing by partition, why it has taken nothing in this round
    */
-  private boolean isDelivered(OpenErasure open, Map<Long, String> missing)
+  private boolean isDelivered(OpenErasure open, Map<Long, WriteOutcome<CommandResult>> missing)
       throws InterruptedException {
     Optional<StoreDescriptor> store = store();
     if (store.isEmpty() || store.get().state() != StoreState.LIVE) {
@@ -170,12 +184,7 @@ public final class ErasureRounds {
             && refusal.reason() == Refusal.Reason.SPLIT) {
           cluster.router.noteSplit(write.getKey());
         }
-        missing.put(
-            write.getKey(),
-            "partition "
-                + write.getKey()
-                + " has not taken it, and may still be read: "
-                + why(outcome));
+        missing.put(write.getKey(), outcome);
         isWhole = false;
       }
     }

@@ -8,9 +8,11 @@ import io.tideline.lsm.EngineState;
 import io.tideline.lsm.KeyRange;
 import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.RangeHash;
+import io.tideline.lsm.ReadView;
 import io.tideline.lsm.ScrubStatus;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandResult;
+import io.tideline.server.command.ErasureMarks;
 import io.tideline.server.command.SealRecord;
 import io.tideline.server.command.StateMachine;
 import io.tideline.server.failpoint.Failpoint;
@@ -207,6 +209,10 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   public CompletableFuture<WriteOutcome<List<CommandResult>>> write(
       List<Command> commands, boolean internal) {
     wakefulness.wake();
+    if (commands.getFirst() instanceof Command.Erase erase && leads() && !isSplit() && unfitFor(erase).isEmpty()) {
+      return read(Freshness.LINEARIZABLE)
+          .thenComposeAsync(present -> eraseIfDue(erase, present), context.answers());
+    }
     // Of one that was split the successors have the timeline, and room for it.
     PartialWrite part = internal || !leads() || isSplit() ? null : load.take(commands);
     if (part == null) {
@@ -216,6 +222,32 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     return rest.isEmpty()
         ? CompletableFuture.completedFuture(new WriteOutcome.Refused<>(part.refusal()))
         : writeAll(rest, false).thenApply(part::complete);
+  }
+
+  /**
+   * Several nodes may deliver an erasure. A late repetition must not get into the log: it has the
+   * identifiers, and the log may have been cleared of them by then.
+   */
+  private CompletableFuture<WriteOutcome<List<CommandResult>>> eraseIfDue(
+      Command.Erase erase, ReadOutcome present) {
+    return switch (present) {
+      case ReadOutcome.Refused(Refusal refusal) ->
+          CompletableFuture.completedFuture(new WriteOutcome.Refused<>(refusal));
+      case ReadOutcome.Ready(ReadView view) -> {
+        try (view) {
+          if (ErasureMarks.due(view, erase).isEmpty()) {
+            yield CompletableFuture.completedFuture(
+                new WriteOutcome.Applied<>(
+                    List.of(CommandResult.Done.INSTANCE), view.state().position().index()));
+          }
+        } catch (IOException e) {
+          yield CompletableFuture.completedFuture(
+              new WriteOutcome.Refused<>(
+                  Refusal.of(Refusal.Reason.UNAVAILABLE, e.toString(), ReplicaReads.RETRY_MILLIS)));
+        }
+        yield writeAll(List.of(erase), true);
+      }
+    };
   }
 
   private CompletableFuture<WriteOutcome<List<CommandResult>>> writeAll(
@@ -230,16 +262,9 @@ public final class PartitionReplica implements Replica, AutoCloseable {
       return write.future();
     }
     if (internal) {
-      // A split is flushed before anything else is applied, or read, and a merge makes files: not
-      // where there is no room.
-      Optional<Refusal> full =
-          leads()
-                  && (commands.getFirst() instanceof Command.Split
-                      || commands.getFirst() instanceof Command.Seal)
-              ? lacksRoom()
-              : Optional.empty();
-      if (full.isPresent()) {
-        write.refused(full.get());
+      Optional<Refusal> unfit = leads() ? unfitFor(commands.getFirst()) : Optional.empty();
+      if (unfit.isPresent()) {
+        write.refused(unfit.get());
         return write.future();
       }
       context.admission().acquireInternal(write.bytes());
@@ -262,6 +287,18 @@ public final class PartitionReplica implements Replica, AutoCloseable {
       Failpoint.SPLIT_PROPOSED.pass();
     }
     return write.future();
+  }
+
+  /**
+   * A split and an erasure are flushed before anything else is applied, or read, and a merge makes
+   * files: not where there is no room.
+   */
+  private Optional<Refusal> unfitFor(Command command) {
+    return switch (command) {
+      case Command.Split _, Command.Seal _ -> lacksRoom();
+      case Command.Erase _ -> damagedWrites.ofErasure(group).or(this::lacksRoom);
+      default -> Optional.empty();
+    };
   }
 
   @Override

@@ -2,14 +2,17 @@ package io.tideline.it;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.AppendItem;
 import io.tideline.client.EntryUpdate;
+import io.tideline.client.ErasureSpec;
 import io.tideline.client.Identifier;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
 import io.tideline.client.NodeCompaction;
+import io.tideline.client.PartitionInfo;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
@@ -207,6 +210,66 @@ class ReclaimTest {
           .untilAsserted(
               () -> assertThat(node.metrics()).containsPattern("tideline_reclaim_overdue\\S* 0"));
       assertThat(filesWith(directory, SECRET)).isEmpty();
+    }
+  }
+
+  @Test
+  void erasureFollowsAMoveAndPurgeClearsAllLogsAtOnce() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 3, null, PLAIN);
+        TidelineClient client = connect(cluster.grpcAddress(0))) {
+      client.admin().setBalance(false);
+      PartitionInfo moving = client.stores().create(spec("chat", 1).build()).partitions().getFirst();
+      var _ = client.append(TimelineKey.of("chat", SECRET), text(SECRET + "flushed"));
+      var _ = client.append(NEIGHBOUR, text("good neighbour"));
+      var _ = client.admin().flushPartitions();
+      var _ = client.append(TimelineKey.of("chat", SECRET), text(SECRET + "logged"));
+      String from = moving.replicas().getFirst().nodeId();
+      var _ = client.admin().moveReplica(moving.partitionId(), from, from.equals("n2") ? "n3" : "n2");
+
+      var _ = client.stores().erase(ErasureSpec.of("chat").withTimeline(SECRET));
+
+      assertThat(filesWith(directory, SECRET)).isEmpty();
+      assertThat(texts(client, NEIGHBOUR)).containsExactly("good neighbour");
+
+      var _ = create(client, spec("gone", 3));
+      var _ = client.append(TimelineKey.of("gone", "a"), text(SECRET + "purged"));
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(() -> assertThat(filesWith(directory.resolve("n3/log"), SECRET)).isNotEmpty());
+      cluster.stop(2);
+      var _ = client.stores().drop("gone");
+      assertThat(run(cluster.grpcAddress(0), "erase gone a --yes", ExitCode.FAILED))
+          .contains("is dropped and still has its data");
+      assertThatThrownBy(() -> client.stores().erase(ErasureSpec.of("gone").withTimeline("a")))
+          .hasMessageContaining("is dropped and still has its data");
+
+      client.stores().purge("gone");
+      cluster.start(2);
+
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(() -> assertThat(filesWith(directory, SECRET)).isEmpty());
+    }
+  }
+
+  @Test
+  void erasureFlushesOnlyItsPartitionAndNamesDataThatWasSetAside() throws Exception {
+    try (TestNode node = TestNode.start(TestNode.config(directory).with(PLAIN), InstantSource.system());
+        TidelineClient client = connect(node)) {
+      long other = create(client, spec("chat", 1).splitPoint(Identifier.of("x")));
+      var _ = client.append(NEIGHBOUR, text("good neighbour"));
+      var _ = client.append(TimelineKey.of("chat", SECRET), text(SECRET));
+      List<Path> before = tables(other);
+      Path aside = Files.createDirectory(directory.resolve("set-aside-1"));
+      String erase = "erase chat " + SECRET + " --yes";
+
+      assertThat(run(endpoint(node), erase, ExitCode.FAILED)).contains(aside.toString());
+      Files.delete(aside);
+      assertThat(run(endpoint(node), erase, ExitCode.OK)).contains("Erased 1 timeline");
+
+      assertThat(filesWith(directory, SECRET)).isEmpty();
+      assertThat(tables(other)).isEqualTo(before);
+      assertThat(texts(client, NEIGHBOUR)).containsExactly("good neighbour");
     }
   }
 

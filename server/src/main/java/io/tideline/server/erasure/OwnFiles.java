@@ -1,5 +1,6 @@
 package io.tideline.server.erasure;
 
+import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.ReclaimScope;
 import io.tideline.manager.CatalogImage;
@@ -14,13 +15,16 @@ import io.tideline.server.access.AuditRedaction;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.LocalReplicas;
 import io.tideline.server.catalog.PartitionRouter;
+import io.tideline.server.command.ErasureMarks;
 import io.tideline.server.failpoint.Failpoint;
 import io.tideline.server.partition.PartitionHost;
+import io.tideline.server.reclaim.ReclaimJob;
 import io.tideline.server.reclaim.Reclaimer;
 import io.tideline.server.replica.Freshness;
 import io.tideline.server.replica.ReadOutcome;
 import io.tideline.server.replica.Replica;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -45,9 +49,10 @@ import org.slf4j.LoggerFactory;
 /**
  * This node's part of erasures: clears its files, and copies the hashes to its backup target.
  *
- * <p>It clears all partitions of the store, for the parts of a split share tables and segments of
- * indexes. It clears the catalog, which had the identifiers. Nothing is stored: after a restart it
- * looks again, and finds little to do.
+ * <p>It flushes and clears the partitions that have applied an erasure. The store's others give up
+ * only the tables and segments of indexes that they share after splits. It clears the catalog,
+ * which had the identifiers. Nothing is stored: after a restart it looks again, and finds little to
+ * do.
  *
  * <p>Threading: safe for many threads. One attempt at a time runs for each store.
  */
@@ -83,9 +88,18 @@ public final class OwnFiles {
     volatile String waitsFor = "";
     volatile String failure = "";
     volatile boolean isRewriting;
+    volatile List<ReclaimJob> jobs = List.of();
 
     Clearing(Holdings holdings) {
       this.holdings = holdings;
+    }
+
+    /** What is in the way of its jobs. */
+    Optional<String> hindrance() {
+      return jobs.stream()
+          .map(job -> job.progress().waitsFor())
+          .filter(what -> !what.isEmpty())
+          .findFirst();
     }
   }
 
@@ -133,7 +147,7 @@ public final class OwnFiles {
     return ClearFilesResponse.newBuilder()
         .addAllErasureIds(clearing.cleared.stream().filter(clearing.copied::contains).toList())
         .setState(clearing.name)
-        .setWaitsFor(clearing.waitsFor)
+        .setWaitsFor(clearing.hindrance().map("waits: "::concat).orElse(clearing.waitsFor))
         .setFailure(clearing.failure)
         .setIsRewriting(clearing.isRewriting)
         .setBackupTarget(clearing.target)
@@ -146,9 +160,10 @@ public final class OwnFiles {
     return clearing != null && clearing.cleared.containsAll(ids(applied(catalog.image(), storeId)));
   }
 
+  /** Whether it is at work, and nothing is in its way. */
   boolean isRewriting(long storeId) {
     Attempt attempt = attempts.get(storeId);
-    return attempt != null && attempt.of.isRewriting;
+    return attempt != null && attempt.of.isRewriting && attempt.of.hindrance().isEmpty();
   }
 
   /** Forgets all stores but these. */
@@ -233,15 +248,19 @@ public final class OwnFiles {
     // First, and also while a partition is missing: a restore may be next.
     String failure = copy(clearing, image.erasures().open(storeId));
     List<OpenErasure> applied = applied(image, storeId);
-    if (!clearing.cleared.containsAll(ids(applied))) {
-      try {
-        clearing.waitsFor = clearFiles(clearing, image.find(storeId), applied);
-      } catch (IOException e) {
-        LOG.warn("files of store {} cannot be cleared yet: {}", storeId, e.toString());
-        failure = "its files cannot be cleared: " + e.getMessage();
-      } finally {
-        clearing.isRewriting = false;
+    try {
+      if (!clearing.cleared.containsAll(ids(applied))) {
+        clearing.waitsFor = clearFiles(clearing, storeId, image.find(storeId), applied);
       }
+      List<Path> setAside = reclaimer.setAside();
+      if (!setAside.isEmpty()) {
+        failure = "what a recovery has set aside may hold the timelines; delete " + setAside;
+      }
+    } catch (IOException e) {
+      LOG.warn("files of store {} cannot be cleared yet: {}", storeId, e.toString());
+      failure = "its files cannot be cleared: " + e.getMessage();
+    } finally {
+      clearing.isRewriting = false;
     }
     clearing.failure = failure;
   }
@@ -265,25 +284,43 @@ public final class OwnFiles {
 
   /** Returns what it waits for; empty if it is done. */
   private String clearFiles(
-      Clearing clearing, Optional<StoreDescriptor> store, List<OpenErasure> erasures)
+      Clearing clearing, long storeId, Optional<StoreDescriptor> store, List<OpenErasure> erasures)
       throws IOException, InterruptedException {
+    List<Erasure> due =
+        erasures.stream()
+            .filter(open -> !clearing.cleared.contains(ErasureImage.idOf(open)))
+            .map(OpenErasure::getErasure)
+            .toList();
     Map<Long, Long> through = new HashMap<>();
-    String missing = store.isEmpty() ? "" : awaitReplicas(store.get(), through);
+    String missing = store.isEmpty() ? "" : awaitReplicas(store.get(), due, through);
     Optional<Replica> catalogHere = replicas.partition(PartitionHost.CATALOG_PARTITION);
     if (!missing.isEmpty() || catalogHere.isEmpty()) {
       return missing.isEmpty() ? "waits for its replica of the catalog" : missing;
     }
     clearing.isRewriting = true;
-    clearing.waitsFor = "rewrites its files, or waits for a backup or a copy that reads them";
+    clearing.waitsFor = "rewrites its files, or waits for a backup that reads them";
     Failpoint.ERASURE_CLEARING.pass();
     long catalogIndex = catalogHere.get().status().applied().position().index();
     if (store.isPresent()) {
-      Erasures erased = Erasures.of(erasures.stream().map(OpenErasure::getErasure).toList());
+      Erasures erased = Erasures.of(due);
       audit.redact(
           store.get().name(), store.get().schema(), key -> erased.prefixOf(key).isPresent());
-      await(reclaimer.reclaimStore(store.get().storeId(), through, ReclaimScope.OUT_OF_BOUNDS));
     }
-    await(reclaimer.reclaim(PartitionHost.CATALOG_PARTITION, catalogIndex));
+    // Side by side, they wait for followers at the same time.
+    clearing.jobs =
+        List.of(
+            reclaimer.reclaimStore(storeId, through, ReclaimScope.OUT_OF_BOUNDS),
+            reclaimer.reclaimCatalog(catalogIndex));
+    try {
+      for (ReclaimJob job : clearing.jobs) {
+        job.get();
+      }
+    } catch (ExecutionException e) {
+      throw new IOException(Objects.requireNonNullElse(e.getCause(), e).getMessage(), e);
+    } finally {
+      clearing.jobs.forEach(job -> job.cancel(false));
+      clearing.jobs = List.of();
+    }
     clearing.cleared = ids(erasures);
     return "";
   }
@@ -291,9 +328,9 @@ public final class OwnFiles {
   /**
    * Has each replica here apply all that is committed. Returns what is missing for that.
    *
-   * @param through gets the index that each has come to
+   * @param through gets the index of each that has applied one of the erasures
    */
-  private String awaitReplicas(StoreDescriptor store, Map<Long, Long> through)
+  private String awaitReplicas(StoreDescriptor store, List<Erasure> erasures, Map<Long, Long> through)
       throws IOException, InterruptedException {
     if (store.state() != StoreState.LIVE) {
       return "waits until the store is deleted";
@@ -317,7 +354,9 @@ public final class OwnFiles {
           return "waits until its replica of partition " + id + " has a leader and is current";
         }
         try (view) {
-          through.put(id, view.state().position().index());
+          if (hasAppliedAny(view, erasures)) {
+            through.put(id, view.state().position().index());
+          }
         }
       } else if (partition.members().mayBeOn(self)) {
         return "waits for the move of a replica of partition " + id;
@@ -326,23 +365,23 @@ public final class OwnFiles {
     return "";
   }
 
+  private static boolean hasAppliedAny(ReadView view, List<Erasure> erasures) throws IOException {
+    for (Erasure erasure : erasures) {
+      for (ByteString hash : erasure.getHashesList()) {
+        if (ErasureMarks.isApplied(view, hash, erasure.getTimeMs())) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
   /** Of a future that never fails, and ends by itself. */
   private static <T> T get(CompletableFuture<T> future) throws InterruptedException {
     try {
       return future.get();
     } catch (ExecutionException e) {
       throw new IllegalStateException("a defect while clearing files", e.getCause());
-    }
-  }
-
-  private static void await(CompletableFuture<?> reclaimed)
-      throws IOException, InterruptedException {
-    try {
-      reclaimed.get();
-    } catch (ExecutionException e) {
-      throw new IOException(Objects.requireNonNullElse(e.getCause(), e).getMessage(), e);
-    } finally {
-      reclaimed.cancel(false);
     }
   }
 

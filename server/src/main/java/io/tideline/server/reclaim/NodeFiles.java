@@ -10,7 +10,10 @@ import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.transfer.SnapshotTransfers;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -61,6 +64,21 @@ public record NodeFiles(
     return log.existing(partitionId)
         .filter(group -> group.firstIndex() <= Math.min(index, group.lastIndex()))
         .isPresent();
+  }
+
+  /** As {@link Reclaimer#setAside}. */
+  List<Path> setAside() throws IOException {
+    List<Path> places = new ArrayList<>();
+    places.add(Objects.requireNonNull(log.directory().getParent()));
+    places.add(log.directory());
+    partitions.disks().all().forEach(disk -> places.add(disk.directory()));
+    List<Path> found = new ArrayList<>();
+    for (Path place : places) {
+      fileSystem.list(place).stream()
+          .filter(name -> name.startsWith(PartitionDisks.ASIDE))
+          .forEach(name -> found.add(place.resolve(name)));
+    }
+    return found;
   }
 
   /** The partitions that have interim directories. */

@@ -42,21 +42,11 @@ final class ReclaimRun {
    *
    * @param covers whether a partition may have data of it
    * @param throughIndex by partition, as {@link ReplicaReclaim} takes it
-   * @param areGone whether the partitions are to be deleted, so that nothing is worth rewriting
    */
   record Target(
       BiPredicate<CatalogImage, Long> covers,
       LongUnaryOperator throughIndex,
-      ReclaimScope scope,
-      boolean areGone) {
-
-    Target(
-        BiPredicate<CatalogImage, Long> covers,
-        LongUnaryOperator throughIndex,
-        ReclaimScope scope) {
-      this(covers, throughIndex, scope, false);
-    }
-  }
+      ReclaimScope scope) {}
 
   /**
    * What all jobs of a node have in common.
@@ -154,7 +144,7 @@ final class ReclaimRun {
   private Optional<String> lookAt(long id, CatalogImage image) {
     Optional<StoreDescriptor> store = image.storeOf(id);
     Optional<PartitionReplica> replica = node.replica(id);
-    if (target.areGone || (id != PartitionHost.CATALOG_PARTITION && store.isEmpty())) {
+    if (id != PartitionHost.CATALOG_PARTITION && store.isEmpty()) {
       return Optional.of("has yet to be deleted");
     }
     if (replica.filter(PartitionReplica::isSplit).isPresent()

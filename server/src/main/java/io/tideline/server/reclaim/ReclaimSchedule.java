@@ -1,6 +1,7 @@
 package io.tideline.server.reclaim;
 
 import io.tideline.lsm.Reclaimed;
+import io.tideline.manager.CatalogImage;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.command.Command;
 import io.tideline.server.metrics.NodeMetrics;
@@ -21,6 +22,8 @@ import org.slf4j.LoggerFactory;
  * <p>Data that is removed just after a round began waits half of the limit for the next one. What
  * expires in an idle partition may wait another eighth for its leader to move the time on. That
  * leaves three eighths for the round itself.
+ *
+ * <p>The log entries of a purged store do not wait for a round.
  *
  * <p>Threading: {@link #look} by one thread; the rest by any.
  */
@@ -66,6 +69,11 @@ public final class ReclaimSchedule {
   private long choresMillis;
   private boolean isNoted;
 
+  /** {@link #endedStores} when the last job for purged stores began, or else at the start. */
+  private long endedBefore;
+
+  private @Nullable ReclaimJob ofPurged;
+
   /**
    * @param passed the time that has certainly passed
    */
@@ -80,6 +88,7 @@ public final class ReclaimSchedule {
     this.note = new ReclaimNote(node.fileSystem(), dataDirectory);
     this.passed = passed;
     this.monotonic = monotonic;
+    endedBefore = endedStores();
     Optional<Long> noted = note.read();
     isNoted = noted.isPresent();
     choresMillis = monotonic.millis();
@@ -103,6 +112,7 @@ public final class ReclaimSchedule {
     long limit = limitMillis.getAsLong();
     long now = monotonic.millis();
     noteEndedRounds();
+    reclaimPurged();
     if (limit == 0) {
       return;
     }
@@ -119,6 +129,20 @@ public final class ReclaimSchedule {
       begunMillis = now;
       begin(new Round(reclaimer.reclaimAll(), now));
     }
+  }
+
+  private void reclaimPurged() {
+    long ended = endedStores();
+    if (ended > endedBefore && (ofPurged == null || ofPurged.isDone())) {
+      endedBefore = ended;
+      ofPurged = reclaimer.reclaimGone();
+    }
+  }
+
+  /** Rises when the catalog forgets a store, also one that this node has never seen. */
+  private long endedStores() {
+    CatalogImage image = node.image();
+    return image.nextStoreId() - image.stores().size();
   }
 
   /** Message keys expire by the partition's time, which only its log moves. */

@@ -10,8 +10,9 @@ import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.reclaim.ReclaimRun.Target;
 import io.tideline.server.replica.PartitionReplica;
 import java.io.IOException;
-import java.util.Collection;
+import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -48,36 +49,17 @@ public final class Reclaimer implements AutoCloseable {
             monotonic);
   }
 
-  /**
-   * Reclaims everything that was removed from a partition at or before a log index, once that is
-   * applied here. It includes what the store's other partitions have inherited of it.
-   *
-   * @param partitionId may be the catalog's
-   */
-  public ReclaimJob reclaim(long partitionId, long throughIndex) {
-    return reclaim(partitionId, throughIndex, ReclaimScope.ALL);
-  }
-
-  /** The same, of only some kinds of removed data in tables. */
-  public ReclaimJob reclaim(long partitionId, long throughIndex, ReclaimScope scope) {
-    LongUnaryOperator through = only(Map.of(partitionId, throughIndex));
-    if (partitionId == PartitionHost.CATALOG_PARTITION) {
-      return start(new Target((_, id) -> id == partitionId, through, scope));
-    }
-    // The successors of one that is forgotten may be of any store.
+  /** Reclaims everything that was removed from the catalog at or before a log index. */
+  public ReclaimJob reclaimCatalog(long throughIndex) {
     return start(
         new Target(
-            node.image()
-                .storeOf(partitionId)
-                .map(store -> ofStore(store.storeId()))
-                .orElse(Reclaimer::isOfLiveStore),
-            through,
-            scope));
+            (_, id) -> id == PartitionHost.CATALOG_PARTITION, _ -> throughIndex, ReclaimScope.ALL));
   }
 
   /**
-   * The same for several partitions of a store. Its other partitions give up what they have
-   * inherited, so this has a meaning on a node that has none of those named.
+   * Reclaims what was removed from some partitions of a store at or before a log index, once that
+   * is applied here. Its other partitions give up what they have inherited, so this has a meaning
+   * on a node that has none of those named.
    *
    * @param throughIndexes by partition
    */
@@ -90,10 +72,21 @@ public final class Reclaimer implements AutoCloseable {
     return start(new Target(ofStore(storeId), _ -> ReplicaReclaim.ACKNOWLEDGED, ReclaimScope.ALL));
   }
 
-  /** Waits until this node has deleted some partitions, and takes them out of the shared log. */
-  public ReclaimJob reclaimGone(Collection<Long> partitionIds) {
-    Set<Long> gone = Set.copyOf(partitionIds);
-    return start(new Target((_, id) -> gone.contains(id), only(Map.of()), ReclaimScope.ALL, true));
+  /**
+   * Waits until this node has deleted the partitions that the catalog has forgotten, and takes them
+   * out of the shared log.
+   */
+  ReclaimJob reclaimGone() {
+    return start(
+        new Target(
+            (image, id) -> id != PartitionHost.CATALOG_PARTITION && image.storeOf(id).isEmpty(),
+            only(Map.of()),
+            ReclaimScope.ALL));
+  }
+
+  /** The folders in which recoveries have left data. No job touches them. */
+  public List<Path> setAside() throws IOException {
+    return node.setAside();
   }
 
   /** Reclaims everything that was removed until now, from the catalog and from live stores. */

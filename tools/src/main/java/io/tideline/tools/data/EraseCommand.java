@@ -3,8 +3,10 @@ package io.tideline.tools.data;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.ErasureResult;
 import io.tideline.client.ErasureSpec;
+import io.tideline.client.ErrorCode;
 import io.tideline.client.Identifier;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
@@ -74,7 +76,7 @@ public final class EraseCommand implements Callable<Integer> {
           client
               .stores()
               .erase(
-                  spec(target.arguments(client)),
+                  spec(arguments(client, output)),
                   waitsFor -> {
                     if (told.add(waitsFor)) {
                       output.note(waitsFor);
@@ -83,6 +85,23 @@ public final class EraseCommand implements Callable<Integer> {
       report(result, output);
     }
     return ExitCode.OK;
+  }
+
+  /** That there is no such store would suggest that nothing is left to erase. */
+  private TimelineArguments arguments(TidelineClient client, Output output) {
+    try {
+      return target.arguments(client);
+    } catch (TidelineException e) {
+      if (e.code() == ErrorCode.STORE_NOT_FOUND
+          && client.stores().listWithDropped().stream()
+              .anyMatch(store -> store.name().equals(target.store()))) {
+        output.warn(
+            "store "
+                + target.store()
+                + " is dropped and still has its data; recover it and erase again, or purge it");
+      }
+      throw e;
+    }
   }
 
   private ErasureSpec spec(TimelineArguments arguments) {

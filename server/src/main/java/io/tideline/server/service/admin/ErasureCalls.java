@@ -2,6 +2,7 @@ package io.tideline.server.service.admin;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ERASURE_BLOCKED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ERASURE_RUNNING;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 
 import io.tideline.manager.ClusterVersion;
@@ -9,6 +10,7 @@ import io.tideline.manager.ErasureImage;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.CatalogOutcome;
 import io.tideline.proto.internal.v1.ClearFilesRequest;
+import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.EraseResponse;
 import io.tideline.proto.v1.Need;
@@ -56,6 +58,7 @@ public final class ErasureCalls {
   }
 
   public Reply erase(EraseRequest request, CallContext context) throws Exception {
+    refuseIfDropped(request.getStore(), context);
     StoreDescriptor store = stores.requireCurrent(request.getStore(), context);
     List<byte[]> keys = keys(request, store);
     gate.require(ClusterVersion.V0_3, "erase");
@@ -87,6 +90,23 @@ public final class ErasureCalls {
             .addAllBackupTargets(catalog.image().erasures().settings().getBackupTargetsList())
             .addAllRelatedStores(related(store, context))
             .build());
+  }
+
+  /** That there is no such store would suggest that nothing is left to erase. */
+  private void refuseIfDropped(String name, CallContext context) {
+    context.permit().requireStore(name);
+    stores.awaitCurrent();
+    if (catalog.image().find(name).filter(its -> its.state() == StoreState.DROPPED).isPresent()) {
+      throw Failure.of(
+              ERROR_REASON_STORE_NOT_FOUND,
+              "store \""
+                  + name
+                  + "\" is dropped and still has its data; recover it and erase again, or purge it")
+          .withStore(name)
+          .withField("store")
+          .withValue(name)
+          .toException();
+    }
   }
 
   private static List<byte[]> keys(EraseRequest request, StoreDescriptor store) {

@@ -218,13 +218,15 @@ class ReclaimTest {
     try (TestCluster cluster = TestCluster.start(directory, 3, null, PLAIN);
         TidelineClient client = connect(cluster.grpcAddress(0))) {
       client.admin().setBalance(false);
-      PartitionInfo moving = client.stores().create(spec("chat", 1).build()).partitions().getFirst();
+      PartitionInfo moving =
+          client.stores().create(spec("chat", 1).build()).partitions().getFirst();
       var _ = client.append(TimelineKey.of("chat", SECRET), text(SECRET + "flushed"));
       var _ = client.append(NEIGHBOUR, text("good neighbour"));
       var _ = client.admin().flushPartitions();
       var _ = client.append(TimelineKey.of("chat", SECRET), text(SECRET + "logged"));
       String from = moving.replicas().getFirst().nodeId();
-      var _ = client.admin().moveReplica(moving.partitionId(), from, from.equals("n2") ? "n3" : "n2");
+      var _ =
+          client.admin().moveReplica(moving.partitionId(), from, from.equals("n2") ? "n3" : "n2");
 
       var _ = client.stores().erase(ErasureSpec.of("chat").withTimeline(SECRET));
 
@@ -235,7 +237,8 @@ class ReclaimTest {
       var _ = client.append(TimelineKey.of("gone", "a"), text(SECRET + "purged"));
       await()
           .atMost(PATIENCE)
-          .untilAsserted(() -> assertThat(filesWith(directory.resolve("n3/log"), SECRET)).isNotEmpty());
+          .untilAsserted(
+              () -> assertThat(filesWith(directory.resolve("n3/log"), SECRET)).isNotEmpty());
       cluster.stop(2);
       var _ = client.stores().drop("gone");
       assertThat(run(cluster.grpcAddress(0), "erase gone a --yes", ExitCode.FAILED))
@@ -254,7 +257,8 @@ class ReclaimTest {
 
   @Test
   void erasureFlushesOnlyItsPartitionAndNamesDataThatWasSetAside() throws Exception {
-    try (TestNode node = TestNode.start(TestNode.config(directory).with(PLAIN), InstantSource.system());
+    try (TestNode node =
+            TestNode.start(TestNode.config(directory).with(PLAIN), InstantSource.system());
         TidelineClient client = connect(node)) {
       long other = create(client, spec("chat", 1).splitPoint(Identifier.of("x")));
       var _ = client.append(NEIGHBOUR, text("good neighbour"));

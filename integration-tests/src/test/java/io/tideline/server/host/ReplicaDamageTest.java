@@ -101,7 +101,14 @@ final class ReplicaDamageTest {
               () -> HostFixture.refusal(node.submit("chat", "z1", "", "3")).reason(),
               Refusal.Reason.DAMAGED::equals);
       Command erase = new Command.Erase(1, new byte[16], List.of(HostFixture.bytes("z0")));
-      assertThat(HostFixture.refusal(node.host.router().routed(node.host.catalog().find("chat").orElseThrow().partitions().getLast()).execute(erase)).reason())
+      assertThat(
+              HostFixture.refusal(
+                      node.host
+                          .router()
+                          .routed(
+                              node.host.catalog().find("chat").orElseThrow().partitions().getLast())
+                          .execute(erase))
+                  .reason())
           .isEqualTo(Refusal.Reason.DAMAGED);
       assertThat(node.append("chat", "z", "", "new").sequenceId()).isEqualTo(1);
       assertThat(node.append("chat", "a1", "", "2").sequenceId()).isEqualTo(2);

@@ -139,7 +139,11 @@ public final class ErasureRounds {
     missing.forEach(
         (id, outcome) ->
             (isLasting(outcome) ? obstacles : waits)
-                .add("partition " + id + " has not taken it, and may still be read: " + why(outcome)));
+                .add(
+                    "partition "
+                        + id
+                        + " has not taken it, and may still be read: "
+                        + why(outcome)));
   }
 
   private static boolean isLasting(WriteOutcome<CommandResult> outcome) {

@@ -330,7 +330,8 @@ public final class OwnFiles {
    *
    * @param through gets the index of each that has applied one of the erasures
    */
-  private String awaitReplicas(StoreDescriptor store, List<Erasure> erasures, Map<Long, Long> through)
+  private String awaitReplicas(
+      StoreDescriptor store, List<Erasure> erasures, Map<Long, Long> through)
       throws IOException, InterruptedException {
     if (store.state() != StoreState.LIVE) {
       return "waits until the store is deleted";

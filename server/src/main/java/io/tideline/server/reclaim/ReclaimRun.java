@@ -44,9 +44,7 @@ final class ReclaimRun {
    * @param throughIndex by partition, as {@link ReplicaReclaim} takes it
    */
   record Target(
-      BiPredicate<CatalogImage, Long> covers,
-      LongUnaryOperator throughIndex,
-      ReclaimScope scope) {}
+      BiPredicate<CatalogImage, Long> covers, LongUnaryOperator throughIndex, ReclaimScope scope) {}
 
   /**
    * What all jobs of a node have in common.

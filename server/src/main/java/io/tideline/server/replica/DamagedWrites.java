@@ -87,7 +87,9 @@ final class DamagedWrites {
   Optional<Refusal> ofErasure(RaftGroup group) {
     return group.voters().size() > 1
         ? Optional.empty()
-        : engine.get().damage().stream().findFirst().map(found -> damaged(new IOException(found.toString())));
+        : engine.get().damage().stream()
+            .findFirst()
+            .map(found -> damaged(new IOException(found.toString())));
   }
 
   private Refusal damaged(IOException cause) {

@@ -209,7 +209,10 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   public CompletableFuture<WriteOutcome<List<CommandResult>>> write(
       List<Command> commands, boolean internal) {
     wakefulness.wake();
-    if (commands.getFirst() instanceof Command.Erase erase && leads() && !isSplit() && unfitFor(erase).isEmpty()) {
+    if (commands.getFirst() instanceof Command.Erase erase
+        && leads()
+        && !isSplit()
+        && unfitFor(erase).isEmpty()) {
       return read(Freshness.LINEARIZABLE)
           .thenComposeAsync(present -> eraseIfDue(erase, present), context.answers());
     }

@@ -27,6 +27,7 @@ import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.Identifiers;
+import io.tideline.server.service.validate.StoreValidator;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -95,6 +96,7 @@ public final class ErasureCalls {
   /** That there is no such store would suggest that nothing is left to erase. */
   private void refuseIfDropped(String name, CallContext context) {
     context.permit().requireStore(name);
+    StoreValidator.validateName(FieldPath.of("store"), name);
     stores.awaitCurrent();
     if (catalog.image().find(name).filter(its -> its.state() == StoreState.DROPPED).isPresent()) {
       throw Failure.of(

@@ -230,6 +230,36 @@ class UnsafeRecoveryTest {
     }
   }
 
+  /** The catalog keeps the order to go on alone, and the log no longer shows that it was obeyed. */
+  @Test
+  void aRecoveredCopyThatLaterLosesItsTablesIsCopiedFromTheOthers() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 3, null, SHORT_ELECTIONS)) {
+      cluster.node(0).createStore("chat", copies(3));
+      append(cluster.node(0), "chat", "a");
+      assertThat(scanned(cluster.node(0), "chat", "a")).isEqualTo(1);
+      long partitionId = partitionIds(cluster.node(0), "chat").getFirst();
+      lose(cluster, 1, 2);
+      awaitRecovery(cluster, 0, "--lost", "n2,n3");
+      cluster.start(1, 2);
+      awaitHealthy(cluster, 0);
+      long id = append(cluster.node(0), "chat", "a");
+      run(List.of("store", "compact", "chat", "--endpoint", cluster.grpcAddress(0)))
+          .ended(ExitCode.OK);
+
+      // Last, or the entry of a new leader would be left in its log.
+      cluster.stop(1, 2);
+      cluster.stop(0);
+      Files.move(
+          data(0).resolve("partitions").resolve(Long.toString(partitionId)),
+          directory.resolve("lost-tables"));
+      cluster.start(0, 1, 2);
+
+      assertThat(scanned(cluster.node(0), "chat", "a")).isEqualTo(2);
+      assertThat(append(cluster.node(0), "chat", "a")).isEqualTo(id + 1);
+      awaitHealthy(cluster, 0);
+    }
+  }
+
   /** The catalog has two voters, and one of them is back on an empty disk. */
   @Test
   void oneOfTwoFoundersGoesOnWithTls() throws Exception {

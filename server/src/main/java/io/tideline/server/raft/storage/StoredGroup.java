@@ -100,9 +100,12 @@ public record StoredGroup(LogGroup log, EngineState durable) {
     return durable.timeMillis();
   }
 
-  /** Whether {@link #force} was done with this term. */
+  /**
+   * Whether {@link #force} was done with this term. An election since then proves it, too: the log
+   * may have dropped those entries, and the tables may be lost.
+   */
   public boolean isForced(long term) throws IOException {
-    return last().term() >= term;
+    return last().term() >= term || (log.lastIndex() > 0 && log.meta().term() > term);
   }
 
   /**

@@ -13,6 +13,7 @@ import io.tideline.server.config.MemoryPlan;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.service.admin.ConfigCalls;
 import io.tideline.server.tls.NodeTls;
+import io.tideline.server.tls.TlsException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -64,10 +65,21 @@ final class Reloads implements ConfigCalls.Reloader {
     var _ = wanted.members();
     var _ = wanted.disks();
     var _ = wanted.securityMode();
+    checkCertificates();
     NodeConfig running = live.current();
     if (!wanted.backupTarget().equals(running.backupTarget())
         || !wanted.targetSettings().equals(running.targetSettings())) {
       checkBackupFiles(wanted);
+    }
+  }
+
+  private void checkCertificates() throws ConfigException {
+    try {
+      if (tls.isPresent()) {
+        tls.get().checkFiles();
+      }
+    } catch (TlsException e) {
+      throw new ConfigException(String.valueOf(e.getMessage()));
     }
   }
 

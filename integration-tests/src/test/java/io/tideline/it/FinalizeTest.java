@@ -57,6 +57,8 @@ class FinalizeTest {
       String endpoint = cluster.grpcAddress(0);
       createStores(client, 3);
       assertNewFeaturesAreRefused(client);
+      assertThat(run(endpoint, "store recover chat", ExitCode.FAILED))
+          .contains("store recover needs cluster version 0.3", "'tideline cluster status'");
       assertThat(countAfterAnInsert(client, "before")).isEqualTo(1);
       assertThat(run(endpoint, "node upgrade-check n3 --wait 60s", ExitCode.OK))
           .contains("n3 can be stopped.", "run 'tideline cluster finalize'")

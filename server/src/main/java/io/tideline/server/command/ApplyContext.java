@@ -162,11 +162,7 @@ final class ApplyContext implements AutoCloseable {
 
   /** A number that rises over all commands of the log; at least 1. */
   long commandNumber() {
-    long index = position.index() + floor.indexOffset();
-    if (index > Long.MAX_VALUE >>> CommandBatch.ORDINAL_BITS) {
-      throw new IllegalStateException("log index " + index + " leaves no room for command numbers");
-    }
-    return (index << CommandBatch.ORDINAL_BITS) | ordinal;
+    return floor.commandNumber(position.index(), ordinal);
   }
 
   @Nullable PartitionState stateOrNull() {
@@ -195,7 +191,7 @@ final class ApplyContext implements AutoCloseable {
   void raiseFloor(long timeMillis) {
     if (timeMillis > floor.timeMillis()) {
       SequenceMode mode = state().options().sequenceMode();
-      floor = floor.raised(timeMillis, view.state().timeMillis(), position.index(), mode);
+      floor = floor.raised(timeMillis, position.index(), mode);
       out.putRecord(RecordTables.PARTITION, IdFloor.RECORD_KEY, floor.encode(), WriteBatch.NEVER);
     }
   }

@@ -11,7 +11,7 @@ import java.util.Optional;
  * RecordTables#PARTITION}.
  *
  * <p>The lost writes are unknown, so the floor follows from time alone. It therefore also covers
- * timelines that the partition has never heard of, and a second restore of the same backup.
+ * timelines that the partition has never heard of, and what followed any earlier restore.
  *
  * @param timeMillis when the partition went on; 0 if it never lost writes
  * @param throughSequenceId no id up to this one is given
@@ -28,13 +28,14 @@ public record IdFloor(long timeMillis, long throughSequenceId, long indexOffset)
   /** More than one timeline can take. DENSE ids stay below 2^53 until the year 2255. */
   static final long IDS_PER_MILLI = 1_000;
 
-  /** More than a partition can commit, for each log entry waits for a sync. */
-  private static final long LOG_ENTRIES_PER_MILLI = 32;
+  /** More than a partition commits on average, for each log entry waits for a sync. */
+  private static final long LOG_ENTRIES_PER_MILLI = 16;
 
-  /** The partition's time may have moved on since the loss, and clocks may be wrong. */
-  private static final long MARGIN_MILLIS = 86_400_000;
+  /** Above a floor: just enough for {@link CommandBatch#COMMANDS_MAX}, to leave room for time. */
+  private static final int ORDINAL_BITS = 17;
 
-  private static final long INDEX_MAX = Long.MAX_VALUE >>> CommandBatch.ORDINAL_BITS;
+  /** The year 2107. A clock beyond it must leave room for further entries. */
+  private static final long INDEX_BY_TIME_MAX = (Long.MAX_VALUE >>> ORDINAL_BITS) - (1L << 40);
 
   /** The floor of the partition that a reader's view shows. Reads nothing. */
   public static IdFloor of(ReadView view) {
@@ -60,29 +61,48 @@ public record IdFloor(long timeMillis, long throughSequenceId, long indexOffset)
     return timeMillis * IDS_PER_MILLI;
   }
 
+  /** The MONOTONIC id or meta version of a command: it rises over all commands of the log. */
+  long commandNumber(long logIndex, int ordinal) {
+    int bits = isRaised() ? ORDINAL_BITS : CommandBatch.ORDINAL_BITS;
+    long index = logIndex + indexOffset;
+    if (index > Long.MAX_VALUE >>> bits) {
+      throw new IllegalStateException("log index " + index + " leaves no room for command numbers");
+    }
+    return (index << bits) | ordinal;
+  }
+
+  /** The lowest index with offset whose numbers, above a floor, follow those of a log entry. */
+  private long indexAfter(long logIndex) {
+    return commandNumber(logIndex + 1, 0) >>> ORDINAL_BITS;
+  }
+
   /**
    * The floor after a {@link Command.RaiseIdFloor}.
    *
-   * @param lostSinceMillis the partition's time before that command
    * @param logIndex of that command
    */
-  IdFloor raised(long nowMillis, long lostSinceMillis, long logIndex, SequenceMode mode) {
-    long lostMillis = Math.max(0, nowMillis - lostSinceMillis) + MARGIN_MILLIS;
-    long room = INDEX_MAX - logIndex - indexOffset;
-    long offset = indexOffset + Math.min(lostMillis * LOG_ENTRIES_PER_MILLI, room / 2);
+  IdFloor raised(long nowMillis, long logIndex, SequenceMode mode) {
+    long byTime = Math.min(nowMillis * LOG_ENTRIES_PER_MILLI, INDEX_BY_TIME_MAX);
+    long index = Math.max(byTime, indexAfter(logIndex));
     long through =
         mode == SequenceMode.SEQUENCE_MODE_DENSE
             ? nowMillis * IDS_PER_MILLI
-            : ((logIndex + offset) << CommandBatch.ORDINAL_BITS) - 1;
-    return new IdFloor(nowMillis, through, offset);
+            : (index << ORDINAL_BITS) - 1;
+    return new IdFloor(nowMillis, through, index - logIndex);
   }
 
-  /** The floor of the partition that two become. */
-  IdFloor merged(IdFloor other) {
+  /**
+   * The floor of the partition that two become. Its numbers go on just above theirs: if they ran
+   * ahead of the time, the next floor would be too low.
+   *
+   * @param lastIndex of this partition's log; the merged log goes on from the higher one
+   */
+  IdFloor merged(long lastIndex, IdFloor other, long otherLastIndex) {
+    long index = Math.max(indexAfter(lastIndex), other.indexAfter(otherLastIndex));
     return new IdFloor(
         Math.max(timeMillis, other.timeMillis),
         Math.max(throughSequenceId, other.throughSequenceId),
-        Math.max(indexOffset, other.indexOffset));
+        index - Math.max(lastIndex, otherLastIndex));
   }
 
   static IdFloor read(ReadView view) throws IOException {

@@ -55,7 +55,8 @@ public final class MergedPartition {
       put(batch, PartitionState.RECORD_KEY, state.encode());
       long revision = Math.max(deletedMetas(ofLeft).revision(), deletedMetas(ofRight).revision());
       put(batch, DeletedMetas.RECORD_KEY, new DeletedMetas(revision).encode());
-      IdFloor floor = IdFloor.read(ofLeft).merged(IdFloor.read(ofRight));
+      IdFloor floor =
+          IdFloor.read(ofLeft).merged(sealIndex(ofLeft), IdFloor.read(ofRight), sealIndex(ofRight));
       if (floor.isRaised()) {
         put(batch, IdFloor.RECORD_KEY, floor.encode());
       }
@@ -71,6 +72,11 @@ public final class MergedPartition {
       throw new IllegalStateException("a partition was sealed before it got its options");
     }
     return PartitionState.decode(stored.get());
+  }
+
+  private static long sealIndex(ReadView view) throws IOException {
+    byte[] stored = view.record(RecordTables.PARTITION, SealRecord.RECORD_KEY).orElseThrow();
+    return SealRecord.decode(stored).sealedAt().index();
   }
 
   private static DeletedMetas deletedMetas(ReadView view) throws IOException {

@@ -56,7 +56,7 @@ public final class ForcedGroups implements PartitionHost.Preparation {
       StoredGroup stored, ForcedGroup group, PartitionOptions options, long timeMillis)
       throws IOException {
     long lastKept = beforeSplit(stored);
-    // The floor grows with the time since the last write, so this entry lets no time pass.
+    // This entry lets no time pass: the partition's next leader moves it on.
     CommandBatch commands =
         new CommandBatch(
             timeMillis,

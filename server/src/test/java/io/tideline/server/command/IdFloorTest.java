@@ -53,6 +53,41 @@ class IdFloorTest {
   }
 
   @Test
+  void aRestoreOfANewerBackupGivesIdsAboveThoseThatFollowedAnOlderOne() throws Exception {
+    long highestId = 0;
+    long now = BACKUP + 30 * DAY;
+    for (long backup : List.of(BACKUP, BACKUP + 29 * DAY, BACKUP + DAY)) {
+      now += 1_000;
+      try (MachineFixture life = new MachineFixture()) {
+        life.apply(backup, MachineFixture.options(SEQUENCE_MODE_MONOTONIC, 0, DAY));
+        if (backup == BACKUP + 29 * DAY) {
+          life.apply(backup, new Command.RaiseIdFloor(backup));
+        }
+        life.apply(backup, new Command.RaiseIdFloor(now));
+        long id = append(life, now, "a");
+        assertThat(id).isGreaterThan(highestId);
+        highestId = id;
+      }
+    }
+  }
+
+  @Test
+  void aMergeGoesOnAboveBothLogsAndBelowTheNextFloor() {
+    long longLog = 1_000_000_000;
+    IdFloor young = IdFloor.NONE.raised(BACKUP, 10, SEQUENCE_MODE_MONOTONIC);
+    IdFloor next = IdFloor.NONE.raised(BACKUP + 1_000, 10, SEQUENCE_MODE_MONOTONIC);
+    int last = CommandBatch.COMMANDS_MAX - 1;
+    assertThat(young.commandNumber(21, 0)).isGreaterThan(young.commandNumber(20, last));
+    for (IdFloor old :
+        List.of(IdFloor.NONE, IdFloor.NONE.raised(BACKUP, longLog - 50, SEQUENCE_MODE_MONOTONIC))) {
+      assertThat(young.merged(20, old, longLog).commandNumber(longLog + 1, 0))
+          .isGreaterThan(young.commandNumber(20, last))
+          .isGreaterThan(old.commandNumber(longLog, last))
+          .isLessThan(next.throughSequenceId());
+    }
+  }
+
+  @Test
   void theFloorOutlastsARestartAndARepetitionChangesNothing() throws Exception {
     try (MachineFixture fixture = new MachineFixture()) {
       fixture.apply(BACKUP, MachineFixture.options(SEQUENCE_MODE_MONOTONIC, 0, DAY));

@@ -32,6 +32,7 @@ import io.tideline.client.TimelineKey;
 import io.tideline.it.harness.Seed;
 import io.tideline.it.restore.Content.Fact;
 import io.tideline.server.node.TestNode;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -232,6 +233,68 @@ final class RestoreTest {
       assertThat(Places.filesWith(Path.of(target()), text)).isNotEmpty();
       assertThat(Places.filesWith(own.resolve("other"), text)).isEmpty();
     }
+  }
+
+  @Test
+  void anErasureOutlastsFullRestoresOfOlderBackupsHereAndElsewhere() throws Exception {
+    String offsite = own.resolve("offsite").toString();
+    List<Fact> neighbours;
+    RestoreSpec old;
+    try (TestNode first =
+            TestNode.start(
+                TestNode.config(own.resolve("first"))
+                    .with(
+                        "engine.compression=none",
+                        "backup.target=" + target(),
+                        "backup.interval_ms=0",
+                        "backup.archive=false"),
+                InstantSource.system());
+        TidelineClient here = connect(first)) {
+      var _ = here.stores().create(Chats.store("mail", "erased-user").build());
+      new Chats(here, "mail", List.of("a", "t"), Seed.random("RestoreTest")).change(30);
+      neighbours = Content.of(here, "mail");
+      var _ =
+          here.append(TimelineKey.of("mail", "erased-user"), Message.of("text", "secret-words"));
+      var _ = here.backups().create(offsite);
+      old = RestoreSpec.from(target()).withTime(here.backups().create(target()).time());
+      var _ = here.stores().erase(ErasureSpec.of("mail").withTimeline("erased-user"));
+      var _ = here.stores().drop("mail");
+      here.stores().purge("mail");
+
+      var _ = here.restores().restore(old);
+      awaitNoTrace(here, own.resolve("first"));
+      assertThat(Content.of(here, "mail")).isEqualTo(neighbours);
+    }
+    withOtherNode(
+        InstantSource.system(),
+        other -> {
+          assertThat(other.restores().restore(old).warnings()).isEmpty();
+          awaitNoTrace(other, own.resolve("other"));
+          assertThat(Content.of(other, "mail")).isEqualTo(neighbours);
+
+          // That target has never heard of the erasure.
+          var _ =
+              other
+                  .restores()
+                  .restore(RestoreSpec.from(offsite).withStore("mail").withNewName("b"));
+          awaitNoTrace(other, own.resolve("other"));
+          assertThat(Content.of(other, "b")).isEqualTo(neighbours);
+        });
+  }
+
+  /** A boundary that is the erased identifier goes in the background. */
+  private static void awaitNoTrace(TidelineClient through, Path data) {
+    await()
+        .atMost(PATIENCE)
+        .ignoreException(UncheckedIOException.class)
+        .untilAsserted(
+            () -> {
+              for (StoreInfo store : through.stores().list()) {
+                assertThat(through.stores().describe(store.name()).partitions()).hasSize(1);
+              }
+              assertThat(Places.filesWith(data, "erased-user")).isEmpty();
+              assertThat(Places.filesWith(data, "secret-words")).isEmpty();
+            });
   }
 
   @Test

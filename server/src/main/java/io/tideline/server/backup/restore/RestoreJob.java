@@ -6,6 +6,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABL
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_QUOTA_EXCEEDED;
 
 import io.tideline.lsm.fs.FileSystem;
+import io.tideline.manager.CatalogImage;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.AccessChange;
@@ -151,17 +152,23 @@ final class RestoreJob {
 
   private void carryOut(Replay replay, List<PlannedStore> stores, RestoredAccess access)
       throws IOException, InterruptedException {
+    CatalogImage before = node.catalog().image();
     try (StoreRestores.Restore restore = node.stores().begin()) {
       List<StoreDescriptor> registered = new ArrayList<>();
       for (PlannedStore store : stores) {
         registered.add(register(restore, store));
       }
-      List<Erasure> erased = erasures();
+      List<Erasure> ofCluster = node.catalog().erasures();
+      List<Erasure> ofTarget = ErasureCopies.read(repository, ofCluster);
+      List<Erasure> erased = Stream.concat(ofCluster.stream(), ofTarget.stream()).toList();
       seed(replay, stores, registered, erased);
       for (StoreDescriptor store : registered) {
         awaitWritable(restore, store);
       }
       Failpoint.RESTORE_SEEDED.pass();
+      for (CatalogChange.Builder change : RestoredErasures.inherit(ofTarget, stores, before)) {
+        var _ = applied(restore.persist(change));
+      }
       requireNoNewErasure(stores, erased);
       for (AccessChange change : access.changes()) {
         add(restore, change);
@@ -174,6 +181,7 @@ final class RestoreJob {
             .getStoreBuilder()
             .setStoreId(registered.get(i).storeId())
             .setCreateTimeMs(registered.get(i).createTimeMillis());
+        removeErasedBoundaries(restore, registered.get(i), stores.get(i), erased);
         LOG.info("store {} is restored from {}", registered.get(i).name(), repository.location());
       }
     }
@@ -220,7 +228,6 @@ final class RestoreJob {
       for (int i = 0; i < stores.size(); i++) {
         StoreDescriptor store = registered.get(i);
         Erasures erasures = Erasures.of(erased, stores.get(i).source().facts(), store.name());
-        warnOfErasedBoundary(store, erasures);
         PartitionPreparation preparation =
             new PartitionPreparation(node.seeded(), stores.get(i), store, erasures, floorMillis);
         Iterator<Piece> pieces = stores.get(i).pieces().iterator();
@@ -248,33 +255,35 @@ final class RestoreJob {
     }
   }
 
-  /** Those of this cluster and those of the target. */
-  private List<Erasure> erasures() throws IOException, InterruptedException {
-    List<Erasure> live = node.catalog().erasures();
-    return Stream.concat(live.stream(), ErasureCopies.read(repository, live).stream()).toList();
-  }
-
   /** An erasure that began meanwhile has not reached the stores that are being restored. */
   private void requireNoNewErasure(List<PlannedStore> stores, List<Erasure> obeyed)
       throws IOException, InterruptedException {
     Set<String> names = new HashSet<>();
     stores.forEach(store -> names.addAll(store.origin().getRestoredFromList()));
-    long newestMillis = obeyed.stream().mapToLong(Erasure::getTimeMs).max().orElse(0);
+    Set<Erasure> known = new HashSet<>(obeyed);
     for (Erasure erasure : node.catalog().erasures()) {
-      if (erasure.getTimeMs() > newestMillis
-          && !Collections.disjoint(erasure.getStoresList(), names)) {
+      if (!known.contains(erasure) && !Collections.disjoint(erasure.getStoresList(), names)) {
         throw unavailable("timelines were erased during the restore; run it again");
       }
     }
   }
 
-  private void warnOfErasedBoundary(StoreDescriptor store, Erasures erasures) {
-    if (store.partitions().stream()
-        .skip(1)
-        .anyMatch(partition -> erasures.prefixOf(partition.start()).isPresent())) {
-      plan.addWarnings(
-          "store %s: a partition begins at an erased identifier. Erase it there again to remove that too"
-              .formatted(store.name()));
+  /** The store is live, so a failure here does not fail the restore. */
+  private void removeErasedBoundaries(
+      StoreRestores.Restore restore,
+      StoreDescriptor store,
+      PlannedStore planned,
+      List<Erasure> erased)
+      throws InterruptedException {
+    Erasures erasures = Erasures.of(erased, planned.source().facts(), store.name());
+    for (CatalogChange.Builder change : RestoredErasures.removeBoundaries(store, erasures)) {
+      if (!(restore.persist(change) instanceof WriteOutcome.Applied<Changed> done
+          && done.result().outcome().hasErasureId())) {
+        plan.addWarnings(
+            "store %s: a partition begins at an erased identifier. Erase it there again to remove that too"
+                .formatted(store.name()));
+        return;
+      }
     }
   }
 

@@ -43,7 +43,15 @@ public final class BackupCommands {
   private BackupCommands() {}
 
   /** {@code tideline backup}. */
-  @Command(name = "backup", description = "Make, list, verify and prune backups.")
+  @Command(
+      name = "backup",
+      description = "Make, list, verify and prune backups.",
+      footer = {
+        "",
+        "Examples:",
+        "  tideline backup create --to /mnt/backups/chat",
+        "  tideline backup list --from /mnt/backups/chat",
+      })
   public static final class Group {}
 
   /** {@code tideline backup list}. */

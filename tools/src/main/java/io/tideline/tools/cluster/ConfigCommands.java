@@ -27,7 +27,15 @@ public final class ConfigCommands {
   private ConfigCommands() {}
 
   /** {@code tideline config}. */
-  @Command(name = "config", description = "Apply changed settings to running nodes.")
+  @Command(
+      name = "config",
+      description = "Apply changed settings to running nodes.",
+      footer = {
+        "",
+        "Examples:",
+        "  tideline config reload --dry-run",
+        "  tideline config reload",
+      })
   public static final class Group {}
 
   /** {@code tideline config reload}. */

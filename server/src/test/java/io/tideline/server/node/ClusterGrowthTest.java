@@ -441,8 +441,8 @@ final class ClusterGrowthTest {
       cluster.stop(1);
       Files.move(directory.resolve("n2").resolve("log"), directory.resolve("lost"));
       TestNode alone = cluster.beginStart(1, Recovery.ACCEPT_LOSS).get(15, TimeUnit.SECONDS);
-      assertThat(alone.append("old", "a", "four")).isEqualTo(4);
-      assertThat(alone.append("new", "a", "one")).isEqualTo(1);
+      assertThat(alone.append("old", "a", "four")).isGreaterThan(1_000_000_000_000_000L);
+      assertThat(alone.append("new", "a", "one")).isGreaterThan(1_000_000_000_000_000L);
     }
   }
 

@@ -206,6 +206,26 @@ final class RestoreTest {
   }
 
   @Test
+  void aTimelineNeedsOnlyItsOwnBlocksOfATable() throws Exception {
+    chats("wide");
+    List<Fact> content = Content.of(client, "wide");
+    Message filler = Message.of("filler", "x".repeat(100_000));
+    for (int i = 0; i < 20; i++) {
+      var _ = client.append(TimelineKey.of("wide", "large"), filler);
+    }
+    RestoreSpec spec = backUp().withStore("wide");
+    Path table = Places.filesWith(Path.of(target()), "x".repeat(1_000)).getFirst();
+    byte[] bytes = Files.readAllBytes(table);
+    bytes[bytes.length / 2] ^= 1;
+    Files.write(table, bytes);
+
+    assertRefused(spec.withNewName("wide2"), ErrorCode.BACKUP_FAILED, table.getFileName().toString());
+    var _ = client.restores().restore(spec.withTimeline(Identifier.of("a")));
+    assertThat(Content.of(client, "wide_restored")).isEqualTo(Content.only(content, "a"));
+    var _ = client.stores().drop("wide"); // The other cases back up all stores.
+  }
+
+  @Test
   void anErasedTimelineStaysErasedWhetherTheClusterOrTheTargetKnowsOfIt() throws Exception {
     chats("people");
     List<Fact> neighbours = Content.of(client, "people");
@@ -358,7 +378,7 @@ final class RestoreTest {
     assertRefused(spec.withNewName("No Name"), ErrorCode.INVALID_NAME, "new_name");
     assertRefused(all.withNewName("never"), ErrorCode.REQUIRED, "store");
     assertRefused(RestoreSpec.from(""), ErrorCode.REQUIRED, "backup.target");
-    assertRefused(RestoreSpec.from("backups"), ErrorCode.INVALID_NAME, "relative path");
+    assertRefused(RestoreSpec.from("backups"), ErrorCode.INVALID_NAME, "an absolute path");
   }
 
   private static Chats chats(String store, String... splitPoints) {

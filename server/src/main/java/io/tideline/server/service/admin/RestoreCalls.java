@@ -70,7 +70,9 @@ public final class RestoreCalls {
   public OpenStream restore(RestoreRequest asked, CallContext context, Outbound out)
       throws InterruptedException {
     context.permit().requireAlso(Need.NEED_OPERATE);
-    RestoreRequest request = RestoreValidator.settled(asked, restores.ownTarget());
+    String target =
+        asked.getTarget().isEmpty() ? restores.ownTarget() : BackupCalls.canonical(asked.getTarget());
+    RestoreRequest request = RestoreValidator.settled(asked, target);
     gate.require(ClusterVersion.V0_3, "restore");
     stores.awaitCurrent();
     RestoreOrder order =

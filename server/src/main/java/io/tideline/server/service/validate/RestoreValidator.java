@@ -1,10 +1,7 @@
 package io.tideline.server.service.validate;
 
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_NAME;
-
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.RestoreRequest;
-import io.tideline.server.backup.storage.TargetName;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
@@ -17,10 +14,6 @@ public final class RestoreValidator {
   /** Each becomes a partition. Whoever needs more restores the store. */
   private static final int TIMELINES_MAX = 100;
 
-  /** The longest path that Linux takes. */
-  private static final int TARGET_BYTES_MAX = 4096;
-
-  private static final FieldPath TARGET = FieldPath.of("target");
   private static final FieldPath STORE = FieldPath.of("store");
   private static final FieldPath TIMELINES = FieldPath.of("timelines");
 
@@ -29,9 +22,9 @@ public final class RestoreValidator {
   /**
    * The request with its defaults filled in.
    *
-   * @param ownTarget the setting backup.target; empty for none
+   * @param target that of the request, or else the setting backup.target; empty for none
    */
-  public static RestoreRequest settled(RestoreRequest request, String ownTarget) {
+  public static RestoreRequest settled(RestoreRequest request, String target) {
     RestoreRequest.Builder settled = request.toBuilder();
     Check.range(
         FieldPath.of("time_ms"),
@@ -60,28 +53,11 @@ public final class RestoreValidator {
           "give milliseconds, or 0 to keep entries for ever");
     }
     StoreValidator.validateReplicas(FieldPath.of("replicas"), request.getReplicas());
-    if (request.getTarget().isEmpty()) {
-      Check.required(
-          !ownTarget.isEmpty(),
-          TARGET,
-          "name a folder or s3://BUCKET/PREFIX, since this node has no backup.target");
-      return settled.setTarget(ownTarget).build();
-    }
-    validateTarget(request);
-    return settled.build();
-  }
-
-  private static void validateTarget(RestoreRequest request) {
-    String target = request.getTarget();
-    Check.bytes(TARGET, request.getTargetBytes().size(), TARGET_BYTES_MAX, "name a shorter one");
-    if (!TargetName.isUrl(target) && !target.startsWith("/")) {
-      throw Check.refuse(
-          ERROR_REASON_INVALID_NAME,
-          TARGET,
-          target,
-          "an absolute path, or s3://BUCKET/PREFIX",
-          "is a relative path; give the absolute path of the folder on the node");
-    }
+    Check.required(
+        !target.isEmpty(),
+        FieldPath.of("target"),
+        "name a folder or s3://BUCKET/PREFIX, since this node has no backup.target");
+    return settled.setTarget(target).build();
   }
 
   /** The request's timelines as keys of a store. */

@@ -219,7 +219,8 @@ final class RestoreTest {
     bytes[bytes.length / 2] ^= 1;
     Files.write(table, bytes);
 
-    assertRefused(spec.withNewName("wide2"), ErrorCode.BACKUP_FAILED, table.getFileName().toString());
+    assertRefused(
+        spec.withNewName("wide2"), ErrorCode.BACKUP_FAILED, table.getFileName().toString());
     var _ = client.restores().restore(spec.withTimeline(Identifier.of("a")));
     assertThat(Content.of(client, "wide_restored")).isEqualTo(Content.only(content, "a"));
     var _ = client.stores().drop("wide"); // The other cases back up all stores.

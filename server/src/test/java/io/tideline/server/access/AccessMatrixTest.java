@@ -170,9 +170,9 @@ final class AccessMatrixTest {
     if (!Visitor.isPublic(method)) {
       return List.of(UNIMPLEMENTED);
     }
-    // A store is dropped only once.
+    // A store is dropped, recovered or purged only once.
     return rule.need() == Need.NEED_MANAGE && byGrpc == OK
-        ? List.of(OK, NOT_FOUND, ALREADY_EXISTS)
+        ? List.of(OK, NOT_FOUND, ALREADY_EXISTS, Status.Code.FAILED_PRECONDITION)
         : List.of(byGrpc);
   }
 

@@ -71,7 +71,9 @@ public final class RestoreCalls {
       throws InterruptedException {
     context.permit().requireAlso(Need.NEED_OPERATE);
     String target =
-        asked.getTarget().isEmpty() ? restores.ownTarget() : BackupCalls.canonical(asked.getTarget());
+        asked.getTarget().isEmpty()
+            ? restores.ownTarget()
+            : BackupCalls.canonical(asked.getTarget());
     RestoreRequest request = RestoreValidator.settled(asked, target);
     gate.require(ClusterVersion.V0_3, "restore");
     stores.awaitCurrent();

@@ -215,10 +215,10 @@ public final class Main implements Runnable {
         new StoreCommands.ListStores(context),
         new StoreCommands.Describe(context),
         new StoreCommands.Alter(context),
-        new CompactCommand(context),
         new StoreCommands.Drop(context),
         new DroppedStoreCommands.Recover(context),
         new DroppedStoreCommands.Purge(context),
+        new CompactCommand(context),
         CommandTree.of(
             new IndexCommands.Group(),
             new IndexCommands.Add(context),

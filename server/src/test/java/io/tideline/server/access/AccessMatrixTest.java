@@ -170,9 +170,12 @@ final class AccessMatrixTest {
     if (!Visitor.isPublic(method)) {
       return List.of(UNIMPLEMENTED);
     }
-    // A store is dropped, recovered or purged only once.
+    if (byGrpc == OK && rule.name().equals("StoreService/RecoverStore")) {
+      return List.of(Status.Code.FAILED_PRECONDITION); // It is live by then.
+    }
+    // A store is dropped only once.
     return rule.need() == Need.NEED_MANAGE && byGrpc == OK
-        ? List.of(OK, NOT_FOUND, ALREADY_EXISTS, Status.Code.FAILED_PRECONDITION)
+        ? List.of(OK, NOT_FOUND, ALREADY_EXISTS)
         : List.of(byGrpc);
   }
 

@@ -25,11 +25,12 @@ final class FormerFiles {
    * is closed. Deletes what the quarantine has kept of them. All of that is durable on return.
    */
   static void awaitGone(
-      FileSystem fileSystem, Path directory, VersionSet versions, FaultHandler faults)
+      FileSystem fileSystem, Path directory, VersionSet versions, DeadTables dead, FaultHandler faults)
       throws IOException, InterruptedException {
     Set<String> former = new HashSet<>(fileSystem.list(directory));
     former.removeIf(name -> FileNames.tableId(name).isEmpty());
     for (long pause = PAUSE_MILLIS_MIN; ; pause = Math.min(2 * pause, PAUSE_MILLIS_MAX)) {
+      dead.deleteLeftovers();
       // A table that was being written comes to the engine, or is deleted.
       former.removeAll(tables(versions));
       former.removeIf(name -> !fileSystem.exists(directory.resolve(name)));

@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
  * Closes tables that nobody uses any more and deletes the files of obsolete ones, away from the
  * reader that happened to be the last.
  *
- * <p>A file that cannot be deleted stays behind until {@link #deleteLeftovers} or the next open. Threading:
- * safe.
+ * <p>A file that cannot be deleted stays behind until {@link #deleteLeftovers} or the next open.
+ * Threading: safe.
  */
 final class DeadTables {
 

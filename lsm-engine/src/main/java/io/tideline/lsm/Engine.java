@@ -322,7 +322,8 @@ public final class Engine implements Closeable {
     } catch (ExecutionException e) {
       throw e.getCause() instanceof IOException cause ? cause : new IOException(e);
     }
-    FormerFiles.awaitGone(resources.fileSystem(), directory, versions, deadTables, maintenance.faults());
+    FormerFiles.awaitGone(
+        resources.fileSystem(), directory, versions, deadTables, maintenance.faults());
     return reclaimed;
   }
 

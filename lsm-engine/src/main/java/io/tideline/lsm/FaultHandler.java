@@ -156,13 +156,23 @@ final class FaultHandler {
    * Runs an erasure.
    *
    * @throws CorruptionException if a table that it has to look into is damaged; nothing has changed
+   * @throws UnreadableException if one cannot be read this time; nothing has changed
    */
-  Outcome erase(Action action) throws CorruptionException {
+  Outcome erase(Action action) throws CorruptionException, UnreadableException {
     try {
-      return attempt("erasure", action);
+      action.run();
+      return Outcome.DONE;
     } catch (CorruptionException e) {
       listener.suspect(e.file());
       throw e;
+    } catch (UnreadableException e) {
+      throw e;
+    } catch (IOException | RuntimeException | Error e) {
+      return attempt(
+          "erasure",
+          () -> {
+            throw e;
+          });
     }
   }
 

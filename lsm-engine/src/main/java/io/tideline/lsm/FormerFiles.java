@@ -25,7 +25,11 @@ final class FormerFiles {
    * is closed. Deletes what the quarantine has kept of them. All of that is durable on return.
    */
   static void awaitGone(
-      FileSystem fileSystem, Path directory, VersionSet versions, DeadTables dead, FaultHandler faults)
+      FileSystem fileSystem,
+      Path directory,
+      VersionSet versions,
+      DeadTables dead,
+      FaultHandler faults)
       throws IOException, InterruptedException {
     Set<String> former = new HashSet<>(fileSystem.list(directory));
     former.removeIf(name -> FileNames.tableId(name).isEmpty());

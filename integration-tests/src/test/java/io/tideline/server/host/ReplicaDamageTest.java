@@ -85,6 +85,32 @@ final class ReplicaDamageTest {
     }
   }
 
+  @Test
+  void anErasureWaitsForADiskThatDoesNotAnswerForAWhile() throws Exception {
+    HostSettings settings = HostFixture.settings(DIRECTORY);
+    FaultFileSystem disk = flushedTimelines(settings);
+    try (HostFixture node = new HostFixture(disk, settings, 2_000_000)) {
+      var partition = node.host.catalog().find("chat").orElseThrow().partitions().getLast();
+      disk.arm(
+          new FaultRule(
+              Fault.IO_ERROR, Set.of(Operation.READ), ReplicaDamageTest::isExcised, 1, 9));
+      Command erase = new Command.Erase(1, new byte[16], List.of(HostFixture.bytes("z1")));
+
+      assertThat(node.host.router().routed(partition).execute(erase).get(120, TimeUnit.SECONDS))
+          .isInstanceOf(WriteOutcome.Applied.class);
+
+      assertThat(disk.faultsFired()).isEqualTo(9);
+      assertThat(node.read("chat", "z1")).isEmpty();
+      assertThat(node.read("chat", "z0")).hasSize(1);
+    }
+  }
+
+  /** Whether the engine reads it to find the keys that it is to erase. */
+  private static boolean isExcised(Path file) {
+    return StackWalker.getInstance()
+        .walk(frames -> frames.anyMatch(frame -> frame.getClassName().endsWith(".Excision")));
+  }
+
   @Tag("slow") // It is waited for.
   @Test
   void aSectorThatStaysUnreadableIsOfOnePartition() throws Exception {

@@ -6,13 +6,12 @@ import static org.awaitility.Awaitility.await;
 import io.tideline.client.Message;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
+import io.tideline.it.harness.InProcessCli;
 import io.tideline.server.FreePorts;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.TestNode;
-import io.tideline.tools.Main;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
-import io.tideline.tools.cli.TestSurroundings;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -250,12 +249,6 @@ class ReloadTest {
   }
 
   private static String run(String command, int exitCode) {
-    TestSurroundings around = new TestSurroundings();
-    int ended =
-        Main.execute(
-            around.contextWithRunningClock(),
-            (command + " --timeout 60s --endpoint " + endpoint(0)).split(" "));
-    assertThat(ended).as(around.out() + around.err()).isEqualTo(exitCode);
-    return around.out() + around.err();
+    return InProcessCli.run(exitCode, command + " --timeout 60s --endpoint " + endpoint(0));
   }
 }

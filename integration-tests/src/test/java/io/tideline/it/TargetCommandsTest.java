@@ -2,12 +2,11 @@ package io.tideline.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.it.harness.InProcessCli;
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.backup.repository.SampleBackups;
 import io.tideline.server.backup.storage.TargetSettings;
-import io.tideline.tools.Main;
 import io.tideline.tools.cli.ExitCode;
-import io.tideline.tools.cli.TestSurroundings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,9 +55,6 @@ class TargetCommandsTest {
   }
 
   private static String run(String command, int exitCode) {
-    TestSurroundings around = new TestSurroundings();
-    int ended = Main.execute(around.context(), ("backup " + command).split(" "));
-    assertThat(ended).as(around.out() + around.err()).isEqualTo(exitCode);
-    return around.out() + around.err();
+    return InProcessCli.run(exitCode, "backup " + command);
   }
 }

@@ -387,7 +387,7 @@ final class NodeDisksTest {
     Path away = directory.resolve("away");
     Files.move(hdd, away);
     TidelineServer.start(config(""), Recovery.ACCEPT_LOSS).close();
-    assertLibraryIsNotServed("");
+    assertThat(appendWithoutLibrary("")).isEqualTo(1);
     Files.move(away, hdd);
     try (TestNode node = start("hdd=" + hdd)) {
       assertThat(node.append("library", "a", "two")).isEqualTo(2);
@@ -456,12 +456,14 @@ final class NodeDisksTest {
     assertLibraryIsServedAfterTheLoss();
   }
 
-  private void assertLibraryIsNotServed(String disks) throws Exception {
+  /** Returns the id of an append to the other store. */
+  private long appendWithoutLibrary(String disks) throws Exception {
     try (TestNode node = start(disks)) {
-      assertThat(node.append("inbox", "b", "one")).isGreaterThan(ID_FLOOR_MIN);
+      long id = node.append("inbox", "b", "one");
       assertThatThrownBy(() -> node.append("library", "a", "again"))
           .isInstanceOf(StatusRuntimeException.class)
           .hasMessageContaining("cannot be opened");
+      return id;
     }
   }
 
@@ -474,7 +476,7 @@ final class NodeDisksTest {
     TidelineServer.start(config(""), Recovery.ACCEPT_LOSS).close();
     Files.move(data.resolve("log"), directory.resolve("log"));
     TidelineServer.start(config(""), Recovery.ACCEPT_LOSS).close();
-    assertLibraryIsNotServed("");
+    assertThat(appendWithoutLibrary("")).isGreaterThan(ID_FLOOR_MIN);
     Files.move(away, hdd);
     assertThatThrownBy(() -> start("hdd=" + hdd).close())
         .isInstanceOf(StartException.class)

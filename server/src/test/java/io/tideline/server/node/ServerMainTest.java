@@ -128,7 +128,8 @@ final class ServerMainTest {
   }
 
   private Process start(Class<?> main, String... args) throws IOException {
-    List<String> command = new ArrayList<>();
+    // A build under nohup would pass on that SIGHUP is ignored.
+    List<String> command = new ArrayList<>(List.of("env", "--default-signal=HUP"));
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(
         List.of(

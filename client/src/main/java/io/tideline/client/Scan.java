@@ -82,8 +82,7 @@ public final class Scan implements Iterable<Entry> {
         page.isEmpty() ? read.nextSequenceId() : page.element().sequenceId(),
         read.timelineExists(),
         more,
-        read.epoch(),
-        read.rewound());
+        read.epoch());
   }
 
   /**

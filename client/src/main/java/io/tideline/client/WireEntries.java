@@ -69,8 +69,7 @@ final class WireEntries {
         coverage.getNextSequenceId(),
         coverage.getTimelineExists(),
         coverage.getHasMore(),
-        coverage.getEpoch(),
-        coverage.getRewound());
+        coverage.getEpoch());
   }
 
   static TimelineHead fromWire(TimelineKey timeline, io.tideline.proto.v1.TimelineHead head) {

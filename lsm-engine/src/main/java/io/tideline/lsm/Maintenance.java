@@ -33,13 +33,7 @@ final class Maintenance {
     faults = new FaultHandler(name, resources.files(), new Faults());
     compactions =
         new CompactionQueue(
-            resources.compactionThreads(),
-            options,
-            faults,
-            pressure,
-            versions,
-            jobs.compactor(),
-            new ReclaimQueue(jobs.reclaiming(), faults));
+            resources.compactionThreads(), options, faults, pressure, versions, jobs.compactor());
     flushes = new FlushQueue(resources, faults, pressure, jobs::flush, compactions::scheduleIfDue);
   }
 

@@ -140,7 +140,6 @@ final class CrashRun {
           snapshots.add(new Snapshot(directory, index));
         }
       }
-      case 5 -> engine.reclaim(ReclaimScope.ALL);
       default -> {}
     }
   }

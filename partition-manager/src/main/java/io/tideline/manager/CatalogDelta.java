@@ -19,7 +19,6 @@ import org.jspecify.annotations.Nullable;
  * @param drained all nodes that are to have no copies; null if that does not change
  * @param nodes all nodes of the cluster; null if that does not change
  * @param access what happens to accounts
- * @param erasures what happens to erasures
  */
 public record CatalogDelta(
     List<StoreRecord> stores,
@@ -29,8 +28,7 @@ public record CatalogDelta(
     @Nullable NextIds next,
     @Nullable Set<String> drained,
     @Nullable ClusterNodes nodes,
-    AccessDelta access,
-    ErasureDelta erasures) {
+    AccessDelta access) {
 
   public CatalogDelta {
     stores = List.copyOf(stores);
@@ -48,7 +46,6 @@ public record CatalogDelta(
         && next == null
         && drained == null
         && nodes == null
-        && access.equals(AccessDelta.NONE)
-        && erasures.equals(ErasureDelta.NONE);
+        && access.equals(AccessDelta.NONE);
   }
 }

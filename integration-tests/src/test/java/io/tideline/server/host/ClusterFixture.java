@@ -17,7 +17,6 @@ import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.controller.Controller;
-import io.tideline.server.controller.Thresholds;
 import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.replica.ReadSettings;
 import io.tideline.server.replica.WriteOutcome;
@@ -39,7 +38,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -72,9 +70,6 @@ final class ClusterFixture implements AutoCloseable {
   final Map<Integer, String> dataIds = new ConcurrentHashMap<>();
 
   final List<Throwable> fatal = Collections.synchronizedList(new ArrayList<>());
-
-  /** By how much the clocks of all nodes are ahead. */
-  final AtomicLong clocksAheadMillis = new AtomicLong();
 
   private record Node(ReplicaHost host, EngineResources resources, Server server) {}
 
@@ -270,7 +265,12 @@ final class ClusterFixture implements AutoCloseable {
             1 << 20,
             logBacklogBytesMax,
             reads,
-            () -> new Thresholds(Duration.ofDays(3), 0, splitLoad, 0, REPLACE_AFTER, Duration.ZERO),
+            Duration.ofDays(3),
+            0,
+            splitLoad,
+            0,
+            REPLACE_AFTER,
+            Duration.ZERO,
             dataIds.computeIfAbsent(i, node -> UUID.randomUUID().toString()),
             List.of());
     if (hasHdds) {
@@ -284,10 +284,7 @@ final class ClusterFixture implements AutoCloseable {
         ReplicaHost.open(
             settings,
             resources,
-            new ClusterClock(
-                () -> InstantSource.system().instant().plusMillis(clocksAheadMillis.get()),
-                MonotonicClock.SYSTEM,
-                () -> false),
+            new ClusterClock(InstantSource.system(), MonotonicClock.SYSTEM, () -> false),
             fatal::add);
     String grpc = members.get(i).grpcAddress();
     Server server =
@@ -296,7 +293,6 @@ final class ClusterFixture implements AutoCloseable {
                     "127.0.0.1", Integer.parseInt(grpc.substring(grpc.indexOf(':') + 1))))
             .addService(host.peerService())
             .addService(host.snapshotService())
-            .addService(host.logs().service())
             .build()
             .start();
     nodes[i] = new Node(host, resources, server);

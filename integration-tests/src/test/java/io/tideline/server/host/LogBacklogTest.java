@@ -138,7 +138,12 @@ final class LogBacklogTest {
         defaults.diskReserveBytes(),
         BACKLOG_BYTES_MAX,
         defaults.reads(),
-        defaults.thresholds(),
+        defaults.dropGrace(),
+        defaults.splitBytes(),
+        defaults.splitLoad(),
+        defaults.timelineEntriesMax(),
+        defaults.replaceAfter(),
+        defaults.mergeAfter(),
         defaults.dataId(),
         defaults.disks());
   }

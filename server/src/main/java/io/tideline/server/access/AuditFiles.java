@@ -16,7 +16,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -74,16 +73,6 @@ final class AuditFiles {
     return file.read(last, file.size() - 1) == 1 && last.get(0) == '\n';
   }
 
-  List<Path> all() throws IOException {
-    List<Path> all = new ArrayList<>();
-    if (Files.isDirectory(directory)) {
-      try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, NAMES)) {
-        files.forEach(all::add);
-      }
-    }
-    return all;
-  }
-
   void deleteOld(Instant now) throws IOException {
     if (keep.isZero() || !Files.isDirectory(directory)) {
       return;
@@ -102,7 +91,7 @@ final class AuditFiles {
     return LocalDate.ofInstant(time, ZoneOffset.UTC) + SUFFIX;
   }
 
-  static void sync(Path folder) throws IOException {
+  private static void sync(Path folder) throws IOException {
     try (FileChannel channel = FileChannel.open(folder, READ)) {
       channel.force(true);
     }

@@ -5,7 +5,6 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.StreamObserver;
 import io.tideline.lsm.RangeHash;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.FitToLeadRequest;
 import io.tideline.proto.internal.v1.FitToLeadResponse;
 import io.tideline.proto.internal.v1.HashRequest;
@@ -86,11 +85,7 @@ final class ReplicaCalls extends ReplicaServiceGrpc.ReplicaServiceImplBase {
   public void tellTime(TellTimeRequest request, StreamObserver<TellTimeResponse> answer) {
     boolean isStale = heartbeats.receive(request);
     answer.onNext(
-        TellTimeResponse.newBuilder()
-            .setTimeMs(clock.machineMillis())
-            .setOldData(isStale)
-            .setSupportedVersion(ClusterVersion.NEWEST.number())
-            .build());
+        TellTimeResponse.newBuilder().setTimeMs(clock.machineMillis()).setOldData(isStale).build());
     answer.onCompleted();
   }
 
@@ -193,7 +188,7 @@ final class ReplicaCalls extends ReplicaServiceGrpc.ReplicaServiceImplBase {
     var _ =
         replica
             .get()
-            .offerSnapshot(request.getSettleMs())
+            .offerSnapshot()
             .whenComplete(
                 (offer, error) -> {
                   if (error == null) {

@@ -1,6 +1,5 @@
 package io.tideline.server.command;
 
-import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 
@@ -11,10 +10,8 @@ import io.tideline.proto.v1.StoreOptions;
  *     Command.SetOptions}
  * @param revision how often the store's options were altered before. A partition never goes back to
  *     a smaller one: whoever has not heard of the newest cannot undo it
- * @param version by whose rules commands are applied. It comes through the partition's log, so all
- *     replicas change their rules at the same index
  */
-public record PartitionOptions(StoreOptions store, long revision, ClusterVersion version) {
+public record PartitionOptions(StoreOptions store, long revision) {
 
   public PartitionOptions {
     if (store.getSequenceMode() == SequenceMode.SEQUENCE_MODE_UNSPECIFIED
@@ -23,11 +20,6 @@ public record PartitionOptions(StoreOptions store, long revision, ClusterVersion
       throw new IllegalArgumentException(
           "options of revision " + revision + " without their defaults: " + store);
     }
-  }
-
-  /** Options under the newest version. */
-  public PartitionOptions(StoreOptions store, long revision) {
-    this(store, revision, ClusterVersion.NEWEST);
   }
 
   /** How ids are given. */
@@ -51,33 +43,14 @@ public record PartitionOptions(StoreOptions store, long revision, ClusterVersion
         && store.getRetentionMaxBytes() == other.store.getRetentionMaxBytes();
   }
 
-  /** Whether the encoded form names the version. That of 0.2 does not. */
-  boolean isVersioned() {
-    return version != ClusterVersion.V0_2;
-  }
-
-  /**
-   * {@code [ version u8 ] | revision i64 | options bytes}, as in the log and in the record of a
-   * partition.
-   */
+  /** {@code revision i64 | options bytes}, as in the log and in the record of a partition. */
   void writeTo(BinaryWriter out) {
-    if (isVersioned()) {
-      out.putByte(version.number());
-    }
     out.putLong(revision).putBytes(store.toByteArray());
   }
 
-  static PartitionOptions readFrom(BinaryReader in, boolean isVersioned) throws FormatException {
-    ClusterVersion version = isVersioned ? ClusterVersion.of(in.readByte()) : ClusterVersion.V0_2;
+  static PartitionOptions readFrom(BinaryReader in) throws FormatException {
     long revision = in.readLong();
-    PartitionOptions options =
-        new PartitionOptions(
-            ProtoFormat.parse(StoreOptions.parser(), in.readBytes(), "store options"),
-            revision,
-            version);
-    if (options.isVersioned() != isVersioned) {
-      throw new FormatException("options in the versioned form are of cluster version " + version);
-    }
-    return options;
+    return new PartitionOptions(
+        ProtoFormat.parse(StoreOptions.parser(), in.readBytes(), "store options"), revision);
   }
 }

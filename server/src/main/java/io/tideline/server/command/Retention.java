@@ -62,11 +62,7 @@ final class Retention {
     long through = TimelineHead.NOTHING_TRIMMED;
     boolean countsIds = options.sequenceMode() == SequenceMode.SEQUENCE_MODE_DENSE;
     if (countsIds && options.store().getRetentionMaxEntries() > 0) {
-      long kept = options.store().getRetentionMaxEntries();
-      through = head.lastSequenceId() - kept;
-      if (context.floor().isRaised() && through < context.floor().throughSequenceId()) {
-        through = context.skipped(timeline).below(head.lastSequenceId(), kept);
-      }
+      through = head.lastSequenceId() - options.store().getRetentionMaxEntries();
     }
     RetentionRule rule =
         new RetentionRule(
@@ -158,7 +154,7 @@ final class Retention {
             all.computeIfAbsent(new ByteKey(out.key(i)), key -> new Written())
                 .bytesById
                 .put(out.sequenceId(i), RetentionRule.Pending.DELETED);
-        case TRIM, DELETE_TIMELINE, RAISE_EPOCH, PUT_RECORD, DELETE_RECORD, ERASE -> {}
+        case TRIM, DELETE_TIMELINE, PUT_RECORD, DELETE_RECORD -> {}
       }
     }
     return all;

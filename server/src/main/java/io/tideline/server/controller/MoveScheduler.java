@@ -16,7 +16,6 @@ import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,14 +34,12 @@ final class MoveScheduler {
   private final CatalogReplica replica;
   private final Members members;
   private final ClusterLoad load;
-  private final Supplier<Duration> replaceAfter;
+  private final long replaceAfterMillis;
   private final MonotonicClock clock;
   private final AtomicBoolean looking = new AtomicBoolean();
 
   /** What it knows of the cluster; null while another node leads the catalog. */
   private volatile @Nullable Balancer balancer;
-
-  private volatile long balancerReplaceAfterMillis;
 
   private volatile Plan last = Plan.NONE;
   private volatile Set<String> lost = Set.of();
@@ -59,13 +56,13 @@ final class MoveScheduler {
       CatalogReplica replica,
       Members members,
       ClusterLoad load,
-      Supplier<Duration> replaceAfter,
+      Duration replaceAfter,
       MonotonicClock clock) {
     this.log = log;
     this.replica = replica;
     this.members = members;
     this.load = load;
-    this.replaceAfter = replaceAfter;
+    this.replaceAfterMillis = replaceAfter.toMillis();
     this.clock = clock;
   }
 
@@ -110,11 +107,8 @@ final class MoveScheduler {
     try {
       Balancer present = balancer;
       long now = clock.millis();
-      long replaceAfterMillis = replaceAfter.get().toMillis();
-      // With another patience it begins anew, as a new leader of the catalog does.
-      if (present == null || replaceAfterMillis != balancerReplaceAfterMillis) {
+      if (present == null) {
         present = new Balancer(replaceAfterMillis);
-        balancerReplaceAfterMillis = replaceAfterMillis;
         balancer = present;
         leadsSinceMillis = now;
       }

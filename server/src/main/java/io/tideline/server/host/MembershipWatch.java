@@ -1,7 +1,6 @@
 package io.tideline.server.host;
 
 import io.grpc.StatusException;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.JoinRequest;
 import io.tideline.server.catalog.Catalog;
@@ -55,7 +54,6 @@ final class MembershipWatch {
     this.question =
         JoinRequest.newBuilder()
             .setServing(true)
-            .setSupportedVersion(ClusterVersion.NEWEST.number())
             .setClusterId(members.clusterId())
             .setNode(
                 ClusterNode.newBuilder()

@@ -16,7 +16,6 @@ import java.nio.channels.Selector;
 import java.nio.channels.ServerSocketChannel;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,7 +74,7 @@ public final class HttpPort implements AutoCloseable {
       InetSocketAddress address,
       @Nullable NodeTls tls,
       boolean takesPlainText,
-      Supplier<List<String>> origins,
+      List<String> origins,
       long memoryBytes) {}
 
   private final ServerSocketChannel listening;

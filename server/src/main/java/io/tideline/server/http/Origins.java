@@ -4,7 +4,7 @@ import com.google.common.net.InetAddresses;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.Supplier;
+import java.util.Set;
 import org.eclipse.jetty.http.HttpFields;
 
 /**
@@ -29,20 +29,19 @@ final class Origins {
   /** As long as Chromium keeps the answer to a preflight at most. */
   private static final int PREFLIGHT_SECONDS = 7_200;
 
-  private final Supplier<List<String>> sites;
+  private final Set<String> allowed;
 
   private final InetSocketAddress own;
 
   /**
    * @param own where the port listens
    */
-  Origins(Supplier<List<String>> sites, InetSocketAddress own) {
+  Origins(List<String> allowed, InetSocketAddress own) {
     this.own = own;
-    this.sites = sites;
+    this.allowed = Set.copyOf(allowed);
   }
 
   boolean allows(String origin) {
-    List<String> allowed = sites.get();
     return allowed.contains(ANY) || allowed.contains(origin);
   }
 
@@ -56,8 +55,8 @@ final class Origins {
         || InetAddresses.isUriInetAddress(name)
         || name.equals("localhost")
         || name.equalsIgnoreCase(own.getHostString())
-        || sites.get().contains(ANY)
-        || sites.get().stream().anyMatch(site -> (site + ":").contains("://" + name + ":"));
+        || allowed.contains(ANY)
+        || allowed.stream().anyMatch(site -> (site + ":").contains("://" + name + ":"));
   }
 
   /** Lets a page read the response. Never with cookies or the browser's certificates. */

@@ -23,6 +23,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
 import com.alipay.sofa.jraft.rpc.RpcServer;
 import com.alipay.sofa.jraft.rpc.impl.AbstractClientService;
 import com.alipay.sofa.jraft.rpc.impl.BoltRpcServer;
+import com.alipay.sofa.jraft.rpc.impl.PingRequestProcessor;
 import com.alipay.sofa.jraft.rpc.impl.core.ReadIndexRequestProcessor;
 import com.alipay.sofa.jraft.util.RpcFactoryHelper;
 import com.google.common.util.concurrent.MoreExecutors;
@@ -294,7 +295,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
             security.guarded(
                 new MemberProcessors.Snapshots(threads, open), InstallSnapshotRequest::getServerId))
         .forEach(server::registerProcessor);
-    server.registerProcessor(SignsOfLife.pings(threads)); // It names nobody.
+    server.registerProcessor(new PingRequestProcessor(threads)); // It names nobody.
     return append;
   }
 
@@ -398,13 +399,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
 
   /** The membership of a group with one voter and nobody else, as engines store it. */
   public static byte[] membershipOf(GroupMembers.Name only) {
-    return membershipOf(List.of(only));
-  }
-
-  /** The same of several voters. */
-  public static byte[] membershipOf(List<GroupMembers.Name> voters) {
-    List<PeerId> peers = voters.stream().map(Membership::peer).toList();
-    return new Membership(peers, List.of(), List.of(), List.of()).encode();
+    return new Membership(List.of(Membership.peer(only)), List.of(), List.of(), List.of()).encode();
   }
 
   private void forget(String groupId, Rejoin rejoin) {
@@ -558,7 +553,6 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
             partitionId,
             state,
             index -> NodeFacts.membershipAt(node, index),
-            logGroup,
             logCut,
             unstored.join(logGroup::lastIndex));
     options.setFsm(stateMachine);

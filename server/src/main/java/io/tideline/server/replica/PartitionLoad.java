@@ -86,10 +86,8 @@ public final class PartitionLoad {
         }
         // The cluster's own, few.
         case Command.AdvanceTime c -> {}
-        case Command.RaiseIdFloor c -> {}
         case Command.Flush c -> {}
         case Command.Split c -> {}
-        case Command.Erase c -> {}
         case Command.Seal c -> {}
         case Command.Unseal c -> {}
         case Command.SetOptions c -> {}

@@ -6,7 +6,6 @@ import java.time.InstantSource;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 
 /**
  * What all replicas of a node share.
@@ -33,7 +32,7 @@ public record ReplicaContext(
     ScheduledExecutorService timer,
     Executor answers,
     long flushLogBytes,
-    LongSupplier timelineEntriesMax,
+    long timelineEntriesMax,
     ReadSettings reads,
     ChangeListener changes,
     Consumer<Throwable> fatal,

@@ -104,8 +104,4 @@ final class TimelineLimit {
   synchronized long refusedPerSecond() {
     return refusedPerSecond;
   }
-
-  long perSecondMax() {
-    return perSecondMax;
-  }
 }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.UnknownFieldSet;
 import io.tideline.lsm.testing.Seeds;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import java.io.IOException;
@@ -52,8 +51,7 @@ final class CommandFormatTest {
                           .setReplicas(3)
                           .setDedupWindowMs(86_400_000)
                           .build(),
-                      258,
-                      ClusterVersion.V0_2)),
+                      258)),
               new Command.ChangeCatalog(new byte[] {1, 2, 3}),
               new Command.ReplaceEntry(
                   text("a"), 3, 0x0102030405060708L, 1, text("v"), null, false, new byte[0]),
@@ -284,7 +282,7 @@ final class CommandFormatTest {
   }
 
   private static Command randomCommand(Random random) {
-    return switch (random.nextInt(18)) {
+    return switch (random.nextInt(17)) {
       case 0 ->
           new Command.Append(
               bytes(random, 40),
@@ -314,8 +312,7 @@ final class CommandFormatTest {
                       .setTtlMs(random.nextLong(Long.MAX_VALUE))
                       .setDedupWindowMs(random.nextLong(1, Long.MAX_VALUE))
                       .build(),
-                  random.nextInt(2) * random.nextLong(Long.MAX_VALUE),
-                  ClusterVersion.values()[random.nextInt(ClusterVersion.values().length)]));
+                  random.nextInt(2) * random.nextLong(Long.MAX_VALUE)));
       case 7 ->
           new Command.ReplaceEntry(
               bytes(random, 40),
@@ -342,11 +339,6 @@ final class CommandFormatTest {
               List.of(bytes(random, 40), bytes(random, 40)), random.nextLong(1, Long.MAX_VALUE));
       case 14 -> new Command.Seal(random.nextLong(1, Long.MAX_VALUE));
       case 15 -> new Command.Unseal(random.nextLong(1, Long.MAX_VALUE));
-      case 16 ->
-          new Command.Erase(
-              random.nextLong(1, Long.MAX_VALUE),
-              bytes(random, 16),
-              List.of(text("a"), text("bc")));
       default -> new Command.ChangeCatalog(bytes(random, 300));
     };
   }

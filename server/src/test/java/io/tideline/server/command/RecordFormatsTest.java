@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.lsm.LogPosition;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import java.io.IOException;
@@ -29,8 +28,7 @@ final class RecordFormatsTest {
                   .setTtlMs(10)
                   .setDedupWindowMs(20)
                   .build(),
-              2,
-              ClusterVersion.V0_2),
+              2),
           30,
           40,
           50,
@@ -186,7 +184,7 @@ final class RecordFormatsTest {
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> DedupRecord.decode(newer(DEDUP.encode())))
         .isInstanceOf(FormatException.class);
-    assertThatThrownBy(() -> PartitionState.decode(newer(newer(STATE.encode()))))
+    assertThatThrownBy(() -> PartitionState.decode(newer(STATE.encode())))
         .isInstanceOf(FormatException.class);
     assertThatThrownBy(() -> MetaRecord.decode(newer(META.encode())))
         .hasMessageContaining("format 2");

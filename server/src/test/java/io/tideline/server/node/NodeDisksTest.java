@@ -41,9 +41,6 @@ final class NodeDisksTest {
   private static final Duration LONG = Duration.ofSeconds(30);
   private static final long RESERVE_BYTES = 1L << 30;
 
-  /** After a lost log, DENSE ids continue above the time in microseconds. */
-  private static final long ID_FLOOR_MIN = 1_000_000_000_000_000L;
-
   @TempDir Path directory;
   private Path data;
   private Path hdd;
@@ -387,7 +384,7 @@ final class NodeDisksTest {
     Path away = directory.resolve("away");
     Files.move(hdd, away);
     TidelineServer.start(config(""), Recovery.ACCEPT_LOSS).close();
-    assertThat(appendWithoutLibrary("")).isEqualTo(1);
+    assertLibraryIsNotServed("");
     Files.move(away, hdd);
     try (TestNode node = start("hdd=" + hdd)) {
       assertThat(node.append("library", "a", "two")).isEqualTo(2);
@@ -433,7 +430,7 @@ final class NodeDisksTest {
                 InstantSource.system(), MonotonicClock.SYSTEM, new RealFileSystem()),
             Recovery.ACCEPT_LOSS)) {
       assertThat(node.scanned("library", "a")).isEqualTo(1);
-      assertThat(node.append("library", "a", "two")).isGreaterThan(ID_FLOOR_MIN);
+      assertThat(node.append("library", "a", "two")).isEqualTo(2);
     }
   }
 
@@ -456,14 +453,12 @@ final class NodeDisksTest {
     assertLibraryIsServedAfterTheLoss();
   }
 
-  /** Returns the id of an append to the other store. */
-  private long appendWithoutLibrary(String disks) throws Exception {
+  private void assertLibraryIsNotServed(String disks) throws Exception {
     try (TestNode node = start(disks)) {
-      long id = node.append("inbox", "b", "one");
+      assertThat(node.append("inbox", "b", "one")).isEqualTo(1);
       assertThatThrownBy(() -> node.append("library", "a", "again"))
           .isInstanceOf(StatusRuntimeException.class)
           .hasMessageContaining("cannot be opened");
-      return id;
     }
   }
 
@@ -476,7 +471,7 @@ final class NodeDisksTest {
     TidelineServer.start(config(""), Recovery.ACCEPT_LOSS).close();
     Files.move(data.resolve("log"), directory.resolve("log"));
     TidelineServer.start(config(""), Recovery.ACCEPT_LOSS).close();
-    assertThat(appendWithoutLibrary("")).isGreaterThan(ID_FLOOR_MIN);
+    assertLibraryIsNotServed("");
     Files.move(away, hdd);
     assertThatThrownBy(() -> start("hdd=" + hdd).close())
         .isInstanceOf(StartException.class)

@@ -10,7 +10,6 @@ import io.tideline.client.ScanSpec;
 import io.tideline.client.SequenceMode;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
-import io.tideline.client.TimelineHead;
 import io.tideline.client.TimelineKey;
 import io.tideline.tools.chat.ChatMessage;
 import io.tideline.tools.chat.MalformedLineException;
@@ -24,7 +23,6 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** One export: pages through conversations, checks their ids and writes their messages. */
 final class ExportJob {
@@ -132,7 +130,6 @@ final class ExportJob {
     TimelineKey timeline = new TimelineKey(store, Identifier.of(conversation));
     long expected = mode == SequenceMode.MANUAL ? MANUAL_ID_MIN : 1;
     boolean isTrimmed = false;
-    TimelineHead restored = null;
     Coverage coverage;
     do {
       Page page =
@@ -144,9 +141,6 @@ final class ExportJob {
             "store " + store + " has no conversation '" + conversation + "'",
             "See which there are: 'tideline timeline list " + store + "'.");
       }
-      if (restored == null && coverage.epoch() > 0) {
-        restored = client.head(timeline);
-      }
       if (coverage.isTrimmed()) {
         // In a MANUAL store entries expire anywhere, so that each page may say so.
         expected = Math.max(expected, coverage.firstRetainedSequenceId());
@@ -155,7 +149,7 @@ final class ExportJob {
       for (Entry entry : page.entries()) {
         requireAbove(conversation, expected - 1, entry.sequenceId());
         write(conversation, entry, out);
-        countDeleted(entry.sequenceId() - expected, restored);
+        countDeleted(expected, entry.sequenceId());
         expected = entry.sequenceId() + 1;
       }
       double ofThis =
@@ -164,20 +158,16 @@ final class ExportJob {
               : 1;
       progress.update(messages, (done + ofThis) / all);
     } while (coverage.hasMore());
-    countDeleted(coverage.lastSequenceId() + 1 - expected, restored);
+    countDeleted(expected, coverage.lastSequenceId() + 1);
     if (isTrimmed) {
       trimmed.add("'" + conversation + "'");
     }
   }
 
-  /**
-   * Consecutive ids have no entries. Only a DENSE store has given them.
-   *
-   * @param restored the head of a timeline that may have skipped ids
-   */
-  private void countDeleted(long ids, @Nullable TimelineHead restored) {
+  /** The ids {@code [from, to)} have no entries. Only a DENSE store has given them all. */
+  private void countDeleted(long from, long to) {
     if (mode == SequenceMode.DENSE) {
-      deleted += restored == null ? ids : GivenIds.among(ids, restored);
+      deleted += to - from;
     }
   }
 

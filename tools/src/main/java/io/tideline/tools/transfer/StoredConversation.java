@@ -28,9 +28,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe.
  */
 final class StoredConversation {
-  /** An epoch from here on is the time of a restore, a recovery or an erasure, not a count. */
-  private static final long EPOCH_AS_TIME_MIN = 1_000_000_000_000L;
-
   private final Fingerprints messages = new Fingerprints();
 
   /** Those of the messages that an import may have written since the horizon. */
@@ -70,9 +67,7 @@ final class StoredConversation {
     long laterMillis = head.lastAppendTime().toEpochMilli();
     long missing = 0;
     for (Entry entry : newestFirst) {
-      missing +=
-          GivenIds.among(Math.max(0, nextId - entry.sequenceId()), head)
-              + (entry.recalled() ? 1 : 0);
+      missing += Math.max(0, nextId - entry.sequenceId()) + (entry.recalled() ? 1 : 0);
       nextId = entry.sequenceId() - 1;
       ChatMessage chat = chatOf(name, entry);
       if (chat == null) {
@@ -101,10 +96,9 @@ final class StoredConversation {
       laterMillis = chat.timeMillis();
       missing = 0;
     }
-    removedCount += missing + GivenIds.among(nextId, head);
+    removedCount += missing + nextId;
     if (newestMillis >= 0) {
-      boolean wasDeleted = epoch > 0 && epoch < EPOCH_AS_TIME_MIN;
-      add(new Gap(0, laterMillis, missing + (wasDeleted ? 0 : GivenIds.among(nextId, head))));
+      add(new Gap(0, laterMillis, missing + (epoch == 0 ? nextId : 0)));
     }
   }
 
@@ -173,7 +167,7 @@ final class StoredConversation {
     return newestMillis;
   }
 
-  /** Rises when the whole timeline is deleted or restored. */
+  /** How often the whole timeline was deleted. */
   long epoch() {
     return epoch;
   }

@@ -32,9 +32,7 @@ record Change(
     REMOVE,
     TRIM,
     /** All messages of the timeline. */
-    REMOVE_TIMELINE,
-    /** All documents of the timelines that begin with these bytes. */
-    ERASE
+    REMOVE_TIMELINE
   }
 
   /**
@@ -62,8 +60,7 @@ record Change(
       case DELETE -> Action.REMOVE;
       case DELETE_TIMELINE -> Action.REMOVE_TIMELINE;
       case TRIM -> Action.TRIM;
-      case ERASE -> Action.ERASE;
-      case RAISE_EPOCH, PUT_RECORD, DELETE_RECORD -> null;
+      case PUT_RECORD, DELETE_RECORD -> null;
     };
   }
 
@@ -71,8 +68,7 @@ record Change(
     return switch (batch.type(i)) {
       case PUT_RECORD -> batch.tag(i) == RecordTables.META ? Action.REPLACE : null;
       case DELETE_RECORD -> batch.tag(i) == RecordTables.META ? Action.REMOVE : null;
-      case ERASE -> Action.ERASE;
-      case APPEND, PUT, DELETE, TRIM, DELETE_TIMELINE, RAISE_EPOCH -> null;
+      case APPEND, PUT, DELETE, TRIM, DELETE_TIMELINE -> null;
     };
   }
 

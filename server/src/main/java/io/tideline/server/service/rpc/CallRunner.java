@@ -49,7 +49,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,7 +93,7 @@ public final class CallRunner {
 
   private final CallMemory memory;
   private final RpcMetrics metrics;
-  private final LongSupplier waitMillisMax;
+  private final long waitMillisMax;
   private final long untakenBytesMax;
   private final MonotonicClock monotonic;
 
@@ -117,7 +116,7 @@ public final class CallRunner {
   public CallRunner(
       CallMemory memory,
       RpcMetrics metrics,
-      LongSupplier waitMillisMax,
+      long waitMillisMax,
       long networkBytes,
       MonotonicClock monotonic) {
     this.monotonic = monotonic;
@@ -287,7 +286,7 @@ public final class CallRunner {
       this.context =
           new CallContext(
               Context.current().getDeadline(),
-              waitMillisMax.getAsLong(),
+              waitMillisMax,
               memory,
               permit,
               forwarded,
@@ -710,7 +709,7 @@ public final class CallRunner {
 
     private CallContext newContext(@Nullable Deadline deadline) {
       return new CallContext(
-          deadline, waitMillisMax.getAsLong(), memory, permit, forwarded, PeerCalls.NO_LIMIT);
+          deadline, waitMillisMax, memory, permit, forwarded, PeerCalls.NO_LIMIT);
     }
   }
 }

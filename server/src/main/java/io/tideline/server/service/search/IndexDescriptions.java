@@ -53,14 +53,6 @@ public final class IndexDescriptions {
   public Reply describe(DescribeIndexesRequest request, CallContext context) throws Exception {
     StoreValidator.validateName(FieldPath.of("store"), request.getStore());
     StoreDescriptor store = stores.requireCurrent(request.getStore(), context);
-    return Reply.of(
-        DescribeIndexesResponse.newBuilder().addAllReplicas(replicasOf(store, context)).build(),
-        context);
-  }
-
-  /** Each index of each replica, as its node tells. */
-  public List<IndexReplica> replicasOf(StoreDescriptor store, CallContext context)
-      throws Exception {
     List<Place> places = new ArrayList<>();
     for (PartitionDescriptor partition : store.partitions()) {
       for (IndexKind kind : PartitionIndexes.KINDS) {
@@ -73,11 +65,12 @@ public final class IndexDescriptions {
     }
     Map<String, String> silent = new HashMap<>();
     Map<Place, IndexReplica> told = ask(store, places, silent, context);
-    return places.stream()
-        .map(
-            place ->
-                Objects.requireNonNullElseGet(told.get(place), () -> unreachable(place, silent)))
-        .toList();
+    DescribeIndexesResponse.Builder reply = DescribeIndexesResponse.newBuilder();
+    for (Place place : places) {
+      IndexReplica replica = told.get(place);
+      reply.addReplicas(replica != null ? replica : unreachable(place, silent));
+    }
+    return Reply.of(reply.build(), context);
   }
 
   /**

@@ -123,9 +123,7 @@ final class SightedPages {
       return whole;
     }
     long last = sight.last(whole.getLastSequenceId());
-    boolean isDense =
-        store.options().getSequenceMode() == SequenceMode.SEQUENCE_MODE_DENSE
-            && whole.getAppendedCount() == whole.getLastSequenceId();
+    boolean isDense = store.options().getSequenceMode() == SequenceMode.SEQUENCE_MODE_DENSE;
     TimelineHead.Builder head =
         whole.toBuilder()
             .setLastSequenceId(last)

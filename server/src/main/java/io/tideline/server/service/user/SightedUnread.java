@@ -38,8 +38,7 @@ record SightedUnread(SightedPages pages, SequenceMode mode, int timelines) {
       for (Entry entry : page.getEntriesList()) {
         long id = entry.getSequenceId();
         if (tally.isFull()) {
-          // Ids that were skipped after a restore are no entries.
-          return tally.cappedAt(id, Math.min(sight.count(id - 1, last), whole.getCount()));
+          return tally.cappedAt(id, sight.count(id - 1, last));
         }
         tally.add(id, entry.getKind() == EntryKind.ENTRY_KIND_CHANGE, entry.getRecalled(), 0);
       }

@@ -62,6 +62,7 @@
     <maven.deploy.skip>${tideline.internal}</maven.deploy.skip>
 
     <!-- Libraries. -->
+    <awssdk.version>2.61.5</awssdk.version>
     <!-- What JRaft ${jraft.version} is built with; declared because our transport names its classes. -->
     <bolt.version>1.6.12</bolt.version>
     <caffeine.version>3.3.1</caffeine.version>
@@ -109,6 +110,7 @@
     <jmh.version>1.37</jmh.version>
     <junit.version>6.1.3</junit.version>
     <nimbus.version>10.11.1</nimbus.version>
+    <s3proxy.version>4.1.0</s3proxy.version>
 
     <!-- javac's own JVM ends before the second compiler has paid for itself: so it takes half the CPU. -->
     <javac.jit>-J-XX:TieredStopAtLevel=1</javac.jit>
@@ -305,6 +307,13 @@
         <groupId>org.slf4j</groupId>
         <artifactId>slf4j-bom</artifactId>
         <version>${slf4j.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>bom</artifactId>
+        <version>${awssdk.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

@@ -1,7 +1,8 @@
 # Configuration of a Tideline node. Every key is here with its default: a file needs only what differs.
 #
 # Later sources win: this file, then the environment (grpc.port is TIDELINE_GRPC_PORT), then the command
-# line (--set grpc.port=7430). Unknown keys are refused.
+# line (--set grpc.port=7430). Unknown keys are refused. `tideline config reload` applies the keys that are
+# marked "live"; all others need a restart.
 #
 # Sizes are bytes and may be written 64KiB, 1MiB, 1.5GiB. Times are milliseconds and may be written 500ms,
 # 5s, 10m, 1h30m, 3d, 2w; 3M is refused, because it could be minutes or months. "0 = automatic" sizes are
@@ -40,6 +41,9 @@ cluster:
   # The others reach it at network.advertised_address and the ports below; leave cluster.members empty. It counts
   # only while the data directory is empty. Keep it: later starts take the node's own address from the same keys.
   join: ""
+  # Whether a single node, and the founders of a new cluster, activate the newest cluster version by themselves.
+  # With false they wait for `tideline cluster finalize`, and can go back to the previous release until then.
+  auto_finalize: true
   # UUID of the cluster this node must belong to. Empty: that of its certificate, or of the data directory. An empty
   # directory gets a new one; nodes with the same members create the same one. Set it to refuse data of another cluster, or if
   # another cluster has or had the same names and Raft addresses. A member that lost its disk and does not
@@ -64,6 +68,11 @@ security:
   mode: ""
   # How long a node that is not open keeps the files of its audit log, in audit/ of its data directory. At least 1d; 0: for ever.
   audit_keep_ms: 90d
+
+logging:
+  # How much the node tells on standard output: error, warn, info or debug. Empty: info, or what a file in
+  # -Dlogback.configurationFile says. The levels of libraries stay as they are.
+  level: "" # live
 
 tls:
   # This node's folder as `tideline certs create` makes it, for example certs/nodes/node-1: its certificate
@@ -90,7 +99,7 @@ grpc:
   calls_per_connection_max: 1000
   # Longest a call waits for a partition, whatever its deadline. Far longer than an election, so only
   # hanging calls end.
-  wait_ms_max: 30s
+  wait_ms_max: 30s # live
   # How long calls in flight may take to end when the node stops.
   stop_grace_ms: 10s
 
@@ -118,7 +127,7 @@ http:
   port: 7422
   # Web sites whose pages may call this node, separated by commas, as in "https://chat.example.org,
   # http://localhost:3000"; "*" for all. Requests from the pages of all others are refused.
-  origins: ""
+  origins: "" # live
 
 limits:
   # Largest encoded message, 1KiB to 3MiB. Large messages make large pages, batches and log entries.
@@ -162,15 +171,15 @@ engine:
   compaction_threads: 1
   # Bytes a second that all merges together write, so that they leave room for reads and the log. Flushes
   # are not limited.
-  compaction_bytes_per_second: 256MiB
+  compaction_bytes_per_second: 256MiB # live
   # Files whose entries are all older than this are rewritten once, in large zstd blocks: smaller, but slower
   # for reads of one entry. For stores whose entries stay (no TTL, or more than 32 days). 0: never.
   cold_after_ms: 0
   # How often each file is verified against its checksums. This finds damage in unread files while there is
   # an intact copy. 0: never.
-  scrub_period_ms: 7d
+  scrub_period_ms: 7d # live
   # Bytes a second this may read, for all partitions together.
-  scrub_bytes_per_second: 16MiB
+  scrub_bytes_per_second: 16MiB # live
 
 log:
   # Size of one file of the shared log; files are reserved in advance and deleted when flushed.
@@ -188,19 +197,51 @@ disk:
 
 partition:
   # A partition with more than this in its files is split in two, while it serves. 0: never.
-  split_bytes: 8GiB
+  split_bytes: 8GiB # live
   # A partition with more load than this for some seconds is split, and its parts are led by different nodes.
   # The unit is a small entry written in a second; a read counts as four or more. 0: never.
-  split_load: 20000
+  split_load: 20000 # live
   # A single timeline cannot be split. If it gets more entries a second than this, the rest is refused, and clients
   # send it again later: so it cannot take all that a node can do. 0: no limit.
-  timeline_entries_max: 20000
+  timeline_entries_max: 20000 # live
   # Neighbouring partitions that were made by splits, and have their copies on the same nodes, are merged when both
   # have had little data and hardly any load for so long, for example 1h. 0: never.
-  merge_after_ms: 0
+  merge_after_ms: 0 # live
   # When a node has been silent for so long, the copies it has are made on other nodes. 0: never.
-  replace_after_ms: 5m
+  replace_after_ms: 5m # live
+
+backup:
+  # Where scheduled backups and the archive of the log go: a folder on this node, or s3://BUCKET/PREFIX. Each
+  # cluster needs one of its own (docs/operating/backups.md).
+  target: "" # live
+  # How often the cluster is backed up to the target; at least 1m. 0: only on request.
+  interval_ms: 24h # live
+  # Scheduled backups start at this time of day, in UTC, and every interval from there.
+  start_time: "00:00" # live
+  # After each scheduled backup, those that are older than this are deleted. 0: they are kept for ever.
+  keep_ms: 14d # live
+  # So many of the newest backups stay, whatever their age.
+  keep_count: 3 # live
+  # How fast a backup copies tables. 0: at 64MiB a second while this node takes writes, and else at full speed.
+  bytes_per_second: 0 # live
+  # Whether the log is copied to the target too, so that any time between backups can be restored.
+  archive: false # live
+  # At least so often. The loss of the whole cluster costs the writes since the last copy.
+  archive_interval_ms: 60s # live
+  # A file from `tideline backup keygen`. With it, new targets are encrypted. Keep a copy elsewhere: without the
+  # key, nobody can read the backups.
+  key_file: "" # live
+  # The S3 server, for example https://s3.eu-central-1.amazonaws.com. Needed for s3:// targets.
+  s3_endpoint: "" # live
+  s3_region: us-east-1 # live
+  # A file in the format of ~/.aws/credentials. Empty: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY of the environment.
+  s3_credentials_file: "" # live
+  # Whether a node without credentials asks the machine's metadata service for those of its EC2 role.
+  s3_instance_role: false # live
 
 store:
-  # How long a dropped store keeps its data and its name. It cannot be brought back meanwhile.
-  drop_grace_ms: 3d
+  # Recalled, replaced, deleted, trimmed and expired data leaves this node's disks within this time. Twice in it, the
+  # node rewrites the files that hold any, so a shorter time costs more writes. 0: only as compactions happen to.
+  reclaim_within_ms: 7d # live
+  # How long a dropped store keeps its data and its name. 'tideline store recover' brings it back meanwhile.
+  drop_grace_ms: 3d # live

@@ -172,3 +172,65 @@ groups:
           summary: >-
             {{ $labels.instance }} refuses {{ $value | humanize }} calls a second for their credentials. Its audit log
             says from where; see docs/operating/security.md#the-audit-log.
+
+      - alert: TidelineBackupOverdue
+        expr: tideline_backup_overdue > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            The scheduled backup that {{ $labels.instance }} should make is overdue. 'tideline cluster health' says how
+            old the newest is; see docs/operating/backups.md#monitoring.
+
+      - alert: TidelineBackupFailing
+        expr: tideline_backup_failing > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            Scheduled backups on {{ $labels.instance }} keep failing. 'tideline cluster health' says why; see
+            docs/operating/backups.md#monitoring.
+
+      - alert: TidelineNoBackup
+        expr: >-
+          time() - max by (job) (tideline_backup_last_success_timestamp_seconds) > 26 * 3600
+          unless max by (job) (tideline_backup_scheduled) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            The cluster {{ $labels.job }} has no backup of the last 26 hours, and no node runs a schedule. Run
+            'tideline backup create', or set backup.target; see docs/operating/backups.md#the-schedule.
+
+      - alert: TidelineArchiveLag
+        expr: tideline_archive_lag_seconds > 300
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            The archive of the log on {{ $labels.instance }} is {{ $value | humanizeDuration }} behind, and later
+            times cannot be restored. 'tideline cluster health' says why; see docs/operating/backups.md#monitoring.
+
+      - alert: TidelineArchiveGap
+        expr: tideline_archive_gap_open > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            The archive of the log on {{ $labels.instance }} has a gap. Later times cannot be restored until the next
+            backup, which starts by itself; see docs/operating/backups.md#monitoring.
+
+      - alert: TidelineReclaimOverdue
+        expr: tideline_reclaim_overdue > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            {{ $labels.instance }} may hold removed data for longer than store.reclaim_within_ms.
+            'tideline cluster health' says why; see docs/operating/erasure.md#removed-data-leaves-the-disks.

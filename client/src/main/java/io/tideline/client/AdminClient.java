@@ -4,18 +4,22 @@ import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.CancelMoveRequest;
 import io.tideline.proto.v1.DrainNodeRequest;
 import io.tideline.proto.v1.DrainNodeResponse;
+import io.tideline.proto.v1.FinalizeUpgradeRequest;
 import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.GetNodeStatusRequest;
 import io.tideline.proto.v1.ListHotTimelinesRequest;
 import io.tideline.proto.v1.ListNodesRequest;
+import io.tideline.proto.v1.ListNodesResponse;
 import io.tideline.proto.v1.ListOperatorsRequest;
 import io.tideline.proto.v1.ListPartitionsRequest;
 import io.tideline.proto.v1.ListPartitionsResponse;
 import io.tideline.proto.v1.MergePartitionsRequest;
 import io.tideline.proto.v1.MergePartitionsResponse;
 import io.tideline.proto.v1.MoveReplicaRequest;
+import io.tideline.proto.v1.NodeDescriptor;
 import io.tideline.proto.v1.PlanClusterRequest;
 import io.tideline.proto.v1.PlanClusterResponse;
+import io.tideline.proto.v1.ReloadConfigRequest;
 import io.tideline.proto.v1.RemoveNodeRequest;
 import io.tideline.proto.v1.SetBalanceRequest;
 import io.tideline.proto.v1.SplitPartitionRequest;
@@ -25,6 +29,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,17 +65,69 @@ public final class AdminClient {
 
   /** All nodes of the cluster. */
   public List<NodeInfo> nodes() {
+    return listNodes().getNodesList().stream().map(WireStores::fromWire).toList();
+  }
+
+  /** The active cluster version, and which one each node supports. */
+  public ClusterVersions versions() {
+    return ClusterVersions.fromWire(listNodes());
+  }
+
+  /** Size of the files that dropped stores keep, on all nodes that answer. */
+  public long droppedBytes() {
+    return listNodes().getNodesList().stream().mapToLong(NodeDescriptor::getDroppedBytes).sum();
+  }
+
+  private ListNodesResponse listNodes() {
+    return Caller.await(
+        caller.call(
+            AdminServiceGrpc.getListNodesMethod(),
+            ListNodesRequest.getDefaultInstance(),
+            WriteKind.READ,
+            "",
+            settings),
+        false);
+  }
+
+  /**
+   * Ends a rolling upgrade: switches on the features and formats of the new version. No node can go
+   * back afterwards. May be repeated. Errors: CONDITION_FAILED, naming the nodes that do not answer
+   * or are not upgraded; the status UNIMPLEMENTED if the asked node itself runs 0.2.0.
+   *
+   * @return the cluster version that is active now
+   */
+  public String finalizeUpgrade() {
     return Caller.await(
             caller.call(
-                AdminServiceGrpc.getListNodesMethod(),
-                ListNodesRequest.getDefaultInstance(),
-                WriteKind.READ,
+                AdminServiceGrpc.getFinalizeUpgradeMethod(),
+                FinalizeUpgradeRequest.getDefaultInstance(),
+                WriteKind.REPEATABLE,
                 "",
                 settings),
-            false)
+            true)
+        .getClusterVersion();
+  }
+
+  /**
+   * Has nodes read their configuration files and certificates again, and apply the settings that
+   * can change while they run. A node that does not answer has an error in the result. Errors:
+   * CONDITION_FAILED if a configuration is wrong; no node has changed anything then.
+   *
+   * @param nodeId empty for all nodes
+   * @param dryRun only checks, and tells what would change
+   */
+  public List<NodeReload> reloadConfig(String nodeId, boolean dryRun) {
+    return Caller.await(
+            caller.call(
+                AdminServiceGrpc.getReloadConfigMethod(),
+                ReloadConfigRequest.newBuilder().setNodeId(nodeId).setDryRun(dryRun).build(),
+                WriteKind.REPEATABLE,
+                "",
+                settings),
+            true)
         .getNodesList()
         .stream()
-        .map(WireStores::fromWire)
+        .map(NodeReload::fromWire)
         .toList();
   }
 
@@ -170,6 +227,23 @@ public final class AdminClient {
         .stream()
         .map(WireStores::fromWire)
         .toList();
+  }
+
+  /**
+   * Has every node take the store's recalled, replaced, deleted, trimmed and expired data off its
+   * disks now. Returns when each node is done or was not reached, however long that takes. The
+   * nodes go on if this thread is interrupted. Errors: STORE_NOT_FOUND.
+   *
+   * @param progress told about twice a second, on this thread
+   * @return by node id
+   */
+  public List<NodeCompaction> compact(String store, Consumer<List<NodeCompaction>> progress) {
+    return StoreCompaction.run(caller, settings, store, progress);
+  }
+
+  /** The same without progress. */
+  public List<NodeCompaction> compact(String store) {
+    return compact(store, nodes -> {});
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.tideline.client;
 
+import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.Set;
@@ -39,6 +40,9 @@ final class Caller {
 
     /** To any of the nodes, those to be avoided last. */
     UnaryAttempt.Way any();
+
+    /** To the node that was named first, whether it answers or not. */
+    Channel first();
 
     /** The nodes as failures name them. */
     String authority();

@@ -10,6 +10,7 @@ import io.grpc.ForwardingClientCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * names it, and nodes of others refuse it as WRONG_CLUSTER. Calls that were sent before the first
  * answer are looked at when theirs comes: one of another cluster counts as a connection that broke.
  *
+ * <p>Calls also name the newest unsafe recovery that any answer has told of. Nodes on the disks
+ * that it has fenced do not know of it, and refuse them likewise.
+ *
  * <p>Calls also leave the gRPC context of whoever makes them: a batch has items of many callers,
  * and one who hangs up must not cancel those of the others.
  *
@@ -30,6 +34,12 @@ final class ClusterBinding implements ClientInterceptor {
 
   private static final Metadata.Key<String> CLUSTER_ID =
       Metadata.Key.of("tideline-cluster-id", Metadata.ASCII_STRING_MARSHALLER);
+
+  private static final Metadata.Key<String> GENERATION =
+      Metadata.Key.of("tideline-generation", Metadata.ASCII_STRING_MARSHALLER);
+
+  /** 0 until an answer has told of a recovery; never falls. */
+  private final AtomicLong generation = new AtomicLong();
 
   /** Null until an answer has told it; never changes after that. */
   private final AtomicReference<@Nullable String> clusterId;
@@ -61,13 +71,36 @@ final class ClusterBinding implements ClientInterceptor {
 
     @Override
     public void start(Listener<R> listener, Metadata headers) {
+      long known = generation.get();
+      if (known > 0) {
+        headers.put(GENERATION, Long.toString(known));
+      }
+      Listener<R> learning = new GenerationListener<>(listener);
       String bound = clusterId.get();
       if (bound == null) {
-        super.start(new FirstAnswer<>(this, listener), headers);
+        super.start(new FirstAnswer<>(this, learning), headers);
       } else {
         headers.put(CLUSTER_ID, bound);
-        super.start(listener, headers);
+        super.start(learning, headers);
       }
+    }
+  }
+
+  /** Hears only answers of the client's own cluster. */
+  private final class GenerationListener<R>
+      extends ForwardingClientCallListener.SimpleForwardingClientCallListener<R> {
+
+    GenerationListener(ClientCall.Listener<R> listener) {
+      super(listener);
+    }
+
+    @Override
+    public void onHeaders(Metadata headers) {
+      String told = headers.get(GENERATION);
+      if (told != null && told.matches("[0-9]{1,18}")) {
+        generation.accumulateAndGet(Long.parseLong(told), Math::max);
+      }
+      super.onHeaders(headers);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.tideline.client;
 
 import io.grpc.Attributes;
+import io.grpc.Channel;
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientTransportFilter;
 import io.grpc.ConnectivityState;
@@ -183,6 +184,12 @@ final class Connection implements Caller.Channels, AutoCloseable {
 
   private UnaryAttempt.Way way(Node node) {
     return new UnaryAttempt.Way(node.channel(), false, peers);
+  }
+
+  @Override
+  public Channel first() {
+    Node node = toSeveral() ? node(addresses.get(0)) : null;
+    return node == null ? channel : node.channel();
   }
 
   @Override

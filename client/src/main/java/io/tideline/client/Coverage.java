@@ -11,8 +11,10 @@ package io.tideline.client;
  *     covered, backward the largest
  * @param timelineExists whether the timeline has, or ever had, an entry
  * @param hasMore whether entries beyond {@code nextSequenceId} may exist
- * @param epoch how often the timeline was deleted. If it is another one than before, forget what
- *     you have kept of the timeline
+ * @param epoch rises when the timeline is deleted or restored. If it is another one than before,
+ *     forget what you have kept of the timeline
+ * @param rewound whether a forward read began after an id that the timeline has lost in a restore:
+ *     the reader has entries that no longer exist
  */
 public record Coverage(
     CoverageStatus status,
@@ -21,7 +23,28 @@ public record Coverage(
     long nextSequenceId,
     boolean timelineExists,
     boolean hasMore,
-    long epoch) {
+    long epoch,
+    boolean rewound) {
+
+  /** Of a read that is not {@link #rewound}. */
+  public Coverage(
+      CoverageStatus status,
+      long lastSequenceId,
+      long firstRetainedSequenceId,
+      long nextSequenceId,
+      boolean timelineExists,
+      boolean hasMore,
+      long epoch) {
+    this(
+        status,
+        lastSequenceId,
+        firstRetainedSequenceId,
+        nextSequenceId,
+        timelineExists,
+        hasMore,
+        epoch,
+        false);
+  }
 
   /** True if the read began below what is retained: some of what was asked for is gone for good. */
   public boolean isTrimmed() {

@@ -66,6 +66,12 @@ public enum ErrorCode {
   CREDENTIAL_EXPIRED(52, Effect.REFUSED),
   /** The call needs something that is not switched on. */
   FEATURE_NOT_ACTIVE(53, Effect.REFUSED),
+  /** The target of a backup cannot be used, or a partition cannot be copied. */
+  BACKUP_FAILED(57, Effect.REFUSED),
+  /** An erasure takes longer than one call; {@link StoreClient#erase} goes on waiting for it. */
+  ERASURE_RUNNING(85, Effect.REFUSED),
+  /** An erasure waits for the node or backup target that the message names, and ends by itself. */
+  ERASURE_BLOCKED(86, Effect.REFUSED),
 
   // --- Not now, or not here; nothing was written. Retried. ---
   NOT_LEADER(60, Effect.NOT_NOW),

@@ -62,7 +62,7 @@ final class GapReads {
   Page read(Identifier conversation, long after, long through, int entriesMax) {
     Ahead known = ahead.get(conversation);
     if (known != null && known.covers(after + 1)) {
-      return part(known.page(), after, through, entriesMax);
+      return part(known.page(), after, through, entriesMax, false);
     }
     List<InboxReference> references = named.getOrDefault(conversation, List.of());
     long end = references.stream().mapToLong(this::lastMissing).reduce(through, Math::max);
@@ -80,13 +80,14 @@ final class GapReads {
       return gap(conversation, after, through, entriesMax);
     }
     int keptMax = KEPT_PER_REFERENCE * references.size();
-    ahead.put(conversation, new Ahead(through, part(page, through, end, keptMax)));
-    return part(page, after, through, entriesMax);
+    ahead.put(conversation, new Ahead(through, part(page, through, end, keptMax, false)));
+    return part(page, after, through, entriesMax, page.coverage().rewound());
   }
 
   /** A scan covers all that is trimmed, also behind its end; that may not be the user's. */
   private Page gap(Identifier conversation, long after, long through, int entriesMax) {
-    return part(scan(conversation, after, through, entriesMax), after, through, entriesMax);
+    Page page = scan(conversation, after, through, entriesMax);
+    return part(page, after, through, entriesMax, page.coverage().rewound());
   }
 
   /** The entries behind {@code after} and up to {@code through}, or the first of them. */
@@ -111,7 +112,7 @@ final class GapReads {
   }
 
   /** What a scan of fewer ids would have brought, as far as a page knows it. */
-  private static Page part(Page page, long after, long through, int entriesMax) {
+  private static Page part(Page page, long after, long through, int entriesMax, boolean isRewound) {
     List<Entry> entries =
         page.entries().stream()
             .filter(entry -> entry.sequenceId() > after && entry.sequenceId() <= through)
@@ -136,6 +137,7 @@ final class GapReads {
             next,
             all.timelineExists(),
             hasMore,
-            all.epoch()));
+            all.epoch(),
+            isRewound));
   }
 }

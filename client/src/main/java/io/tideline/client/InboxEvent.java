@@ -94,10 +94,10 @@ public sealed interface InboxEvent {
       implements InboxEvent {}
 
   /**
-   * A timeline ends before the id that the device has: its store was made anew, or the servers came
-   * back with an older state. What the device has of it need not be what is there now, so it is
-   * read from its beginning, and ids come again. Of a conversation, what came before this event no
-   * longer counts; of the inbox only {@link Own} entries come again.
+   * A timeline does not have the id that the device has: its store was made anew, or the servers
+   * came back with an older state. What the device has of it need not be what is there now, so it
+   * is read from its beginning, and ids come again. Of a conversation, what came before this event
+   * no longer counts; of the inbox only {@link Own} entries come again.
    *
    * @param timeline the inbox or a conversation
    * @param position the last id that the device had

@@ -143,12 +143,16 @@ final class InboxPage {
       if (head != null
           && head.lastSequenceId() < position
           && positions.isBeyond(conversation, head.lastSequenceId(), memberships())) {
-        events.add(new InboxEvent.Restarted(result.timeline(), position, head.lastSequenceId()));
-        positions.forget(conversation);
-        // Copies from before have the same ids: all is read from the conversation.
-        copies.keySet().removeIf(copy -> copy.conversation().equals(conversation));
+        restart(conversation, position, head.lastSequenceId());
       }
     }
+  }
+
+  private void restart(Identifier conversation, long position, long last) {
+    events.add(new InboxEvent.Restarted(spec.conversation(conversation), position, last));
+    positions.forget(conversation);
+    // Copies from before may stand for lost entries: all is read from the conversation.
+    copies.keySet().removeIf(copy -> copy.conversation().equals(conversation));
   }
 
   /** Returns false if the pull is full or late before it came to the item. */
@@ -209,6 +213,13 @@ final class InboxPage {
           long lost = damagedThrough(conversation, position + 1, end);
           events.add(new InboxEvent.Damaged(conversation, position + 1, lost, e));
           positions.moveTo(conversation, lost);
+          position = positions.seek(conversation, membership);
+          continue;
+        }
+        if (positions.isRewound(conversation, position, page.coverage(), membership)) {
+          long last = page.coverage().lastSequenceId();
+          restart(conversation, position, last);
+          membership = membership(conversation, id);
           position = positions.seek(conversation, membership);
           continue;
         }

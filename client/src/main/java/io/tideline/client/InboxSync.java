@@ -161,6 +161,9 @@ public final class InboxSync {
     if (inbox.coverage().lastSequenceId() < position) {
       return pullEndedInbox(position);
     }
+    if (inbox.coverage().rewound()) {
+      return restart(position, inbox.coverage().lastSequenceId());
+    }
     long firstRetained = inbox.coverage().firstRetainedSequenceId();
     if (inbox.coverage().isTrimmed() && firstRetained > position + 1) {
       return fallBackBehind(firstRetained - 1, true);
@@ -190,6 +193,10 @@ public final class InboxSync {
       // It was read from a replica that lags.
       return new InboxBatch(List.of(), state, false);
     }
+    return restart(position, last);
+  }
+
+  private InboxBatch restart(long position, long last) {
     state = InboxState.of(0, state.positions());
     List<InboxEvent> events = new ArrayList<>();
     events.add(new InboxEvent.Restarted(spec.inbox(), position, last));
@@ -238,20 +245,17 @@ public final class InboxSync {
       noteRead(conversation, after + 1);
       Long known = positions.get(conversation);
       long last = result.coverage().lastSequenceId();
-      if (known != null && positions.isBeyond(conversation, last, memberships)) {
+      Membership membership = memberships.getOrDefault(conversation, Membership.all());
+      if (known != null
+          && (positions.isBeyond(conversation, last, memberships)
+              || positions.isRewound(conversation, after, result.coverage(), membership))) {
         first.add(new InboxEvent.Restarted(result.timeline(), known, last));
         positions.forget(conversation);
         hasMore = true;
         continue;
       }
       positions.read(
-          conversation,
-          after,
-          memberships.getOrDefault(conversation, Membership.all()),
-          result.entries(),
-          result.coverage(),
-          first,
-          delivered);
+          conversation, after, membership, result.entries(), result.coverage(), first, delivered);
       hasMore |= result.coverage().hasMore();
     }
     if (failed.size() == asked.size()) {

@@ -36,6 +36,16 @@ final class Positions {
             && membership.ranges().stream().noneMatch(range -> range.through() == last));
   }
 
+  /**
+   * Whether a read after an id proves that the device has entries which a restore has undone. The
+   * id at which the user left is no such entry.
+   */
+  boolean isRewound(Identifier conversation, long after, Coverage read, Membership membership) {
+    return read.rewound()
+        && after == positions.getOrDefault(conversation, 0L)
+        && membership.ranges().stream().noneMatch(range -> range.through() == after);
+  }
+
   void moveTo(Identifier conversation, long sequenceId) {
     positions.put(conversation, sequenceId);
   }

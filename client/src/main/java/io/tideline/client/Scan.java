@@ -82,7 +82,8 @@ public final class Scan implements Iterable<Entry> {
         page.isEmpty() ? read.nextSequenceId() : page.element().sequenceId(),
         read.timelineExists(),
         more,
-        read.epoch());
+        read.epoch(),
+        read.rewound());
   }
 
   /**

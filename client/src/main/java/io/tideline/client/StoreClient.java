@@ -9,7 +9,14 @@ import io.tideline.proto.v1.DescribeIndexesRequest;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.DescribeStoreResponse;
 import io.tideline.proto.v1.DropStoreRequest;
+import io.tideline.proto.v1.EraseRequest;
+import io.tideline.proto.v1.EraseResponse;
+import io.tideline.proto.v1.ErasureServiceGrpc;
+import io.tideline.proto.v1.EstimateRemovalRequest;
+import io.tideline.proto.v1.EstimateRemovalResponse;
 import io.tideline.proto.v1.ListStoresRequest;
+import io.tideline.proto.v1.PurgeStoreRequest;
+import io.tideline.proto.v1.RecoverStoreRequest;
 import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import java.time.Duration;
@@ -21,8 +28,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Creates, describes, changes and drops stores and their indexes. Get it from {@link
- * TidelineClient#stores()}.
+ * Creates, describes, changes and drops stores and their indexes, and erases timelines. Get it from
+ * {@link TidelineClient#stores()}.
  *
  * <p>Thread-safe. Every method blocks and throws {@link TidelineException}.
  */
@@ -225,8 +232,8 @@ public final class StoreClient {
   }
 
   /**
-   * Drops a store: no node describes or lists it from then on, and it cannot be brought back.
-   * Errors: STORE_NOT_FOUND.
+   * Drops a store: no node describes or lists it from then on, until {@link #recover}. Errors:
+   * STORE_NOT_FOUND.
    *
    * @return the time after which its data is deleted; until then its name is not free
    */
@@ -244,5 +251,114 @@ public final class StoreClient {
                     settings),
                 true)
             .getRecoverableUntilMs());
+  }
+
+  /**
+   * Brings a dropped store back whole; returns when all its partitions accept writes. Errors:
+   * STORE_NOT_FOUND once its data is deleted, CONDITION_FAILED if it is not dropped,
+   * FEATURE_NOT_ACTIVE.
+   */
+  public StoreInfo recover(String store) {
+    RecoverStoreRequest request =
+        RecoverStoreRequest.newBuilder().setName(store).setRequestId(requestIds.next()).build();
+    return WireStores.fromWire(
+        Caller.await(
+                caller.call(
+                    StoreServiceGrpc.getRecoverStoreMethod(),
+                    request,
+                    WriteKind.REPEATABLE,
+                    store,
+                    settings),
+                true)
+            .getStore());
+  }
+
+  /**
+   * Deletes a dropped store for good; its name is free on return. Errors: STORE_NOT_FOUND,
+   * CONDITION_FAILED if it is not dropped.
+   */
+  public void purge(String store) {
+    PurgeStoreRequest.Builder request = PurgeStoreRequest.newBuilder().setName(store);
+    // With its id, a retry cannot hit the next store of that name.
+    for (StoreInfo known : listWithDropped()) {
+      if (known.name().equals(store)) {
+        request.setStoreId(known.storeId());
+      }
+    }
+    Caller.await(
+        caller.call(
+            StoreServiceGrpc.getPurgeStoreMethod(),
+            request.build(),
+            WriteKind.REPEATABLE,
+            store,
+            settings),
+        true);
+  }
+
+  /**
+   * About how much a store would lose to the TTL and the retention limits of an alteration. Changes
+   * nothing. Errors: STORE_NOT_FOUND, OUT_OF_RANGE.
+   */
+  public RemovalEstimate estimateRemoval(String store, StoreAlteration alteration) {
+    EstimateRemovalRequest request =
+        EstimateRemovalRequest.newBuilder()
+            .setName(store)
+            .setOptions(WireStores.toRequest(store, alteration).getOptions())
+            .build();
+    EstimateRemovalResponse estimate =
+        Caller.await(
+            caller.call(
+                StoreServiceGrpc.getEstimateRemovalMethod(),
+                request,
+                WriteKind.READ,
+                store,
+                settings),
+            false);
+    return new RemovalEstimate(
+        estimate.getEntries(),
+        estimate.getBytes(),
+        estimate.getRemovedEntries(),
+        estimate.getRemovedBytes());
+  }
+
+  /** As {@link #erase(ErasureSpec, Consumer)}, without reports of progress. */
+  public ErasureResult erase(ErasureSpec spec) {
+    return erase(spec, waitsFor -> {});
+  }
+
+  /**
+   * Erases timelines for good, and returns when neither their content nor their identifiers are in
+   * a file of any node. That has no deadline; interrupt the thread to stop waiting. Once it has
+   * begun, the cluster completes it by itself. It may be repeated.
+   *
+   * <p>Errors: ERASURE_BLOCKED, STORE_NOT_FOUND, FEATURE_NOT_ACTIVE, TOO_MANY.
+   *
+   * @param progress told on this thread, every few seconds, what the erasure waits for
+   */
+  public ErasureResult erase(ErasureSpec spec, Consumer<String> progress) {
+    EraseRequest.Builder builder =
+        EraseRequest.newBuilder().setStore(spec.store()).setRequestId(requestIds.next());
+    spec.timelines().forEach(timeline -> builder.addTimelines(WireValues.toWire(timeline)));
+    spec.prefixes().forEach(prefix -> builder.addPrefixes(WireValues.toWire(prefix)));
+    EraseRequest request = builder.build();
+    while (true) {
+      try {
+        EraseResponse done =
+            Caller.await(
+                caller.call(
+                    ErasureServiceGrpc.getEraseMethod(),
+                    request,
+                    WriteKind.REPEATABLE,
+                    spec.store(),
+                    settings),
+                true);
+        return new ErasureResult(done.getBackupTargetsList(), done.getRelatedStoresList());
+      } catch (TidelineException e) {
+        if (e.code() != ErrorCode.ERASURE_RUNNING) {
+          throw e;
+        }
+        progress.accept(String.valueOf(e.getMessage()));
+      }
+    }
   }
 }

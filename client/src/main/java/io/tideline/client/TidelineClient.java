@@ -166,6 +166,16 @@ public final class TidelineClient implements AutoCloseable {
     return new AdminClient(core.caller(), settings);
   }
 
+  /** Makes backups. */
+  public BackupClient backups() {
+    return new BackupClient(core.caller(), settings);
+  }
+
+  /** Restores from backups. */
+  public RestoreClient restores() {
+    return new RestoreClient(core.caller(), settings);
+  }
+
   /** Manages accounts, their rights and their tokens. */
   public AccessClient access() {
     return new AccessClient(core.caller(), settings);

@@ -11,7 +11,7 @@ import java.util.OptionalLong;
  * @param firstRetainedSequenceId smallest id still readable; last + 1 if nothing is retained
  * @param trimmedThroughSequenceId entries up to this one were trimmed on request, if any were
  * @param appendedCount entries ever appended, including those that are gone
- * @param epoch how often the timeline was deleted since its first entry
+ * @param epoch rises by one when the timeline is deleted, and by more when it is restored
  * @param lastAppendTime when the newest entry was accepted; the epoch of time if there is none
  * @param exists false if the timeline never had an entry
  */

@@ -69,7 +69,8 @@ final class WireEntries {
         coverage.getNextSequenceId(),
         coverage.getTimelineExists(),
         coverage.getHasMore(),
-        coverage.getEpoch());
+        coverage.getEpoch(),
+        coverage.getRewound());
   }
 
   static TimelineHead fromWire(TimelineKey timeline, io.tideline.proto.v1.TimelineHead head) {

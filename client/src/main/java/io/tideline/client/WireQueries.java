@@ -2,7 +2,6 @@ package io.tideline.client;
 
 import io.tideline.client.search.Query;
 import io.tideline.client.search.SearchScope;
-import io.tideline.proto.SearchBoxes;
 import io.tideline.proto.v1.BoolQuery;
 import io.tideline.proto.v1.PatternQuery;
 import io.tideline.proto.v1.RangeQuery;

@@ -116,7 +116,13 @@ class RetryMatrixTest {
                 c.stores()
                     .alter("chat", StoreAlteration.builder().ttl(Duration.ofDays(1)).build())),
         new Operation("DropStore", WriteKind.REPEATABLE, c -> c.stores().drop("chat")),
+        new Operation(
+            "Erase",
+            WriteKind.REPEATABLE,
+            c -> c.stores().erase(ErasureSpec.of("chat").withTimeline("ana"))),
+        new Operation("RecoverStore", WriteKind.REPEATABLE, c -> c.stores().recover("chat")),
         new Operation("FlushPartitions", WriteKind.REPEATABLE, c -> c.admin().flushPartitions()),
+        new Operation("ReloadConfig", WriteKind.REPEATABLE, c -> c.admin().reloadConfig("", false)),
         new Operation("CreateIssuer", WriteKind.SINGLE, c -> c.access().createIssuer("app", none)),
         new Operation(
             "AlterIssuer", WriteKind.REPEATABLE, c -> c.access().alterIssuer("app", none)),

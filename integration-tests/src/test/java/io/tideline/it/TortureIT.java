@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tideline.it.harness.Cli;
 import io.tideline.it.harness.Launcher;
 import io.tideline.it.harness.Nodes;
+import io.tideline.it.harness.PreviousRelease;
 import java.io.IOException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -42,13 +43,41 @@ class TortureIT {
         .isEqualTo(3);
   }
 
-  /** Returns the figures of a run that has kept all promises. */
-  private JsonNode torture(String options) throws IOException {
-    Cli.Result torture =
-        Launcher.ofThisCheckout(nodes.directory())
-            .shortLived()
-            .run(("torture " + options + " --output json").split(" "));
+  @Test
+  void threeNodesOfThePreviousReleaseDoWhileTheyAreUpgraded() throws IOException {
+    Cli.Result run =
+        run(
+            "--seconds 10 --faults kill,pause,split,merge --seed 56",
+            "--upgrade-from",
+            PreviousRelease.distribution().toString());
 
+    var _ = figures(run);
+    assertThat(run.output())
+        .containsSubsequence(
+            "node-1 is upgraded",
+            "node-2 is upgraded",
+            "node-1 goes back",
+            "node-3 is upgraded",
+            "finalize is refused",
+            "node-1 is upgraded",
+            "cluster version 0.3 is active",
+            "node-2 cannot go back any more",
+            "the earlier client has passed");
+  }
+
+  private JsonNode torture(String options) throws IOException {
+    return figures(run(options));
+  }
+
+  private Cli.Result run(String options, String... more) {
+    String[] words = ("torture " + options + " --output json").split(" ");
+    return Launcher.ofThisCheckout(nodes.directory())
+        .shortLived()
+        .run(Stream.concat(Stream.of(words), Stream.of(more)).toArray(String[]::new));
+  }
+
+  /** Returns the figures of a run that has kept all promises. */
+  private static JsonNode figures(Cli.Result torture) throws IOException {
     assertThat(torture.exitCode()).as(torture.output()).isZero();
     String[] lines = torture.output().strip().split("\n");
     assertThat(lines).filteredOn(line -> line.startsWith("torture  100%")).hasSizeLessThan(2);

@@ -1,5 +1,6 @@
 package io.tideline.lsm;
 
+import io.tideline.lsm.compaction.CompactionPicker.Urgency;
 import io.tideline.lsm.compaction.CompactionPicker.Work;
 import io.tideline.lsm.compaction.CompactionPlan;
 import io.tideline.lsm.file.FileNames;
@@ -7,6 +8,7 @@ import io.tideline.lsm.version.Run;
 import io.tideline.lsm.version.Table;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * other for as long as the engine has it, and the runs on either side are merged among themselves.
  * Its sound tables are rewritten when half of them has expired.
  *
+ * <p>While somebody waits for removed data to be reclaimed, every other job is a step of that.
+ *
  * <p>Threading: safe for many threads; state is guarded by {@link #lock}.
  */
 final class CompactionQueue {
@@ -36,6 +41,7 @@ final class CompactionQueue {
   private final PressureGauge pressure;
   private final VersionSet versions;
   private final Compactor compactor;
+  private final ReclaimQueue reclaims;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
 
@@ -47,6 +53,7 @@ final class CompactionQueue {
   private final List<CompletableFuture<Void>> mergeAllRunning = new ArrayList<>();
   private CompactionThreads.@Nullable Ticket ticket;
   private boolean running;
+  private boolean reclaimedLast;
 
   /** Damaged tables by file id. Some may have been merged before their damage was known. */
   private final Map<Long, CorruptionException> damage = new HashMap<>();
@@ -57,7 +64,9 @@ final class CompactionQueue {
       FaultHandler faults,
       PressureGauge pressure,
       VersionSet versions,
-      Compactor compactor) {
+      Compactor compactor,
+      ReclaimQueue reclaims) {
+    this.reclaims = reclaims;
     this.threads = threads;
     this.faults = faults;
     this.pressure = pressure;
@@ -87,18 +96,25 @@ final class CompactionQueue {
     if (!mergeAllWanted.isEmpty() && mergeAllRunning.isEmpty()) {
       startMergeAll(runs);
     }
-    Optional<CompactionPlan> plan = rest.isBroken(durable) ? Optional.empty() : next(runs, durable);
+    Optional<Urgency> due =
+        Stream.concat(
+                next(runs, durable).map(CompactionPlan::urgency).stream(),
+                reclaims.isWanted() ? Stream.of(Urgency.MERGE) : Stream.empty())
+            .min(Comparator.naturalOrder());
     CompactionThreads.Ticket waits = ticket;
-    if (plan.isEmpty() || (waits != null && waits.urgency().compareTo(plan.get().urgency()) <= 0)) {
+    if (due.isEmpty() || (waits != null && waits.urgency().compareTo(due.get()) <= 0)) {
       return;
     }
     if (waits == null || threads.withdraw(waits)) {
-      ticket = threads.submit(plan.get().urgency(), this::run);
+      ticket = threads.submit(due.get(), this::run);
     }
   }
 
   /** Needs the lock. */
   private Optional<CompactionPlan> next(List<Run> runs, EngineState durable) {
+    if (rest.isBroken(durable)) {
+      return Optional.empty();
+    }
     return planner.next(
         runs,
         run -> damageOf(run) != null,
@@ -138,22 +154,44 @@ final class CompactionQueue {
   private void run() {
     CompactionPlan plan;
     Set<Long> damaged;
-    List<Run> runs = runs();
-    EngineState durable = versions.durableState();
-    long readBefore = compactor.bytesRead();
     lock.lock();
     try {
       ticket = null;
       plan = next(runs(), versions.durableState()).orElse(null);
-      if (plan == null || faults.isOver()) {
+      reclaimedLast = reclaims.isWanted() && (plan == null || !reclaimedLast);
+      if ((plan == null && !reclaimedLast) || faults.isOver()) {
         changed.signalAll();
         return;
       }
+      plan = reclaimedLast ? null : plan;
       damaged = Set.copyOf(damage.keySet());
       running = true;
     } finally {
       lock.unlock();
     }
+    if (plan == null) {
+      reclaimStep();
+    } else {
+      compact(plan, damaged);
+    }
+  }
+
+  private void reclaimStep() {
+    reclaims.step();
+    lock.lock();
+    try {
+      running = false;
+      schedule();
+      changed.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void compact(CompactionPlan plan, Set<Long> damaged) {
+    List<Run> runs = runs();
+    EngineState durable = versions.durableState();
+    long readBefore = compactor.bytesRead();
     AtomicBoolean more = new AtomicBoolean();
     FaultHandler.Outcome outcome = faults.compact(() -> more.set(compactor.run(plan, damaged)));
     boolean finished = outcome == FaultHandler.Outcome.DONE && !more.get();
@@ -197,14 +235,7 @@ final class CompactionQueue {
     IOException refused;
     lock.lock();
     try {
-      refused =
-          faults.isOver()
-              ? faults.reason()
-              : runs().stream()
-                  .map(this::damageOf)
-                  .filter(Objects::nonNull)
-                  .findFirst()
-                  .orElse(null);
+      refused = refusal();
       if (refused == null) {
         mergeAllWanted.add(done);
         schedule();
@@ -216,6 +247,29 @@ final class CompactionQueue {
       done.completeExceptionally(refused);
     }
     return done;
+  }
+
+  /** Why not all tables can be rewritten; null if they can. Needs the lock. */
+  private @Nullable IOException refusal() {
+    return faults.isOver()
+        ? faults.reason()
+        : runs().stream().map(this::damageOf).filter(Objects::nonNull).findFirst().orElse(null);
+  }
+
+  /** Has a {@link ReclaimPass} begin after the call; fails if a table is damaged. */
+  CompletableFuture<Reclaimed> reclaim(ReclaimScope scope) {
+    lock.lock();
+    try {
+      IOException refused = refusal();
+      if (refused != null) {
+        return CompletableFuture.failedFuture(refused);
+      }
+      CompletableFuture<Reclaimed> done = reclaims.request(scope);
+      schedule();
+      return done;
+    } finally {
+      lock.unlock();
+    }
   }
 
   /** Has a damaged table stay as it is. */
@@ -260,6 +314,7 @@ final class CompactionQueue {
   /** Tells all who wait that compaction has ended. After {@link FaultHandler#isOver}. */
   void giveUp() {
     giveUpMergeAll(faults.reason());
+    reclaims.giveUp();
   }
 
   private void giveUpMergeAll(IOException cause) {

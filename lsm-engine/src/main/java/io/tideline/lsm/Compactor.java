@@ -2,6 +2,7 @@ package io.tideline.lsm;
 
 import io.tideline.lsm.VersionSet.Change;
 import io.tideline.lsm.compaction.CompactionPicker.Candidate;
+import io.tideline.lsm.compaction.CompactionPicker.Urgency;
 import io.tideline.lsm.compaction.CompactionPicker.Work;
 import io.tideline.lsm.compaction.CompactionPlan;
 import io.tideline.lsm.compaction.Pace;
@@ -31,6 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -49,7 +51,7 @@ final class Compactor {
    * Tables a job takes at most, 512 MiB, a few seconds of work; more only where neither a table nor
    * a timeline ends within them.
    */
-  private static final int JOB_TABLES = 8;
+  static final int JOB_TABLES = 8;
 
   private final EngineOptions options;
   private final VersionSet versions;
@@ -178,10 +180,29 @@ final class Compactor {
       if (wayPast.isPresent()) {
         cut(runs, wayPast.get());
       } else {
-        new Job(plan, all, runs, slices, durable.state()).run();
+        new Job(plan, all, runs, slices, durable.state()).run(UnaryOperator.identity());
       }
       return true;
     }
+  }
+
+  /**
+   * Rewrites tables of one run in place; returns the bytes that it wrote.
+   *
+   * @param leavingOut shows their groups without what is to go
+   */
+  long rewrite(
+      VersionSet.Durable durable, Run run, Slice slice, UnaryOperator<GroupSource> leavingOut)
+      throws IOException {
+    boolean isCold =
+        slice.pieces().stream().allMatch(p -> p.table().properties().has(TableProperties.COLD));
+    Work work = isCold ? Work.COOL : Work.RECLAIM;
+    CompactionPlan plan =
+        new CompactionPlan(
+            run.generation(), run.generation(), work, Urgency.SPACE, durable.nextFileId());
+    long before = bytesWritten.get();
+    new Job(plan, durable.runs(), List.of(run), List.of(slice), durable.state()).run(leavingOut);
+    return bytesWritten.get() - before;
   }
 
   /** Some tables, as far as they have some keys. */
@@ -316,7 +337,7 @@ final class Compactor {
       return part == null ? null : new Input(table, part, rest == null ? null : table.as(rest));
     }
 
-    void run() throws IOException {
+    void run(UnaryOperator<GroupSource> leavingOut) throws IOException {
       if (plan.isMove(slices.getFirst())) {
         install(inputs().map(Input::table).toList());
         return;
@@ -327,7 +348,7 @@ final class Compactor {
       }
       RunWriter writer =
           new RunWriter(output.target(style(), minLogIndex(), maxLogIndex()), retention(), pace);
-      try (GroupSource groups = groups()) {
+      try (GroupSource groups = leavingOut.apply(groups())) {
         List<Table> written = output.write(writer, groups);
         output.install(writer, written, () -> install(written));
         bytesWritten.addAndGet(written.stream().mapToLong(table -> table.meta().size()).sum());

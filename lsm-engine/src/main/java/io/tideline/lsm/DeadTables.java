@@ -3,6 +3,9 @@ package io.tideline.lsm;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.version.Table;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -15,8 +18,8 @@ import org.slf4j.LoggerFactory;
  * Closes tables that nobody uses any more and deletes the files of obsolete ones, away from the
  * reader that happened to be the last.
  *
- * <p>A file that cannot be deleted stays behind; the next open of the engine removes it. Threading:
- * safe.
+ * <p>A file that cannot be deleted stays behind until {@link #deleteLeftovers} or the next open.
+ * Threading: safe.
  */
 final class DeadTables {
 
@@ -25,6 +28,7 @@ final class DeadTables {
   private final FileSystem fileSystem;
   private final Executor executor;
   private final ConcurrentLinkedQueue<Table> queue = new ConcurrentLinkedQueue<>();
+  private final Set<Path> leftovers = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean scheduled = new AtomicBoolean();
   private final AtomicLong filesDeleted = new AtomicLong();
   private final AtomicLong bytesFreed = new AtomicLong();
@@ -71,6 +75,19 @@ final class DeadTables {
       }
     } catch (IOException e) {
       log.warn("cannot remove table {}: {}", table.reader().path(), e.toString());
+      if (table.isObsolete()) {
+        leftovers.add(table.reader().path());
+      }
+    }
+  }
+
+  /** Tries again to delete the obsolete tables whose deletion has failed. */
+  void deleteLeftovers() throws IOException {
+    for (Path file : leftovers) {
+      if (fileSystem.exists(file)) {
+        fileSystem.delete(file);
+      }
+      leftovers.remove(file);
     }
   }
 

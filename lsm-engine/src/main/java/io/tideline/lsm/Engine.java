@@ -117,6 +117,7 @@ public final class Engine implements Closeable {
             resources,
             versions,
             maintenance,
+            jobs,
             this::viewOfApplied,
             this::checkOpen,
             hashSeed);
@@ -304,6 +305,26 @@ public final class Engine implements Closeable {
   public CompletableFuture<Void> compactAll() {
     checkOpen();
     return maintenance.compactions().mergeAll();
+  }
+
+  /**
+   * Takes data off the disk that the durable state no longer shows. It rewrites the tables that
+   * hold such data, and the manifest. Heads and the tombstones of rows stay. Blocks until the old
+   * files are deleted, which open views delay; writers go on.
+   *
+   * @throws IOException if a table is damaged, the disk is full, or the engine is closed or stops.
+   *     What was done until then stays done
+   */
+  public Reclaimed reclaim(ReclaimScope scope) throws IOException, InterruptedException {
+    Reclaimed reclaimed;
+    try {
+      reclaimed = maintenance.compactions().reclaim(scope).get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof IOException cause ? cause : new IOException(e);
+    }
+    FormerFiles.awaitGone(
+        resources.fileSystem(), directory, versions, deadTables, maintenance.faults());
+    return reclaimed;
   }
 
   /** Where its files are. */

@@ -1,5 +1,6 @@
 package io.tideline.lsm;
 
+import io.tideline.lsm.compaction.Pace;
 import io.tideline.lsm.compaction.Retention;
 import io.tideline.lsm.compaction.RunWriter;
 import io.tideline.lsm.memtable.Memtable;
@@ -34,6 +35,7 @@ final class EngineJobs {
   private final DeadTables deadTables;
   private final TableOutput output;
   private final Compactor compactor;
+  private final ReclaimPass.Tools reclaiming;
   private final FilterCounters filterCounters = new FilterCounters();
   private final AtomicLong flushes = new AtomicLong();
   private final AtomicLong bytesFlushed = new AtomicLong();
@@ -58,7 +60,15 @@ final class EngineJobs {
     heads = resources.headCache();
     engineNumber = heads.newEngineNumber();
     output = new TableOutput(directory, options, resources, engineId, versions, deadTables);
-    compactor = new Compactor(options, versions, output, bytes -> pace(resources, bytes));
+    Pace pace = bytes -> pace(resources, bytes);
+    compactor = new Compactor(options, versions, output, pace);
+    reclaiming =
+        new ReclaimPass.Tools(
+            versions,
+            compactor,
+            engineId.getLeastSignificantBits(),
+            Compactor.JOB_TABLES * output.tableBytesMax(),
+            pace);
   }
 
   /** Set once, before the first job. */
@@ -82,6 +92,10 @@ final class EngineJobs {
 
   Compactor compactor() {
     return compactor;
+  }
+
+  ReclaimPass.Tools reclaiming() {
+    return reclaiming;
   }
 
   FilterCounters filterCounters() {
@@ -117,6 +131,31 @@ final class EngineJobs {
       rowsExpired.addAndGet(writer.rowsExpired());
       rowsTrimmed.addAndGet(writer.rowsTrimmed());
     }
+  }
+
+  /**
+   * Carries out a batch with erasures, on the thread that applies; see {@link
+   * VersionSet#installErasure}.
+   *
+   * @param rest has the batch's other changes, and is no part of any version
+   */
+  void erase(Excision excision, FrozenMemtable rest, Memtable active, Runnable told)
+      throws IOException {
+    EngineState state = rest.state();
+    RunWriter writer =
+        new RunWriter(
+            output.target(
+                TableStyle.hot(options), rest.previousLogIndex(), state.position().index()),
+            new Retention(state.expireBeforeMillis(), state.timeMillis(), false),
+            bytes -> {});
+    try (GroupSource groups = rest.memtable().groups(EngineView.NO_LIMIT)) {
+      List<Table> tables = output.write(writer, groups);
+      output.install(
+          writer, tables, () -> versions.installErasure(excision, state, tables, active, told));
+      bytesFlushed.addAndGet(tables.stream().mapToLong(table -> table.meta().size()).sum());
+    }
+    // Afterwards: a follower cannot make durable what views do not show.
+    gate.accept(state.position());
   }
 
   private void pace(EngineResources resources, long bytes) {

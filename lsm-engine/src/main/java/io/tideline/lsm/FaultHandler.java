@@ -152,6 +152,30 @@ final class FaultHandler {
     }
   }
 
+  /**
+   * Runs an erasure.
+   *
+   * @throws CorruptionException if a table that it has to look into is damaged; nothing has changed
+   * @throws UnreadableException if one cannot be read this time; nothing has changed
+   */
+  Outcome erase(Action action) throws CorruptionException, UnreadableException {
+    try {
+      action.run();
+      return Outcome.DONE;
+    } catch (CorruptionException e) {
+      listener.suspect(e.file());
+      throw e;
+    } catch (UnreadableException e) {
+      throw e;
+    } catch (IOException | RuntimeException | Error e) {
+      return attempt(
+          "erasure",
+          () -> {
+            throw e;
+          });
+    }
+  }
+
   private Outcome failedOnce(String work, IOException cause, @Nullable Path suspect) {
     log.warn("{}: {} failed and is tried again: {}", name, work, cause.toString());
     if (suspect != null) {

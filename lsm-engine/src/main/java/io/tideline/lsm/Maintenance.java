@@ -33,7 +33,13 @@ final class Maintenance {
     faults = new FaultHandler(name, resources.files(), new Faults());
     compactions =
         new CompactionQueue(
-            resources.compactionThreads(), options, faults, pressure, versions, jobs.compactor());
+            resources.compactionThreads(),
+            options,
+            faults,
+            pressure,
+            versions,
+            jobs.compactor(),
+            new ReclaimQueue(jobs.reclaiming(), faults));
     flushes = new FlushQueue(resources, faults, pressure, jobs::flush, compactions::scheduleIfDue);
   }
 

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 
 /**
@@ -165,7 +166,12 @@ final class TableOutput {
     try {
       installation.run();
     } catch (Throwable e) {
-      boolean isUndone = Manifest.changedNothing(e);
+      // What only reading or a check throws comes before the manifest is written.
+      boolean isUndone =
+          Manifest.changedNothing(e)
+              || e instanceof CancellationException
+              || e instanceof UnreadableException
+              || e instanceof CorruptionException;
       if (isUndone) {
         abandon.accept(e);
       }

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -147,17 +148,15 @@ final class VersionSet {
    * their last reader is gone.
    *
    * @param changes newest first; content moves to the last
+   * @throws CancellationException if an erasure has narrowed a table that leaves: what was made of
+   *     it would bring the erased keys back. Nothing has changed then
    */
   void installCompaction(List<Change> changes) throws IOException {
     manifestLock.lock();
     try {
+      requirePresent(changes);
       List<Run> runs = append(durable, manifest.state().nextGeneration(), changes);
-      Set<Long> kept = new HashSet<>();
-      changes.forEach(change -> change.come.forEach(table -> kept.add(table.meta().fileId())));
-      changes.stream()
-          .flatMap(change -> change.gone.stream())
-          .filter(table -> !kept.contains(table.meta().fileId()))
-          .forEach(Table::makeObsolete);
+      makeObsolete(changes);
       synchronized (this) {
         Published now = published;
         long mixed = now.version().mixedGeneration();
@@ -166,6 +165,54 @@ final class VersionSet {
         }
         switchTo(new Version(now.version().active(), now.version().immutables(), runs, mixed), now);
       }
+    } finally {
+      manifestLock.unlock();
+    }
+  }
+
+  private void requirePresent(List<Change> changes) {
+    Set<Table> present = new HashSet<>();
+    published.version().runs().forEach(run -> present.addAll(run.tables()));
+    if (!changes.stream().allMatch(change -> present.containsAll(change.gone))) {
+      throw new CancellationException("keys of its input were erased meanwhile");
+    }
+  }
+
+  private static void makeObsolete(List<Change> changes) {
+    Set<Long> kept = new HashSet<>();
+    changes.forEach(change -> change.come.forEach(table -> kept.add(table.meta().fileId())));
+    changes.stream()
+        .flatMap(change -> change.gone.stream())
+        .filter(table -> !kept.contains(table.meta().fileId()))
+        .forEach(Table::makeObsolete);
+  }
+
+  /**
+   * Makes a batch with erasures durable and visible in one step. All before it is flushed.
+   *
+   * @param tables what its other changes became, in the generation of the empty active memtable
+   * @param active takes the place of that memtable
+   * @param told runs just before views show the batch
+   */
+  void installErasure(
+      Excision excision, EngineState state, List<Table> tables, Memtable active, Runnable told)
+      throws IOException {
+    manifestLock.lock();
+    try {
+      Version before = published.version();
+      long generation = before.active().generation();
+      List<Change> changes = new ArrayList<>(excision.changes(before.runs()));
+      changes.add(new Change(generation, List.of(), tables));
+      List<Run> runs = append(state, generation + 1, changes);
+      makeObsolete(changes);
+      told.run();
+      synchronized (this) {
+        // Mixed up to here: no remembered head is trusted any more.
+        Version next = new Version(active, List.of(), runs, generation);
+        published = new Published(next, active.limit(), state);
+        before.release();
+      }
+      durable = state;
     } finally {
       manifestLock.unlock();
     }
@@ -286,6 +333,16 @@ final class VersionSet {
     manifestLock.lock();
     try {
       return manifest.repairIfDamaged();
+    } finally {
+      manifestLock.unlock();
+    }
+  }
+
+  /** As {@link Manifest#forgetHistory}. */
+  void rewriteManifest() throws IOException {
+    manifestLock.lock();
+    try {
+      manifest.forgetHistory();
     } finally {
       manifestLock.unlock();
     }

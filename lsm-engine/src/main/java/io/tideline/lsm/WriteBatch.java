@@ -34,8 +34,10 @@ public final class WriteBatch {
     DELETE,
     TRIM,
     DELETE_TIMELINE,
+    RAISE_EPOCH,
     PUT_RECORD,
-    DELETE_RECORD
+    DELETE_RECORD,
+    ERASE
   }
 
   /** Value of {@code expiresAtMillis} for a record that never expires. */
@@ -65,6 +67,7 @@ public final class WriteBatch {
   private long keyBytes;
 
   private int rows;
+  private int erasures;
   private boolean dependent;
 
   private LogPosition position = LogPosition.START;
@@ -83,6 +86,7 @@ public final class WriteBatch {
     payloadBytes = 0;
     keyBytes = 0;
     rows = 0;
+    erasures = 0;
     dependent = false;
     position = Objects.requireNonNull(newPosition, "position");
     configuration = null;
@@ -167,6 +171,16 @@ public final class WriteBatch {
     return this;
   }
 
+  /** Adds to the epoch of a timeline that has a head, and changes nothing else. */
+  public WriteBatch raiseEpoch(byte[] timeline, long by) {
+    checkKey(timeline);
+    if (by < 1) {
+      throw new IllegalArgumentException("an epoch cannot rise by " + by);
+    }
+    add(Type.RAISE_EPOCH, timeline, by, 0, 0, NO_VALUE);
+    return this;
+  }
+
   /**
    * Sets a record (a plain key-value pair beside the queues, for metadata and bookkeeping); the
    * newest write wins. It disappears when the engine's time reaches {@code expiresAtMillis}.
@@ -187,6 +201,24 @@ public final class WriteBatch {
     checkTable(table);
     checkKey(key);
     add(Type.DELETE_RECORD, key, 0, 0, table, NO_VALUE);
+    return this;
+  }
+
+  /**
+   * Removes all timelines, with their heads, and all records whose keys begin with {@code prefix},
+   * as if they had never been written. Their bytes stay in tables, outside the bounds, until these
+   * are rewritten.
+   *
+   * <p>Erasures come first in their batch, and only changes of records may follow them. Such a
+   * batch is slow: {@link Engine#apply} flushes before it, and it is durable on return.
+   */
+  public WriteBatch erase(byte[] prefix) {
+    checkKey(prefix);
+    if (size > erasures) {
+      throw new IllegalStateException("an erasure after " + (size - erasures) + " other changes");
+    }
+    add(Type.ERASE, prefix, 0, 0, 0, NO_VALUE);
+    erasures++;
     return this;
   }
 
@@ -213,6 +245,12 @@ public final class WriteBatch {
   }
 
   private void add(Type type, byte[] key, long id, long time, int tag, byte[] value) {
+    if (erasures > 0
+        && type != Type.ERASE
+        && type != Type.PUT_RECORD
+        && type != Type.DELETE_RECORD) {
+      throw new IllegalStateException("a change of type " + type + " after an erasure");
+    }
     if (size == types.length) {
       resize(size * 2);
     }
@@ -246,6 +284,11 @@ public final class WriteBatch {
     return rows > 0;
   }
 
+  /** How many of the changes are erasures; they are the first. */
+  public int erasures() {
+    return erasures;
+  }
+
   /** Whether it has a change whose effect depends on the timeline's last id. */
   public boolean hasDependentChanges() {
     return dependent;
@@ -276,7 +319,10 @@ public final class WriteBatch {
     return values[i];
   }
 
-  /** The sequence id of change {@code i}, or the one it trims through. */
+  /**
+   * The sequence id of change {@code i}, the one it trims through, or by how much it raises the
+   * epoch.
+   */
   public long sequenceId(int i) {
     return ids[i];
   }

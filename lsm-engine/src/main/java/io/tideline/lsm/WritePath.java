@@ -9,6 +9,8 @@ import java.io.InterruptedIOException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -27,6 +29,9 @@ final class WritePath {
    */
   private static final long MEMORY_WAIT_MILLIS = 100;
 
+  /** The same for a disk that an erasure waits for. */
+  private static final long DISK_WAIT_MILLIS = 250;
+
   private static final boolean PUBLISHES_BEFORE_WRITING =
       SeededBug.PUBLISHED_BEFORE_WRITTEN.isPlanted();
 
@@ -36,6 +41,8 @@ final class WritePath {
   private final VersionSet versions;
   private final FlushQueue flushes;
   private final FaultHandler faults;
+  private final EngineJobs jobs;
+  private final CompactionQueue compactions;
   private final Supplier<EngineView> view;
   private final Runnable checkOpen;
   private final long hashSeed;
@@ -62,6 +69,7 @@ final class WritePath {
       EngineResources resources,
       VersionSet versions,
       Maintenance maintenance,
+      EngineJobs jobs,
       Supplier<EngineView> view,
       Runnable checkOpen,
       long hashSeed) {
@@ -71,6 +79,8 @@ final class WritePath {
     this.versions = versions;
     this.flushes = maintenance.flushes();
     this.faults = maintenance.faults();
+    this.jobs = jobs;
+    this.compactions = maintenance.compactions();
     this.view = view;
     this.checkOpen = checkOpen;
     this.hashSeed = hashSeed;
@@ -96,8 +106,12 @@ final class WritePath {
                 + before.position().index()
                 + " was applied");
       }
-      reserve(batch);
       EngineState after = next(before, batch);
+      if (batch.erasures() > 0) {
+        erase(batch, after);
+        return;
+      }
+      reserve(batch, this::active);
       if (PUBLISHES_BEFORE_WRITING) {
         versions.publish(versions.published().limit(), after);
       }
@@ -121,6 +135,67 @@ final class WritePath {
     }
   }
 
+  /** Bounds can hide only what is in tables, so all before the batch is flushed first. */
+  private void erase(WriteBatch batch, EngineState after) throws IOException {
+    CompletableFuture<EngineState> flushed = flush();
+    while (!flushed.isDone()) {
+      pause(flushed);
+    }
+    checkWorking();
+    if (flushed.isCompletedExceptionally()) {
+      throw faults.reason();
+    }
+    long generation = active().generation();
+    Memtable rest = new Memtable(pool, generation, hashSeed);
+    Memtable next = new Memtable(pool, generation + 1, hashSeed);
+    try {
+      reserve(batch, () -> rest);
+      rest.apply(batch, change -> null);
+      rest.freeze();
+      install(batch, new FrozenMemtable(rest, after, rotatedLogIndex), next);
+    } finally {
+      rest.release();
+      next.release(); // The version holds it from here on, if it was installed.
+    }
+    frozenState = after;
+    rotatedLogIndex = after.position().index();
+    compactions.scheduleIfDue();
+  }
+
+  /** Tries again as a flush does, but on this thread. */
+  private void install(WriteBatch batch, FrozenMemtable rest, Memtable next) throws IOException {
+    Excision excision = new Excision(batch);
+    for (int failures = 0; ; ) {
+      FaultHandler.Outcome outcome =
+          faults.erase(() -> jobs.erase(excision, rest, next, () -> follower.accept(batch)));
+      if (outcome == FaultHandler.Outcome.DONE) {
+        return;
+      }
+      if (outcome == FaultHandler.Outcome.FAILED_ONCE && ++failures >= FlushQueue.FAILURES_MAX) {
+        faults.stop(new IOException(failures + " attempts to erase have failed, see the log"));
+      }
+      pause(new CompletableFuture<>());
+    }
+  }
+
+  /** Waits a moment, or until something is done; fails if the engine has ended or is about to. */
+  private void pause(CompletableFuture<?> until) throws IOException {
+    if (faults.isOver()) {
+      throw faults.reason();
+    }
+    if (impatient) {
+      throw new IOException("an erasure waits for the disk, and the engine is about to be closed");
+    }
+    CountDownLatch done = new CountDownLatch(1);
+    var _ = until.whenComplete((result, failure) -> done.countDown());
+    try {
+      var _ = done.await(DISK_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while an erasure waited for the disk");
+    }
+  }
+
   private void checkWorking() throws IOException {
     checkOpen.run();
     faults.checkWorking();
@@ -136,8 +211,8 @@ final class WritePath {
   }
 
   /** Takes memory for a batch, making room by flushing if there is none. */
-  private void reserve(WriteBatch batch) throws IOException {
-    long expected = active().expectedBytes(batch);
+  private void reserve(WriteBatch batch, Supplier<Memtable> target) throws IOException {
+    long expected = target.get().expectedBytes(batch);
     long max = pool.batchBytesMax();
     if (expected > max) {
       throw new IllegalArgumentException(
@@ -150,7 +225,7 @@ final class WritePath {
               + " bytes of memory, more than the limit of "
               + max);
     }
-    while (!active().reserve(batch)) {
+    while (!target.get().reserve(batch)) {
       if (impatient) {
         throw new IOException("no memory for a batch, and the engine is about to be closed");
       }

@@ -140,6 +140,7 @@ final class CrashRun {
           snapshots.add(new Snapshot(directory, index));
         }
       }
+      case 5 -> engine.reclaim(ReclaimScope.ALL);
       default -> {}
     }
   }

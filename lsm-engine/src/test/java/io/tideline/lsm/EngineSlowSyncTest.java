@@ -47,7 +47,7 @@ class EngineSlowSyncTest {
   private final GatedFileSystem gated = new GatedFileSystem(disk);
   private final ModelStore model = new ModelStore();
   private final Workload workload =
-      new Workload(Seeds.seedOr(11), model, TIMELINES, VALUE_BYTES_MAX);
+      new Workload(Seeds.seedOr(11), model, TIMELINES, VALUE_BYTES_MAX).withoutErasures();
   private final List<WriteBatch> batches = new ArrayList<>();
   private EngineResources resources;
   private Engine engine;
@@ -178,6 +178,36 @@ class EngineSlowSyncTest {
       assertPowerCutLeaves(durable);
     }
     merged.get();
+    assertDrains();
+  }
+
+  @Test
+  void aCompactionThatBeganBeforeAnErasureBringsNothingBack() throws Exception {
+    for (int run = 0; run < 3; run++) {
+      apply(20);
+      engine.flush().get();
+    }
+    byte[] erased;
+    try (ReadView view = engine.view();
+        TimelineCursor timelines = view.timelines(null, null)) {
+      assertThat(timelines.next()).isTrue();
+      erased = timelines.key();
+    }
+    CompletableFuture<Void> merged;
+    try (GatedFileSystem.Gate gate = gated.holdNextForce(EngineSlowSyncTest::isTable);
+        ReadView before = engine.view()) {
+      merged = engine.compactAll();
+      Await.until("a table is being synced", gate::isHolding);
+      ModelStore seen = model.copy();
+      WriteBatch erasure = new WriteBatch().clear(new LogPosition(61, 1)).erase(erased);
+      model.apply(erasure);
+      engine.apply(erasure);
+      assertShowsAll();
+      ModelCheck.assertSame(before, seen);
+      assertPowerCutLeaves(model.copy());
+    }
+    merged.get();
+    assertThat(engine.stats().runs()).isEqualTo(1);
     assertDrains();
   }
 

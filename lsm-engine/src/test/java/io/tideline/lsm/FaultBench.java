@@ -169,6 +169,7 @@ final class FaultBench implements AutoCloseable {
       }
       acknowledged.set(engine.flush().get().position().index());
     }
+    engine.reclaim(ReclaimScope.ALL);
     engine.compactAll().get();
     log.replayAndCheck(engine, log.lastIndex());
     engine.snapshot(SNAPSHOT.resolve("round" + round));

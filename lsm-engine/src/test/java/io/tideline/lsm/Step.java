@@ -60,6 +60,8 @@ sealed interface Step {
     /** One read of a table gives a wrong bit meanwhile. */
     MERGE_ALL,
     MERGE_ALL_BESIDE,
+    /** Removed data leaves the files, beside whatever compaction is due. */
+    RECLAIM,
     /** Nothing happens until the engine has nothing left to do. */
     REST,
     HOLD_VIEW,

@@ -18,6 +18,7 @@ import io.tideline.lsm.testing.FewHandlesFileSystem;
 import io.tideline.lsm.testing.ModelCheck;
 import io.tideline.lsm.testing.ModelStore;
 import io.tideline.lsm.testing.RandomOptions;
+import io.tideline.lsm.testing.RemovedData;
 import io.tideline.lsm.testing.WatchedFileSystem;
 import io.tideline.worlds.World;
 import java.io.IOException;
@@ -219,6 +220,7 @@ final class WorldRun {
       case FLUSH_BESIDE -> parts.all().forEach(part -> part.engine.flush());
       case MERGE_ALL -> mergeWithMisread();
       case MERGE_ALL_BESIDE -> parts.all().forEach(this::beginMergingAll);
+      case RECLAIM -> reclaim();
       case REST -> rest();
       case HOLD_VIEW -> {
         if (held.size() < VIEWS_MAX) {
@@ -252,6 +254,21 @@ final class WorldRun {
   private void flushAll() throws Exception {
     for (Part part : parts.all()) {
       within("a flush", part.engine.flush());
+    }
+  }
+
+  private void reclaim() throws Exception {
+    checkHeldViews(); // They keep the old files.
+    for (Part part : parts.all()) {
+      within("a flush", part.engine.flush());
+      bytesAskedFor += 2 * part.engine.stats().tableBytes();
+      within("reclaiming", THREADS.submit(() -> part.engine.reclaim(ReclaimScope.ALL)));
+    }
+    rest();
+    for (Part part : parts.all()) {
+      // Waits for the files that later compactions have replaced.
+      within("reclaiming", THREADS.submit(() -> part.engine.reclaim(ReclaimScope.OUT_OF_BOUNDS)));
+      assertThat(RemovedData.in(disk, part.engine.directory())).isEmpty();
     }
   }
 

@@ -36,6 +36,9 @@ final class WorldScript {
   /** About so many splits and merges at most: each looks at everything there is. */
   private static final int MOVES_MAX = 20;
 
+  /** About so many times removed data is reclaimed: all files are read afterwards. */
+  private static final int RECLAIMS = 4;
+
   /** Instead of a number of batches. */
   private static final int NEVER = Integer.MAX_VALUE;
 
@@ -59,6 +62,8 @@ final class WorldScript {
     SplittableRandom moves = new SplittableRandom(world.seed() * 37);
     boolean stays = moves.nextBoolean() || WorldTrial.isLeftOut("MOVES");
     int batchesPerMove = stays ? NEVER : Math.max(4, world.batches() / MOVES_MAX);
+    SplittableRandom reclaims = new SplittableRandom(world.seed() * 41);
+    int batchesPerReclaim = Math.max(4, world.batches() / RECLAIMS);
     List<Step> steps = new ArrayList<>();
     for (int i = 0; i < world.batches(); i++) {
       steps.add(new Step.Write(workload.next()));
@@ -72,6 +77,10 @@ final class WorldScript {
         if (!WorldTrial.isLeftOut(upkeep.name())) {
           steps.add(upkeep);
         }
+      }
+      if (reclaims.nextInt(batchesPerReclaim) == 0
+          && !WorldTrial.isLeftOut(Upkeep.RECLAIM.name())) {
+        steps.add(Upkeep.RECLAIM);
       }
       if (moves.nextInt(batchesPerMove) == 0) {
         steps.add(move(moves, workload));

@@ -49,6 +49,8 @@ final class AccessChanges {
           case ALTER_ISSUER -> issuers.alter(change.getAlterIssuer());
           case DROP_ISSUER -> issuers.drop(change.getDropIssuer());
           case REVOKE_USER -> issuers.revoke(change.getRevokeUser());
+          case RESTORE_ACCOUNT -> restore(change.getRestoreAccount());
+          case RESTORE_ISSUER -> issuers.restore(change.getRestoreIssuer());
           case CHANGE_NOT_SET -> throw new IllegalArgumentException("the change is empty");
         };
     return CatalogOutcome.newBuilder().setAccess(outcome).build();
@@ -74,6 +76,21 @@ final class AccessChanges {
     return withGrants(
         AccountRecord.newBuilder().setAccount(asked.toBuilder().setCreateTimeMs(timeMillis)),
         Grants.changed(List.of(), List.of(), asked.getGrantsList()));
+  }
+
+  private AccessOutcome.Builder restore(AccountRecord record) {
+    if (edit.access().find(record.getAccount().getName()).isPresent()) {
+      return outcome().setAccountExists(record.getAccount().getName());
+    }
+    if (edit.access().accounts().size() >= AccessImage.ACCOUNTS_MAX) {
+      return outcome().setTooManyAccounts(AccessImage.ACCOUNTS_MAX);
+    }
+    for (TokenInfo token : record.getAccount().getTokensList()) {
+      if (edit.access().ownerOf(token.getTokenId()).isPresent()) {
+        return outcome().setTokenIdTaken(token.getTokenId());
+      }
+    }
+    return put(record.toBuilder());
   }
 
   private AccessOutcome.Builder alter(AccountRecord record, AlterAccount change) {

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param drained all nodes that are to have no copies; null if that does not change
  * @param nodes all nodes of the cluster; null if that does not change
  * @param access what happens to accounts
+ * @param erasures what happens to erasures
  */
 public record CatalogDelta(
     List<StoreRecord> stores,
@@ -28,7 +29,8 @@ public record CatalogDelta(
     @Nullable NextIds next,
     @Nullable Set<String> drained,
     @Nullable ClusterNodes nodes,
-    AccessDelta access) {
+    AccessDelta access,
+    ErasureDelta erasures) {
 
   public CatalogDelta {
     stores = List.copyOf(stores);
@@ -46,6 +48,7 @@ public record CatalogDelta(
         && next == null
         && drained == null
         && nodes == null
-        && access.equals(AccessDelta.NONE);
+        && access.equals(AccessDelta.NONE)
+        && erasures.equals(ErasureDelta.NONE);
   }
 }

@@ -32,6 +32,7 @@ final class CatalogEdit {
   private Set<String> drained;
   private ClusterNodes nodes;
   private AccessImage access;
+  private ErasureDelta erasures = ErasureDelta.NONE;
 
   private final Set<Long> changedStores = new TreeSet<>();
   private final Set<Long> changedPartitions = new TreeSet<>();
@@ -61,6 +62,7 @@ final class CatalogEdit {
         drained,
         nodes,
         access,
+        before.erasures().with(erasures),
         before.trail().with(changedStores, changedPartitions));
   }
 
@@ -88,7 +90,8 @@ final class CatalogEdit {
                     .build(),
             drained.equals(before.drained()) ? null : drained,
             nodes.equals(before.nodes()) ? null : nodes,
-            accessDelta()));
+            accessDelta(),
+            erasures));
   }
 
   private AccessDelta accessDelta() {
@@ -130,6 +133,12 @@ final class CatalogEdit {
     return nextPartitionId;
   }
 
+  /** Leaves out so many ids of stores, and of partitions. */
+  void skipIds(int count) {
+    nextStoreId += count;
+    nextPartitionId += count;
+  }
+
   long takeStoreId() {
     return nextStoreId++;
   }
@@ -156,6 +165,16 @@ final class CatalogEdit {
 
   AccessImage access() {
     return access;
+  }
+
+  /** As they were before the change. */
+  ErasureImage erasures() {
+    return before.erasures();
+  }
+
+  /** Once in a change. */
+  void changeErasures(ErasureDelta delta) {
+    erasures = delta;
   }
 
   void putAccount(AccountRecord record) {

@@ -54,6 +54,7 @@ public final class CatalogImage {
           Set.of(),
           ClusterNodes.getDefaultInstance(),
           AccessImage.EMPTY,
+          ErasureImage.EMPTY,
           ChangeTrail.begin());
 
   /**
@@ -72,6 +73,7 @@ public final class CatalogImage {
   private final Set<String> drained;
   private final ClusterNodes nodes;
   private final AccessImage access;
+  private final ErasureImage erasures;
   private final ChangeTrail trail;
 
   CatalogImage(
@@ -83,6 +85,7 @@ public final class CatalogImage {
       Set<String> drained,
       ClusterNodes nodes,
       AccessImage access,
+      ErasureImage erasures,
       ChangeTrail trail) {
     this.byId = byId;
     this.names = names;
@@ -92,6 +95,7 @@ public final class CatalogImage {
     this.drained = drained;
     this.nodes = nodes;
     this.access = access;
+    this.erasures = erasures;
     this.trail = trail;
   }
 
@@ -100,7 +104,7 @@ public final class CatalogImage {
    *
    * @param drained nodes that are to have no copies
    * @param nodes as in {@link #nodes()}
-   * @throws IllegalArgumentException if they break an invariant
+   * @throws IllegalArgumentException if they break an invariant, or are of a newer program
    */
   public static CatalogImage of(
       Collection<StoreDescriptor> stores,
@@ -108,6 +112,7 @@ public final class CatalogImage {
       long nextPartitionId,
       Set<String> drained,
       ClusterNodes nodes) {
+    var _ = ClusterVersion.of(nodes.getActiveVersion());
     CatalogEdit edit =
         new CatalogEdit(
             new CatalogImage(
@@ -119,6 +124,7 @@ public final class CatalogImage {
                 Set.copyOf(drained),
                 nodes,
                 AccessImage.EMPTY,
+                ErasureImage.EMPTY,
                 ChangeTrail.begin()));
     stores.forEach(edit::load);
     return edit.image();
@@ -127,7 +133,27 @@ public final class CatalogImage {
   /** The same with the accounts that were persisted. */
   public CatalogImage with(AccessImage accounts) {
     return new CatalogImage(
-        byId, names, index, nextStoreId, nextPartitionId, drained, nodes, accounts, trail);
+        byId,
+        names,
+        index,
+        nextStoreId,
+        nextPartitionId,
+        drained,
+        nodes,
+        accounts,
+        erasures,
+        trail);
+  }
+
+  /** The same with the erasures that were persisted. */
+  public CatalogImage with(ErasureImage open) {
+    return new CatalogImage(
+        byId, names, index, nextStoreId, nextPartitionId, drained, nodes, access, open, trail);
+  }
+
+  /** The erasures that are not complete. */
+  public ErasureImage erasures() {
+    return erasures;
   }
 
   /** Accounts, with their grants and tokens. */
@@ -175,6 +201,11 @@ public final class CatalogImage {
   /** All nodes of the cluster; none while they are those that it was configured with. */
   public ClusterNodes nodes() {
     return nodes;
+  }
+
+  /** What nodes may write. It never falls. */
+  public ClusterVersion activeVersion() {
+    return ClusterVersion.of(nodes.getActiveVersion());
   }
 
   /** The data id of the newest disk that a node has told of; empty if it has told of none. */
@@ -291,8 +322,15 @@ public final class CatalogImage {
           case STORE_READY -> stores.ready(change.getStoreReady());
           case ALTER_STORE -> stores.alter(change.getAlterStore());
           case DROP_STORE -> stores.drop(change.getDropStore(), entryTimeMillis);
+          case RECOVER_STORE -> stores.recover(change.getRecoverStore());
           case PURGE_STORE -> stores.purge(change.getPurgeStore());
           case FORGET_STORE -> stores.forget(change.getForgetStore());
+          case BEGIN_RESTORE ->
+              new RestoreChanges(edit, entryTimeMillis)
+                  .begin(change.getBeginRestore(), passedMillis);
+          case RENEW_RESTORE ->
+              new RestoreChanges(edit, entryTimeMillis).renew(change.getRenewRestore());
+          case END_RESTORE -> new RestoreChanges(edit, entryTimeMillis).end(change.getEndRestore());
           case BEGIN_SPLIT -> splits.begin(change.getBeginSplit(), timeMillis);
           case END_SPLIT -> splits.end(change.getEndSplit());
           case FORGET_PARTITION -> splits.forget(change.getForgetPartition());
@@ -311,6 +349,7 @@ public final class CatalogImage {
           case FORGET_NODE -> members.forget(change.getForgetNode());
           case NEW_DISK -> new DiskChanges(edit).newDisk(change.getNewDisk());
           case COPY_RENEWED -> new DiskChanges(edit).renewed(change.getCopyRenewed());
+          case BACKUP_MADE_MS -> members.backupMade(change.getBackupMadeMs());
           case BALANCE -> members.balance(change.getBalance());
           case PAUSE_BALANCE_MS ->
               members.pauseBalance(entryTimeMillis + change.getPauseBalanceMs());
@@ -319,6 +358,9 @@ public final class CatalogImage {
               new AccessChanges(
                       edit, change.getAccess().getByEntryTime() ? entryTimeMillis : timeMillis)
                   .apply(change.getAccess());
+          case ACTIVATE_VERSION -> new VersionChanges(edit).activate(change.getActivateVersion());
+          case UNSAFE_RECOVERY -> new RecoveryChanges(edit, change.getUnsafeRecovery()).apply();
+          case ERASURE -> new ErasureChanges(edit).apply(change.getErasure(), timeMillis);
           case CHANGE_NOT_SET -> throw new IllegalArgumentException("the change is empty");
         };
     return edit.end(outcome);

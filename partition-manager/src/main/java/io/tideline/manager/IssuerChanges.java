@@ -3,6 +3,7 @@ package io.tideline.manager;
 import io.tideline.proto.internal.v1.AccessOutcome;
 import io.tideline.proto.internal.v1.AlterIssuer;
 import io.tideline.proto.internal.v1.IssuerRecord;
+import io.tideline.proto.internal.v1.RestoredIssuer;
 import io.tideline.proto.internal.v1.RevocationRecord;
 import io.tideline.proto.v1.Issuer;
 import io.tideline.proto.v1.IssuerKey;
@@ -37,6 +38,20 @@ final class IssuerChanges {
         IssuerRecord.newBuilder()
             .setIssuer(asked.toBuilder().clearKeys().setCreateTimeMs(timeMillis));
     return addKeys(stored, asked.getKeysList());
+  }
+
+  AccessOutcome.Builder restore(RestoredIssuer restored) {
+    Issuer issuer = restored.getIssuer().getIssuer();
+    if (edit.access().issuer(issuer.getName()).isPresent()) {
+      return outcome().setIssuerExists(issuer.getName());
+    }
+    if (edit.access().issuers().size() >= IssuerImage.ISSUERS_MAX) {
+      return outcome().setTooManyIssuers(IssuerImage.ISSUERS_MAX);
+    }
+    edit.changeIssuer(
+        new IssuerDelta(
+            issuer.getName(), restored.getIssuer(), restored.getRevocationsList(), List.of()));
+    return outcome().setIssuer(issuer);
   }
 
   AccessOutcome.Builder alter(AlterIssuer asked) {

@@ -1,6 +1,8 @@
 package io.tideline.manager;
 
 import io.tideline.proto.internal.v1.IssuerRecord;
+import io.tideline.proto.internal.v1.RestoredIssuer;
+import io.tideline.proto.internal.v1.RevocationRecord;
 import io.tideline.proto.v1.Issuer;
 import java.util.Map;
 import org.pcollections.TreePMap;
@@ -45,6 +47,19 @@ public final class IssuerImage {
   public boolean isRevoked(String user, long issueTimeMillis) {
     return issueTimeMillis
         <= Math.max(stored.getForgottenTimeMs(), revocations.getOrDefault(user, 0L));
+  }
+
+  /** All of it, for a catalog that lacks it. */
+  public RestoredIssuer toRestored() {
+    RestoredIssuer.Builder restored = RestoredIssuer.newBuilder().setIssuer(stored);
+    revocations.forEach(
+        (user, timeMillis) ->
+            restored.addRevocations(
+                RevocationRecord.newBuilder()
+                    .setIssuer(issuer().getName())
+                    .setUser(user)
+                    .setTimeMs(timeMillis)));
+    return restored.build();
   }
 
   IssuerRecord stored() {

@@ -142,6 +142,13 @@ final class NodeChanges {
     return Outcomes.nodes(edit.nodes());
   }
 
+  CatalogOutcome backupMade(long timeMillis) {
+    if (timeMillis > edit.nodes().getLastBackupMs()) {
+      edit.setNodes(edit.nodes().toBuilder().setLastBackupMs(timeMillis).build());
+    }
+    return Outcomes.nodes(edit.nodes());
+  }
+
   CatalogOutcome pauseBalance(long untilMillis) {
     edit.setNodes(
         edit.nodes().toBuilder().setBalanceOff(true).setBalanceOffUntilMs(untilMillis).build());

@@ -6,6 +6,7 @@ import io.tideline.proto.internal.v1.AlterStore;
 import io.tideline.proto.internal.v1.CatalogOutcome;
 import io.tideline.proto.internal.v1.CreateStore;
 import io.tideline.proto.internal.v1.DropStore;
+import io.tideline.proto.internal.v1.RecoverStore;
 import io.tideline.proto.internal.v1.StoreExists;
 import io.tideline.proto.internal.v1.StoreRecord;
 import io.tideline.proto.internal.v1.StoreState;
@@ -25,6 +26,18 @@ final class StoreChanges {
   }
 
   CatalogOutcome create(CreateStore create, long timeMillis) {
+    return register(
+        create,
+        CatalogImage.INITIAL_PARTITIONS_MAX,
+        StoreRecord.newBuilder().setState(StoreState.CREATING).setCreateTimeMs(timeMillis));
+  }
+
+  /**
+   * Adds a store with its partitions.
+   *
+   * @param begun its state and times
+   */
+  CatalogOutcome register(CreateStore create, int partitionsMax, StoreRecord.Builder begun) {
     Optional<StoreDescriptor> holder = edit.store(create.getName());
     if (holder.isPresent()) {
       StoreState state = holder.get().state();
@@ -37,7 +50,7 @@ final class StoreChanges {
     if (edit.storeCount() >= CatalogImage.STORES_MAX) {
       return CatalogOutcome.newBuilder().setTooManyStores(CatalogImage.STORES_MAX).build();
     }
-    CatalogOutcome problem = problem(create);
+    CatalogOutcome problem = problem(create, partitionsMax);
     if (problem != null) {
       return problem;
     }
@@ -47,13 +60,12 @@ final class StoreChanges {
       return Outcomes.tooManyPartitions(most);
     }
     StoreRecord facts =
-        StoreRecord.newBuilder()
+        begun
             .setStoreId(edit.takeStoreId())
             .setName(create.getName())
             .addAllIdentifierSchema(create.getIdentifierSchemaList())
             .setOptions(create.getOptions())
-            .setState(StoreState.CREATING)
-            .setCreateTimeMs(timeMillis)
+            .setClusterVersion(edit.nodes().getActiveVersion())
             .setRequestId(create.getRequestId())
             .build();
     edit.takePartitionIds(partitions.size());
@@ -62,12 +74,11 @@ final class StoreChanges {
     return Outcomes.done(store);
   }
 
-  private @Nullable CatalogOutcome problem(CreateStore create) {
+  private @Nullable CatalogOutcome problem(CreateStore create, int partitionsMax) {
     List<ByteString> points = create.getSplitPointsList();
-    if (points.size() > CatalogImage.INITIAL_PARTITIONS_MAX - 1) {
+    if (points.size() > partitionsMax - 1) {
       return Outcomes.invalid(
-          "split_points",
-          points.size() + " are more than " + (CatalogImage.INITIAL_PARTITIONS_MAX - 1));
+          "split_points", points.size() + " are more than " + (partitionsMax - 1));
     }
     ByteString previous = ByteString.EMPTY;
     for (int i = 0; i < points.size(); i++) {
@@ -198,6 +209,23 @@ final class StoreChanges {
       }
     }
     return Optional.empty();
+  }
+
+  CatalogOutcome recover(RecoverStore recover) {
+    return edit.store(recover.getStoreId())
+        .filter(store -> store.state() == StoreState.DROPPED || store.state() == StoreState.LIVE)
+        .map(store -> store.state() == StoreState.LIVE ? store : recovered(store, recover))
+        .map(Outcomes::done)
+        .orElseGet(() -> notFound(recover.getStoreId()));
+  }
+
+  private StoreDescriptor recovered(StoreDescriptor dropped, RecoverStore recover) {
+    return edit.put(
+        dropped.with(
+            dropped.facts().toBuilder()
+                .setState(StoreState.LIVE)
+                .clearDropTimeMs()
+                .setRequestId(recover.getRequestId())));
   }
 
   /** What is half made or dropped may be purged; what is live may not. */

@@ -119,18 +119,30 @@ public final class StoreDescriptor {
     return facts.getOptionsRevision();
   }
 
+  /** The cluster's active version, which the partitions get with the options. */
+  public ClusterVersion clusterVersion() {
+    return ClusterVersion.of(facts.getClusterVersion());
+  }
+
   public StoreState state() {
     return facts.getState();
   }
 
   /** Whether it serves, or is about to: its copies are needed. */
   public boolean isKept() {
-    return state() == StoreState.LIVE || state() == StoreState.CREATING;
+    return state() == StoreState.LIVE
+        || state() == StoreState.CREATING
+        || state() == StoreState.RESTORING;
   }
 
   /** Milliseconds since the epoch. */
   public long createTimeMillis() {
     return facts.getCreateTimeMs();
+  }
+
+  /** No entry is older: those of a restored store are older than the store. */
+  public long oldestEntryTimeMillis() {
+    return facts.hasRestore() ? facts.getRestore().getOldestEntryTimeMs() : createTimeMillis();
   }
 
   /** When it was dropped, 0 if it was not. */

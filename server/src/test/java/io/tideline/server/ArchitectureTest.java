@@ -42,7 +42,11 @@ final class ArchitectureTest {
           .layer("node")
           .layer("http", "host", "config")
           .layer("service")
+          .layer("backup")
+          .layer("erasure")
           .layer("controller")
+          .layer("recovery")
+          .layer("reclaim")
           .layer("catalog")
           .layer("partition")
           .layer("cluster", "raft")
@@ -52,7 +56,8 @@ final class ArchitectureTest {
           .layer("tls")
           .layer("metrics")
           .layer("search")
-          .layer("command", "identifier", "log", "projection")
+          .layer("command", "log", "projection")
+          .layer("identifier")
           .layer("clock", "failpoint", "text");
 
   private static final PackageOrder SERVICE =
@@ -70,6 +75,15 @@ final class ArchitectureTest {
           .layer("rpc")
           .layer("call")
           .layer("error");
+
+  private static final PackageOrder BACKUP =
+      new PackageOrder(SERVER + ".backup")
+          // Jobs first; then what works without a cluster.
+          .layer("create", "restore")
+          .layer("archive")
+          .layer("replay")
+          .layer("repository")
+          .layer("storage");
 
   private static final PackageOrder RAFT =
       new PackageOrder(SERVER + ".raft")
@@ -107,6 +121,11 @@ final class ArchitectureTest {
   }
 
   @Test
+  void backupPackagesKeepTheirOrder() {
+    BACKUP.rule().check(MAIN);
+  }
+
+  @Test
   void raftPackagesKeepTheirOrder() {
     RAFT.rule().check(MAIN);
   }
@@ -119,7 +138,9 @@ final class ArchitectureTest {
   @Test
   void everyPackageHasAPlaceInAnOrder() {
     Set<String> placed =
-        Stream.of(LAYERS, SERVICE, RAFT, SEARCH).flatMap(PackageOrder::packages).collect(toSet());
+        Stream.of(LAYERS, SERVICE, BACKUP, RAFT, SEARCH)
+            .flatMap(PackageOrder::packages)
+            .collect(toSet());
 
     assertThat(sourceFilesByPackage().keySet())
         .as("the server's packages, each of which needs a layer in ArchitectureTest")
@@ -143,6 +164,8 @@ final class ArchitectureTest {
         .resideOutsideOfPackages(
             SERVER + ".controller..",
             SERVER + ".service.admin",
+            SERVER + ".backup..",
+            SERVER + ".erasure",
             // The wiring.
             SERVER + ".service",
             SERVER + ".host",
@@ -176,6 +199,18 @@ final class ArchitectureTest {
         .dependOnClassesThat()
         .resideInAPackage("org.eclipse.jetty..")
         .because("commands that run no node must not pay for loading it")
+        .check(MAIN);
+  }
+
+  @Test
+  void theS3LibraryStaysInItsStore() {
+    noClasses()
+        .that()
+        .haveNameNotMatching(SERVER + "\\.backup\\.storage\\.S3(Store|Clients).*")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("software.amazon..")
+        .because("only a process that uses a bucket may pay for loading it")
         .check(MAIN);
   }
 

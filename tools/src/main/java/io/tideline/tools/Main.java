@@ -7,20 +7,29 @@ import io.tideline.tools.access.IssuerCommands;
 import io.tideline.tools.access.IssuerKeyCommands;
 import io.tideline.tools.access.LoginCommands;
 import io.tideline.tools.access.TokenCommands;
+import io.tideline.tools.backup.BackupCommands;
+import io.tideline.tools.backup.BackupCreateCommand;
+import io.tideline.tools.backup.RestoreCommand;
 import io.tideline.tools.certs.CertsCommands;
 import io.tideline.tools.cli.ErrorReports;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cluster.ClusterCommands;
+import io.tideline.tools.cluster.ConfigCommands;
 import io.tideline.tools.cluster.NodeCommands;
 import io.tideline.tools.cluster.OperatorCommands;
 import io.tideline.tools.cluster.PartitionCommands;
 import io.tideline.tools.cluster.StatusCommand;
 import io.tideline.tools.cluster.TopCommand;
+import io.tideline.tools.cluster.UnsafeRecoverCommand;
+import io.tideline.tools.cluster.UpgradeCommands;
 import io.tideline.tools.data.ClientErrors;
+import io.tideline.tools.data.CompactCommand;
 import io.tideline.tools.data.ConnectionOptions;
 import io.tideline.tools.data.CursorCommands;
+import io.tideline.tools.data.DroppedStoreCommands;
 import io.tideline.tools.data.EditCommands;
+import io.tideline.tools.data.EraseCommand;
 import io.tideline.tools.data.FanOutCommand;
 import io.tideline.tools.data.HeadsCommand;
 import io.tideline.tools.data.IndexCommands;
@@ -163,11 +172,14 @@ public final class Main implements Runnable {
                 timelineCommands(context),
                 metaCommands(context),
                 cursorCommands(context),
+                new EraseCommand(context),
                 new SearchCommand(context)));
     commands.addAll(clusterCommands(context));
     commands.addAll(accessCommands(context));
     commands.addAll(
         List.of(
+            backupCommands(context),
+            new RestoreCommand(context),
             certsCommands(context),
             new TopCommand(context),
             CommandTree.of(new ImCommand(context), new ImServeCommand(context)),
@@ -204,6 +216,9 @@ public final class Main implements Runnable {
         new StoreCommands.Describe(context),
         new StoreCommands.Alter(context),
         new StoreCommands.Drop(context),
+        new DroppedStoreCommands.Recover(context),
+        new DroppedStoreCommands.Purge(context),
+        new CompactCommand(context),
         CommandTree.of(
             new IndexCommands.Group(),
             new IndexCommands.Add(context),
@@ -251,6 +266,16 @@ public final class Main implements Runnable {
         new CursorCommands.CountUnread(context));
   }
 
+  private static CommandTree backupCommands(ToolContext context) {
+    return CommandTree.of(
+        new BackupCommands.Group(),
+        new BackupCreateCommand(context),
+        new BackupCommands.ListBackups(context),
+        new BackupCommands.Verify(context),
+        new BackupCommands.PruneBackups(context),
+        new BackupCommands.Keygen(context));
+  }
+
   private static CommandTree certsCommands(ToolContext context) {
     return CommandTree.of(
         new CertsCommands.Group(),
@@ -266,6 +291,7 @@ public final class Main implements Runnable {
             new NodeCommands.Group(),
             new NodeCommands.ListNodes(context),
             new NodeCommands.Show(context),
+            new UpgradeCommands.Check(context),
             new NodeCommands.Drain(context),
             new NodeCommands.Undrain(context),
             new NodeCommands.Remove(context)),
@@ -282,7 +308,10 @@ public final class Main implements Runnable {
             new StatusCommand(context),
             new ClusterCommands.Health(context),
             new ClusterCommands.Plan(context),
-            new ClusterCommands.Balance(context)),
+            new ClusterCommands.Balance(context),
+            new UnsafeRecoverCommand(context),
+            new UpgradeCommands.Finalize(context)),
+        CommandTree.of(new ConfigCommands.Group(), new ConfigCommands.Reload(context)),
         CommandTree.of(
             new OperatorCommands.Group(),
             new OperatorCommands.ListOperators(context),

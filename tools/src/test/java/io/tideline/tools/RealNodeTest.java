@@ -163,6 +163,16 @@ class RealNodeTest {
     run(ExitCode.USAGE, "store", "drop", "threads");
     run(ExitCode.OK, "store", "drop", "threads", "--yes");
     run(ExitCode.FAILED, "store", "describe", "threads");
+    assertThat(run(ExitCode.OK, "cluster", "status", "-o", "json"))
+        .containsPattern("\"dropped_bytes\":[1-9]");
+    run(ExitCode.OK, "store", "recover", "threads");
+    assertThat(run("store", "alter", "threads", "--retain-entries=1").err())
+        .contains("About 0 of its 2 entries would go");
+    assertThat(run("store", "purge", "threads", "--yes").err()).contains("drop it first");
+    run(ExitCode.OK, "store", "drop", "threads", "--yes");
+    run(ExitCode.USAGE, "store", "purge", "threads");
+    run(ExitCode.OK, "store", "purge", "threads", "--yes");
+    assertThat(run("store", "recover", "threads").err()).contains("only a backup has it");
   }
 
   @Test
@@ -228,6 +238,11 @@ class RealNodeTest {
         .anyMatch(line -> line.startsWith(" 2 ") && line.contains("(recalled)"))
         .anyMatch(line -> line.startsWith(" 4 ") && line.contains("(entry 1 updated)"))
         .anyMatch(line -> line.startsWith(" 5 ") && line.contains("(entry 3 deleted)"));
+    append("edited", "gone", "text=secret");
+    run(ExitCode.USAGE, "erase", "edited", "gone");
+    run(ExitCode.USAGE, "erase", "edited", "--yes");
+    assertThat(run(ExitCode.OK, "erase", "edited", "gone", "--yes")).contains("Erased 1 timeline");
+    assertThat(run(ExitCode.OK, "timeline", "list", "edited")).doesNotContain("gone");
     run(ExitCode.USAGE, "timeline", "drop", "edited", "a");
     assertThat(run(ExitCode.OK, "timeline", "drop", "edited", "a", "--yes", "-o", "json"))
         .contains("\"last_sequence_id\":5");

@@ -11,6 +11,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
+import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.SearchServiceGrpc;
@@ -80,6 +81,7 @@ public final class FakeServer implements AutoCloseable {
               .addService(services.scripted(StoreServiceGrpc.getServiceDescriptor()))
               .addService(services.scripted(SearchServiceGrpc.getServiceDescriptor()))
               .addService(services.scripted(AccessServiceGrpc.getServiceDescriptor()))
+              .addService(services.scripted(ErasureServiceGrpc.getServiceDescriptor()))
               .addService(services.scripted(AdminServiceGrpc.getServiceDescriptor()))
               .build()
               .start();

@@ -87,6 +87,7 @@ class BadInputIT {
             BadWrites.all(),
             BadFanOuts.all(),
             BadCursors.all(),
+            BadErasures.all(),
             BadTails.all(),
             BadEdits.all(),
             BadReads.all(),
@@ -208,19 +209,5 @@ class BadInputIT {
     assertThat(filtered).as("entries without a text, by a filter of 10 levels").isEqualTo(3);
     wire.stores().dropStore(DropStoreRequest.newBuilder().setName(store).build());
     assertThat(content().entries()).isEqualTo(before.entries());
-  }
-
-  static Stream<BadRequest> unbuilt() {
-    return UnbuiltOperations.all();
-  }
-
-  @ParameterizedTest
-  @MethodSource("unbuilt")
-  void whatIsNotBuiltYetSaysSo(BadRequest call) {
-    Refusal refusal = Wire.refusalOf(() -> call.send().accept(node.wire()));
-
-    assertThat(refusal.code()).isEqualTo(Status.Code.UNIMPLEMENTED);
-    assertThat(refusal.reason()).isEqualTo(ErrorReason.ERROR_REASON_NOT_IMPLEMENTED);
-    assertThat(refusal.message()).isNotBlank();
   }
 }

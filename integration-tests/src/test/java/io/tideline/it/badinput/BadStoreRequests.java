@@ -19,9 +19,12 @@ import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.DropStoreRequest;
+import io.tideline.proto.v1.EstimateRemovalRequest;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.InitialPartitions;
+import io.tideline.proto.v1.PurgeStoreRequest;
+import io.tideline.proto.v1.RecoverStoreRequest;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StorageType;
 import io.tideline.proto.v1.StoreOptions;
@@ -309,6 +312,17 @@ final class BadStoreRequests {
         absent(
             "drop an unknown store",
             w -> w.stores().dropStore(DropStoreRequest.newBuilder().setName(ABSENT).build())),
+        absent(
+            "recover an unknown store",
+            w -> w.stores().recoverStore(RecoverStoreRequest.newBuilder().setName(ABSENT).build())),
+        absent(
+            "purge an unknown store",
+            w -> w.stores().purgeStore(PurgeStoreRequest.newBuilder().setName(ABSENT).build())),
+        absent(
+            "estimate an unknown store",
+            w ->
+                w.stores()
+                    .estimateRemoval(EstimateRemovalRequest.newBuilder().setName(ABSENT).build())),
         absent(
             "alter an unknown store",
             w ->

@@ -82,6 +82,7 @@ final class Scenes {
       case "docs/operating/nodes.md" -> nodes();
       case "docs/operating/partitions.md" -> partitions();
       case "docs/operating/recovery.md" -> lostLogs();
+      case "docs/operating/restore.md" -> restores();
       case "docs/coding/search.md" -> chat("conversations");
       case "docs/operating/security.md" -> security();
       case "docs/operating/storage-types.md" ->
@@ -220,6 +221,36 @@ final class Scenes {
                 .attempt(Command.of("tideline timeline scan chat group:7", "").getFirst())
                 .out())
         .contains("hello", "dirty");
+  }
+
+  /** The page's time is that of a backup, and its lost cluster gives way to an empty node. */
+  private void restores() throws Exception {
+    String target = terminal.file("backups").toString();
+    terminal.startNodes(1, "backup.target=" + target, "backup.interval_ms=0");
+    terminal.given(
+        "store create chat --id conversation:string",
+        "timeline append chat family --field text=hello");
+    String time;
+    try (TidelineClient client = terminal.connect()) {
+      time = Long.toString(client.backups().create().time().toEpochMilli());
+    }
+    terminal.given("timeline append chat family --field text=rubbish");
+    terminal.instead(
+        "tideline timeline scan",
+        scan -> assertThat(terminal.run(scan)).contains("hello").doesNotContain("rubbish"));
+    terminal.instead(
+        "tideline restore",
+        restore -> {
+          if (restore.words().contains("--dry-run")) {
+            terminal.startNodes(1);
+          }
+          Command here =
+              restore.map(
+                  word ->
+                      word.replace("2026-01-31T14:04", time)
+                          .replace("/var/backups/tideline", target));
+          assertThat(terminal.run(here)).contains("1 store as of");
+        });
   }
 
   /** They go to a real {@code tideline dev}, whose files are inspected at the end. */

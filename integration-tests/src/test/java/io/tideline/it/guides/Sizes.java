@@ -57,6 +57,7 @@ final class Sizes {
           row("tideline bench hot-timeline", "--seconds 1 --writers 1"),
           row("tideline bench catch-up", "--gib 0.005 --before 1"),
           row("tideline bench restart", "--log-mib 1"),
+          row("tideline bench backup", "--mib 2 --rounds 1 --warm-up 0"),
           // Without -foe JMH ends with 0 whatever a benchmark throws.
           row("org.openjdk.jmh.Main", "-wi 0 -i 1 -r 100ms -foe true"),
           row("-Dtideline.worlds.seconds=3600", "-Dtideline.worlds.seconds=1"),

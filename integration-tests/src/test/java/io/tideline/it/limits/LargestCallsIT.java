@@ -17,6 +17,7 @@ import io.tideline.it.harness.ServerProcess;
 import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
+import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.SearchServiceGrpc;
@@ -53,6 +54,7 @@ class LargestCallsIT {
           TimelineServiceGrpc.getServiceDescriptor(),
           MetaServiceGrpc.getServiceDescriptor(),
           CursorServiceGrpc.getServiceDescriptor(),
+          ErasureServiceGrpc.getServiceDescriptor(),
           SearchServiceGrpc.getServiceDescriptor(),
           AccessServiceGrpc.getServiceDescriptor(),
           AdminServiceGrpc.getServiceDescriptor());

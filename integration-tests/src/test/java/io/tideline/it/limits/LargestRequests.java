@@ -27,6 +27,7 @@ import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.DropAccountRequest;
 import io.tideline.proto.v1.DropIssuerRequest;
 import io.tideline.proto.v1.DropStoreRequest;
+import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.FanOutRequest;
 import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.FilterList;
@@ -176,8 +177,13 @@ final class LargestRequests {
                 DescribeStoreRequest.newBuilder().setName(DENSE).build()),
             smallest("StoreService/ListStores"),
             entry("StoreService/AlterStore", AlterStoreRequest.newBuilder().setName(DENSE).build()),
+            entry(
+                "ErasureService/Erase",
+                EraseRequest.newBuilder().setStore("none").addAllTimelines(longNames).build()),
             entry("StoreService/DropStore", DropStoreRequest.newBuilder().setName("none").build()),
             smallest("StoreService/RecoverStore"),
+            smallest("StoreService/PurgeStore"),
+            smallest("StoreService/EstimateRemoval"),
             entry(
                 "TimelineService/Append",
                 AppendRequest.newBuilder()
@@ -396,6 +402,9 @@ final class LargestRequests {
             smallest("AdminService/RemoveNode"),
             smallest("AdminService/PlanCluster"),
             smallest("AdminService/SetBalance"),
+            smallest("AdminService/CompactStore"),
+            smallest("AdminService/FinalizeUpgrade"),
+            smallest("AdminService/ReloadConfig"),
             smallest("AdminService/ListOperators"),
             smallest("AdminService/ListHotTimelines")));
   }

@@ -17,6 +17,7 @@ import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.controller.Controller;
+import io.tideline.server.controller.Thresholds;
 import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.replica.ReadSettings;
 import io.tideline.server.replica.WriteOutcome;
@@ -38,6 +39,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -70,6 +72,9 @@ final class ClusterFixture implements AutoCloseable {
   final Map<Integer, String> dataIds = new ConcurrentHashMap<>();
 
   final List<Throwable> fatal = Collections.synchronizedList(new ArrayList<>());
+
+  /** By how much the clocks of all nodes are ahead. */
+  final AtomicLong clocksAheadMillis = new AtomicLong();
 
   private record Node(ReplicaHost host, EngineResources resources, Server server) {}
 
@@ -265,12 +270,7 @@ final class ClusterFixture implements AutoCloseable {
             1 << 20,
             logBacklogBytesMax,
             reads,
-            Duration.ofDays(3),
-            0,
-            splitLoad,
-            0,
-            REPLACE_AFTER,
-            Duration.ZERO,
+            () -> new Thresholds(Duration.ofDays(3), 0, splitLoad, 0, REPLACE_AFTER, Duration.ZERO),
             dataIds.computeIfAbsent(i, node -> UUID.randomUUID().toString()),
             List.of());
     if (hasHdds) {
@@ -284,7 +284,10 @@ final class ClusterFixture implements AutoCloseable {
         ReplicaHost.open(
             settings,
             resources,
-            new ClusterClock(InstantSource.system(), MonotonicClock.SYSTEM, () -> false),
+            new ClusterClock(
+                () -> InstantSource.system().instant().plusMillis(clocksAheadMillis.get()),
+                MonotonicClock.SYSTEM,
+                () -> false),
             fatal::add);
     String grpc = members.get(i).grpcAddress();
     Server server =
@@ -293,6 +296,7 @@ final class ClusterFixture implements AutoCloseable {
                     "127.0.0.1", Integer.parseInt(grpc.substring(grpc.indexOf(':') + 1))))
             .addService(host.peerService())
             .addService(host.snapshotService())
+            .addService(host.logs().service())
             .build()
             .start();
     nodes[i] = new Node(host, resources, server);

@@ -24,6 +24,7 @@ import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
+import io.tideline.server.controller.Thresholds;
 import io.tideline.server.partition.PartitionFixture;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.ReadOutcome;
@@ -114,12 +115,7 @@ final class HostFixture implements AutoCloseable {
         1 << 20,
         1L << 30,
         ReadSettings.DEFAULTS,
-        Duration.ofDays(3),
-        0,
-        0,
-        0,
-        Duration.ZERO,
-        Duration.ZERO,
+        () -> new Thresholds(Duration.ofDays(3), 0, 0, 0, Duration.ZERO, Duration.ZERO),
         "",
         List.of());
   }

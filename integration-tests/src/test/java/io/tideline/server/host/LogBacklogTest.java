@@ -138,12 +138,7 @@ final class LogBacklogTest {
         defaults.diskReserveBytes(),
         BACKLOG_BYTES_MAX,
         defaults.reads(),
-        defaults.dropGrace(),
-        defaults.splitBytes(),
-        defaults.splitLoad(),
-        defaults.timelineEntriesMax(),
-        defaults.replaceAfter(),
-        defaults.mergeAfter(),
+        defaults.thresholds(),
         defaults.dataId(),
         defaults.disks());
   }

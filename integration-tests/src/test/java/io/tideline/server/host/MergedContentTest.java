@@ -227,7 +227,8 @@ final class MergedContentTest {
 
     try (EngineResources resources =
         EngineResources.create(new RealFileSystem(), 64L << 20, 16L << 20, 1)) {
-      FlushedOnly.goOn(settings, resources, false, new IOException("the log is lost"));
+      FlushedOnly.goOn(
+          settings, resources, false, node.nowMillis.get(), new IOException("the log is lost"));
     }
     node = new HostFixture(new RealFileSystem(), settings, node.nowMillis.get());
     assertThat(node.read("lost", "a")).hasSize(1);

@@ -24,6 +24,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -84,6 +85,32 @@ final class ReplicaDamageTest {
     }
   }
 
+  @Test
+  void anErasureWaitsForADiskThatDoesNotAnswerForAWhile() throws Exception {
+    HostSettings settings = HostFixture.settings(DIRECTORY);
+    FaultFileSystem disk = flushedTimelines(settings);
+    try (HostFixture node = new HostFixture(disk, settings, 2_000_000)) {
+      var partition = node.host.catalog().find("chat").orElseThrow().partitions().getLast();
+      disk.arm(
+          new FaultRule(
+              Fault.IO_ERROR, Set.of(Operation.READ), ReplicaDamageTest::isExcised, 1, 9));
+      Command erase = new Command.Erase(1, new byte[16], List.of(HostFixture.bytes("z1")));
+
+      assertThat(node.host.router().routed(partition).execute(erase).get(120, TimeUnit.SECONDS))
+          .isInstanceOf(WriteOutcome.Applied.class);
+
+      assertThat(disk.faultsFired()).isEqualTo(9);
+      assertThat(node.read("chat", "z1")).isEmpty();
+      assertThat(node.read("chat", "z0")).hasSize(1);
+    }
+  }
+
+  /** Whether the engine reads it to find the keys that it is to erase. */
+  private static boolean isExcised(Path file) {
+    return StackWalker.getInstance()
+        .walk(frames -> frames.anyMatch(frame -> frame.getClassName().endsWith(".Excision")));
+  }
+
   @Tag("slow") // It is waited for.
   @Test
   void aSectorThatStaysUnreadableIsOfOnePartition() throws Exception {
@@ -99,6 +126,16 @@ final class ReplicaDamageTest {
           .until(
               () -> HostFixture.refusal(node.submit("chat", "z1", "", "3")).reason(),
               Refusal.Reason.DAMAGED::equals);
+      Command erase = new Command.Erase(1, new byte[16], List.of(HostFixture.bytes("z0")));
+      assertThat(
+              HostFixture.refusal(
+                      node.host
+                          .router()
+                          .routed(
+                              node.host.catalog().find("chat").orElseThrow().partitions().getLast())
+                          .execute(erase))
+                  .reason())
+          .isEqualTo(Refusal.Reason.DAMAGED);
       assertThat(node.append("chat", "z", "", "new").sequenceId()).isEqualTo(1);
       assertThat(node.append("chat", "a1", "", "2").sequenceId()).isEqualTo(2);
       assertThat(node.fatal).isEmpty();

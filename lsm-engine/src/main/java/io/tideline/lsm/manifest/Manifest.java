@@ -207,12 +207,20 @@ public final class Manifest implements Closeable {
    *     knows
    */
   public void append(VersionEdit edit) throws IOException {
+    write(() -> appendWorking(edit));
+  }
+
+  private interface Writing {
+    void run() throws IOException;
+  }
+
+  private void write(Writing writing) throws IOException {
     if (failure != null) {
       throw new DurabilityException(
           new IOException(directory + ": the manifest failed before: " + failure, failure));
     }
     try {
-      appendWorking(edit);
+      writing.run();
     } catch (IOException e) {
       if (changedNothing(e)) {
         throw e;
@@ -280,6 +288,20 @@ public final class Manifest implements Closeable {
       throw e;
     }
     return true;
+  }
+
+  /**
+   * Writes the file anew if it has earlier states, whose tables' keys it would keep. Durable on
+   * return; fails as {@link #append} does.
+   */
+  public void forgetHistory() throws IOException {
+    write(
+        () -> {
+          if (editNumber > 1) {
+            rewrite();
+          }
+          openFile();
+        });
   }
 
   private void seal(StorageFile open) throws IOException {

@@ -186,7 +186,7 @@ public final class Memtable {
   private static int space(WriteBatch batch, int i) {
     return switch (batch.type(i)) {
       case PUT_RECORD, DELETE_RECORD -> batch.tag(i);
-      case APPEND, PUT, DELETE, TRIM, DELETE_TIMELINE -> InternalKey.TIMELINES;
+      case APPEND, PUT, DELETE, TRIM, DELETE_TIMELINE, RAISE_EPOCH, ERASE -> InternalKey.TIMELINES;
     };
   }
 
@@ -205,10 +205,12 @@ public final class Memtable {
       case DELETE -> delete(hash, key, id, bases.of(i));
       case TRIM -> trim(hash, key, id);
       case DELETE_TIMELINE -> deleteTimeline(hash, key, bases.of(i));
+      case RAISE_EPOCH -> raiseEpoch(hash, key, id);
       case PUT_RECORD ->
           writeRecord(
               hash, batch.tag(i), key, RowType.PUT, batch.timestampMillis(i), batch.value(i));
       case DELETE_RECORD -> writeRecord(hash, batch.tag(i), key, RowType.DELETE, 0, batch.value(i));
+      case ERASE -> {} // It concerns older layers: its batch has a memtable of its own.
     }
   }
 
@@ -216,7 +218,7 @@ public final class Memtable {
   public static boolean needsBase(WriteBatch.Type type) {
     return switch (type) {
       case PUT, DELETE, DELETE_TIMELINE -> true;
-      case APPEND, TRIM, PUT_RECORD, DELETE_RECORD -> false;
+      case APPEND, TRIM, RAISE_EPOCH, PUT_RECORD, DELETE_RECORD, ERASE -> false;
     };
   }
 
@@ -294,6 +296,11 @@ public final class Memtable {
     if (last != Heads.NO_ID) {
       mark(node, Math.max(trimOf(node), last), epochOf(node) + 1);
     }
+  }
+
+  private void raiseEpoch(long hash, byte[] key, long by) {
+    long node = nodeFor(hash, InternalKey.TIMELINES, key, 0);
+    mark(node, trimOf(node), epochOf(node) + by);
   }
 
   private void mark(long node, long trim, long epoch) {

@@ -143,6 +143,27 @@ public record KeyRanges(List<Range> list) {
     return both.isEmpty() ? null : new KeyRanges(both);
   }
 
+  /**
+   * Every key outside some ranges.
+   *
+   * @param holes ascending and disjoint, strictly inside {@link #ALL}
+   */
+  public static KeyRanges allBut(List<Range> holes) {
+    List<Range> rest = new ArrayList<>();
+    byte[] low = ALL.list.getFirst().low;
+    for (Range hole : holes) {
+      if (!Arrays.equals(low, hole.low)) {
+        rest.add(new Range(low, hole.low));
+      }
+      low = hole.high;
+    }
+    byte[] high = ALL.list.getLast().high;
+    if (!Arrays.equals(low, high)) {
+      rest.add(new Range(low, high));
+    }
+    return new KeyRanges(rest);
+  }
+
   /** The larger of two keys. */
   public static byte[] larger(byte[] a, byte[] b) {
     return Arrays.compareUnsigned(a, b) >= 0 ? a : b;

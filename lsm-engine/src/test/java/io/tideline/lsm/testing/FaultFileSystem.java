@@ -87,6 +87,9 @@ public final class FaultFileSystem extends DelegatingFileSystem {
   public void rename(Path from, Path to) throws IOException {
     fail(Operation.RENAME, to);
     delegate.rename(from, to);
+    // Pages belong to the file, not to its name.
+    UndoLog moved = undoLogs.remove(from);
+    undoLogs.compute(to, (name, replaced) -> moved);
   }
 
   @Override
@@ -99,6 +102,7 @@ public final class FaultFileSystem extends DelegatingFileSystem {
   public void delete(Path path) throws IOException {
     fail(Operation.DELETE, path);
     delegate.delete(path);
+    undoLogs.remove(path);
   }
 
   @Override

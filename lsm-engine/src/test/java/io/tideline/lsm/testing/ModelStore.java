@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -126,10 +127,29 @@ public final class ModelStore {
         timeline.trim = Math.max(timeline.trim, id);
       }
       case DELETE_TIMELINE -> deleteTimeline(timeline(key));
+      case RAISE_EPOCH -> {
+        TimelineHead old = Objects.requireNonNull(timeline(key).head);
+        timeline(key).head =
+            new TimelineHead(
+                old.lastSequenceId(),
+                old.trimmedThrough(),
+                old.appendedCount(),
+                old.epoch() + id,
+                old.lastAppendMillis());
+      }
       case PUT_RECORD ->
           records.get(batch.tag(i)).put(key, new Item(batch.value(i), batch.timestampMillis(i)));
       case DELETE_RECORD -> records.get(batch.tag(i)).remove(key);
+      case ERASE -> {
+        timelines.keySet().removeIf(other -> begins(other, key));
+        records.forEach(table -> table.keySet().removeIf(other -> begins(other, key)));
+      }
     }
+  }
+
+  private static boolean begins(byte[] key, byte[] prefix) {
+    return key.length >= prefix.length
+        && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length);
   }
 
   private static Row row(WriteBatch batch, int i) {

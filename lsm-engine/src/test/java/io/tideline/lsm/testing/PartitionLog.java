@@ -83,8 +83,9 @@ public final class PartitionLog {
     for (int i = 0; i < batch.size(); i++) {
       boolean copied =
           switch (batch.type(i)) {
-            case APPEND, PUT, DELETE, TRIM, DELETE_TIMELINE -> false;
+            case APPEND, PUT, DELETE, TRIM, DELETE_TIMELINE, RAISE_EPOCH -> false;
             case PUT_RECORD, DELETE_RECORD -> COPIED_TABLES.contains(batch.tag(i));
+            case ERASE -> true;
           };
       if (copied || range.contains(batch.key(i))) {
         Workload.copy(batch, i, part);

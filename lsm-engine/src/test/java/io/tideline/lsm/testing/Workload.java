@@ -7,8 +7,10 @@ import io.tideline.lsm.WriteBatch;
 import io.tideline.worlds.Visitor;
 import io.tideline.worlds.World;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The batches of a {@link World}, each drawn knowing the model it is applied to, so that an engine
@@ -32,11 +34,17 @@ public final class Workload {
   /** A batch among the first, so that most rows are newer. */
   private static final int AHEAD_BATCHES_MAX = 10;
 
+  /** One in so many batches erases. */
+  private static final int BATCHES_PER_ERASURE = 24;
+
   private final World world;
   private final Visitor visitor;
   private final RetentionRule retention;
   private final SplittableRandom random;
   private final ModelStore model;
+
+  /** Decides on erasures; null in a world without them. */
+  private @Nullable SplittableRandom erasures;
 
   /** Log index of the batch whose rows have the times of a clock that is ahead; 0 for none. */
   private final long aheadIndex;
@@ -56,6 +64,7 @@ public final class Workload {
     // A source of its own: a seed's other rows do not depend on it.
     SplittableRandom clocks = new SplittableRandom(world.seed() * 41);
     aheadIndex = clocks.nextInt(4) == 0 ? 1 + clocks.nextInt(AHEAD_BATCHES_MAX) : 0;
+    erasures = world.edits() ? new SplittableRandom(world.seed() * 43) : null;
   }
 
   /** Whether some rows are far in the future. */
@@ -68,13 +77,23 @@ public final class Workload {
     this(World.mixed(seed, timelines, valueBytesMax), model);
   }
 
+  /** For tests in which no batch may wait for the disk, as erasures do. */
+  public Workload withoutErasures() {
+    erasures = null;
+    return this;
+  }
+
   /** Draws the next batch and applies it to the model. */
   public WriteBatch next() {
     WriteBatch batch = new WriteBatch().clear(new LogPosition(++index, 1 + index / 100));
     if (world.idleMillis() > 0 && random.nextInt(20) == 0) {
       millis += random.nextLong(world.idleMillis());
     }
-    int ops = 1 + random.nextInt(world.changesMax());
+    boolean erases = erasures != null && erasures.nextInt(BATCHES_PER_ERASURE) == 0;
+    if (erases) {
+      erase(batch, Objects.requireNonNull(erasures));
+    }
+    int ops = erases ? 0 : 1 + random.nextInt(world.changesMax());
     for (int i = 0; i < ops; i++) {
       WriteBatch one = new WriteBatch().clear(batch.position());
       addOperation(one);
@@ -105,6 +124,18 @@ public final class Workload {
     return batch;
   }
 
+  /** Whole keys and beginnings of keys, and at times a record that an erased key gets anew. */
+  private void erase(WriteBatch batch, SplittableRandom chooser) {
+    for (int left = 1 + chooser.nextInt(3); left > 0; left--) {
+      byte[] key = anyKey(chooser);
+      batch.erase(chooser.nextInt(4) == 0 ? Arrays.copyOf(key, Math.max(1, key.length - 1)) : key);
+    }
+    if (world.records() && chooser.nextBoolean()) {
+      batch.putRecord(chooser.nextInt(3), batch.key(0), value(), WriteBatch.NEVER);
+    }
+    model.apply(batch);
+  }
+
   /** Adds change {@code i} of a batch to another. */
   public static void copy(WriteBatch from, int i, WriteBatch to) {
     byte[] key = from.key(i);
@@ -116,8 +147,10 @@ public final class Workload {
       case DELETE -> to.delete(key, id);
       case TRIM -> to.trim(key, id);
       case DELETE_TIMELINE -> to.deleteTimeline(key);
+      case RAISE_EPOCH -> to.raiseEpoch(key, id);
       case PUT_RECORD -> to.putRecord(from.tag(i), key, from.value(i), time);
       case DELETE_RECORD -> to.deleteRecord(from.tag(i), key);
+      case ERASE -> to.erase(key);
     }
   }
 
@@ -139,6 +172,9 @@ public final class Workload {
         batch.put(timeline, id, time, random.nextInt(32), value());
       } else {
         batch.append(timeline, id, time, random.nextInt(32), value());
+      }
+      if (head.isEmpty() && erasures != null && erasures.nextInt(4) == 0) {
+        batch.raiseEpoch(timeline, 1L << erasures.nextInt(44));
       }
     }
   }

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -73,6 +74,16 @@ final class AuditFiles {
     return file.read(last, file.size() - 1) == 1 && last.get(0) == '\n';
   }
 
+  List<Path> all() throws IOException {
+    List<Path> all = new ArrayList<>();
+    if (Files.isDirectory(directory)) {
+      try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, NAMES)) {
+        files.forEach(all::add);
+      }
+    }
+    return all;
+  }
+
   void deleteOld(Instant now) throws IOException {
     if (keep.isZero() || !Files.isDirectory(directory)) {
       return;
@@ -91,7 +102,7 @@ final class AuditFiles {
     return LocalDate.ofInstant(time, ZoneOffset.UTC) + SUFFIX;
   }
 
-  private static void sync(Path folder) throws IOException {
+  static void sync(Path folder) throws IOException {
     try (FileChannel channel = FileChannel.open(folder, READ)) {
       channel.force(true);
     }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
+import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.identifier.IdentifierCodec;
@@ -30,7 +31,7 @@ import java.util.Set;
  */
 final class AuditLine {
   /** Names are the callers' own: none may end a line, or steer the terminal of who reads it. */
-  private static final JsonFactory JSON =
+  static final JsonFactory JSON =
       JsonFactory.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build();
 
   /** As many as a read may name. Searches and fan-outs may name more, which are counted. */
@@ -86,6 +87,13 @@ final class AuditLine {
 
   /** Only of a method that changes stores, partitions or accounts. */
   AuditLine withRequest(Message request) {
+    if (request instanceof EraseRequest erase) {
+      // The line of an erasure must not keep the names that it erases.
+      return put(
+          "request",
+          "timelines: %d prefixes: %d"
+              .formatted(erase.getTimelinesCount(), erase.getPrefixesCount()));
+    }
     String text =
         request.getSerializedSize() > REQUEST_BYTES_MAX
             ? request.getSerializedSize() + " bytes"

@@ -15,6 +15,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -31,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * <p>A call takes the room for its line before it does anything, or is refused. So no call that was
  * served lacks its line.
  *
- * <p>Threading: safe for many threads; only {@link #close} blocks.
+ * <p>Threading: safe for many threads; only {@link #afterSync} and {@link #close} block.
  */
 public final class AuditLog implements AutoCloseable {
   /** Name of its directory in the node's. */
@@ -257,6 +259,23 @@ public final class AuditLog implements AutoCloseable {
     synchronized (this) {
       waiting.subList(0, lines.size()).clear();
       lines.forEach(line -> use(line.room(), -line.json().length()));
+    }
+  }
+
+  /** Runs a step on the writer's thread, when all lines so far are in the files. Blocks. */
+  <T> T afterSync(AuditRedaction.Step<T> step) throws IOException, InterruptedException {
+    Callable<T> task =
+        () -> {
+          sync();
+          if (failure != null) {
+            throw new IOException("the audit log cannot be written: " + failure);
+          }
+          return step.run();
+        };
+    try {
+      return writer.submit(task).get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
     }
   }
 

@@ -77,7 +77,7 @@ final class CheckedPermit implements Permit {
       // No application of an open cluster needs secure, and it would outlast the observing.
       refuse(
           invalid != null ? invalid : lacks(need, shorten(store)),
-          !door.isEnforcing() && rule.need() != Need.NEED_SECURE);
+          !door.isEnforcing() && rule.need() != Need.NEED_SECURE && need != Need.NEED_SECURE);
     }
   }
 
@@ -216,6 +216,11 @@ final class CheckedPermit implements Permit {
         begun.line().addStore(shorten(store));
       }
     }
+  }
+
+  @Override
+  public void requireAlso(Need need) {
+    require(door.standingOf(caller), need, "");
   }
 
   @Override

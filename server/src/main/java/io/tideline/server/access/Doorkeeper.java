@@ -257,6 +257,10 @@ public final class Doorkeeper {
     return cluster.auditsAll().test(store);
   }
 
+  @Nullable AuditLog auditOrNull() {
+    return audit;
+  }
+
   AuditLog audit() {
     return Objects.requireNonNull(audit);
   }

@@ -33,6 +33,9 @@ final class OpenPermit implements Permit {
   public void requireStore(String store) {}
 
   @Override
+  public void requireAlso(Need need) {}
+
+  @Override
   public boolean allows(Need need, String store) {
     return true;
   }

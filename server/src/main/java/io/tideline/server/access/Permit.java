@@ -45,6 +45,9 @@ public interface Permit {
   /** Requires the method's right on a store, whether it exists or not. */
   void requireStore(String store);
 
+  /** Requires a right on the cluster beside the method's own, because of what is asked. */
+  void requireAlso(Need need);
+
   /** Whether an answer may tell of a store what needs so much. */
   boolean allows(Need need, String store);
 

@@ -265,6 +265,11 @@ public final class UserPermit implements Permit {
   }
 
   @Override
+  public void requireAlso(Need need) {
+    throw notForUsers();
+  }
+
+  @Override
   public boolean allows(Need need, String store) {
     return false;
   }

@@ -2,7 +2,9 @@ package io.tideline.server.catalog;
 
 import io.tideline.manager.CatalogImage;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.Erasure;
 import io.tideline.proto.v1.StorageType;
+import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -45,4 +47,10 @@ public interface Catalog {
    * the call; with false if the catalog cannot be asked at the moment.
    */
   CompletableFuture<Boolean> current();
+
+  /**
+   * All erasures that were acknowledged anywhere before the call, for backups and restores. Unlike
+   * the look-ups it blocks, and reads the disk.
+   */
+  List<Erasure> erasures() throws IOException, InterruptedException;
 }

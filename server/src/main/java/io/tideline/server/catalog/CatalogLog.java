@@ -5,6 +5,7 @@ import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.PartitionMembers;
 import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.CatalogOutcome;
+import io.tideline.proto.internal.v1.Erasure;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.RoutedPartition;
@@ -15,6 +16,8 @@ import io.tideline.server.command.ProtoFormat;
 import io.tideline.server.replica.Freshness;
 import io.tideline.server.replica.ReadOutcome;
 import io.tideline.server.replica.WriteOutcome;
+import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -69,6 +72,22 @@ public final class CatalogLog {
               }
               return false;
             });
+  }
+
+  /** As {@link Catalog#erasures}. */
+  List<Erasure> erasures() throws IOException, InterruptedException {
+    Timeout deadline = monotonic.after(READY_SECONDS, TimeUnit.SECONDS);
+    while (true) {
+      if (everywhere.read(Freshness.LINEARIZABLE).join() instanceof ReadOutcome.Ready(var view)) {
+        try (view) {
+          return ErasureRecords.list(view);
+        }
+      }
+      if (deadline.isExpired()) {
+        throw new IOException("the list of erasures cannot be read: the catalog has no leader");
+      }
+      TimeUnit.MILLISECONDS.sleep(READY_RETRY_MILLIS);
+    }
   }
 
   /**

@@ -2,6 +2,7 @@ package io.tideline.server.catalog;
 
 import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.Engine;
+import io.tideline.lsm.EngineState;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.manager.CatalogDelta;
 import io.tideline.manager.CatalogImage;
@@ -85,7 +86,7 @@ public final class CatalogReplica {
       throws IOException {
     CatalogReplica catalog = new CatalogReplica(partitions, members, context, changed);
     try {
-      catalog.start();
+      catalog.start(_ -> {});
     } catch (CorruptionException e) {
       if (!partitions.isOfOnePartition(e)) {
         throw e;
@@ -105,11 +106,12 @@ public final class CatalogReplica {
     CatalogStateMachine.write(delta, out);
   }
 
-  private void start() throws IOException {
+  private void start(Preparation preparation) throws IOException {
     Engine engine = partitions.openEngine(PartitionHost.CATALOG_PARTITION, 0);
     CatalogStateMachine opened;
     Place place;
     try {
+      preparation.prepare(engine.durableState());
       opened =
           PatientReads.read(
               () -> CatalogStateMachine.open(engine, members::recall, members::follow, changed),
@@ -233,6 +235,19 @@ public final class CatalogReplica {
     return shown().image();
   }
 
+  /**
+   * An image, and where it stands in the log.
+   *
+   * @param index it has every change up to this entry, and none after it
+   */
+  public record Applied(long index, CatalogImage image) {}
+
+  /** As {@link #image}. */
+  public Applied applied() {
+    Shown shown = shown();
+    return new Applied(shown.index(), shown.image());
+  }
+
   private Shown shown() {
     CatalogStateMachine newest = machine;
     Shown kept = before;
@@ -310,9 +325,40 @@ public final class CatalogReplica {
     }
   }
 
+  /** Changes the log, or this node's name in the group, while the replica is closed. */
+  public interface Preparation {
+    /**
+     * @param durable what the replica's tables have
+     */
+    void prepare(EngineState durable) throws IOException;
+  }
+
+  /**
+   * Closes the replica, and opens it again after a preparation.
+   *
+   * @throws IOException if it is not open, or the preparation fails; it is opened without that then
+   */
+  public void restart(Preparation preparation) throws IOException, InterruptedException {
+    lock.lockInterruptibly();
+    try {
+      if (running == null) {
+        throw new IOException("the catalog is not open on this node");
+      }
+      close();
+      try {
+        start(preparation);
+      } catch (IOException | RuntimeException e) {
+        reopen();
+        throw e;
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
   private void reopen() {
     try {
-      start();
+      start(_ -> {});
     } catch (IOException | RuntimeException e) {
       // Whatever it is, the next repair begins with a catalog that is not open.
       noteDamaged(e);

@@ -48,7 +48,8 @@ import org.jspecify.annotations.Nullable;
 final class CatalogStateMachine implements StateMachine {
 
   // Keys in the CATALOG table, on disk, never renumbered: one byte, and for stores and partitions
-  // their id, for accounts their name. 16 and 17 are those of IssuerRecords.
+  // their id, for accounts their name. 16 and 17 are those of IssuerRecords, 32 to 34 those of
+  // ErasureRecords.
   private static final byte NEXT_IDS = 1;
   private static final byte STORE = 2;
   private static final byte DRAINED_NODES = 3;
@@ -132,7 +133,8 @@ final class CatalogStateMachine implements StateMachine {
       return new Shown(
           engine.appliedState().position().index(),
           CatalogImage.of(stores, next.getStoreId(), next.getPartitionId(), drained, nodes(view))
-              .with(IssuerRecords.addTo(access(view), view)));
+              .with(IssuerRecords.addTo(access(view), view))
+              .with(ErasureRecords.image(view)));
     } catch (IllegalArgumentException e) {
       FormatException wrapped = new FormatException("records of stores: " + e.getMessage());
       wrapped.initCause(e);
@@ -273,6 +275,7 @@ final class CatalogStateMachine implements StateMachine {
       put(out, new byte[] {NEXT_IDS}, next);
     }
     write(delta.access(), out);
+    ErasureRecords.write(delta.erasures(), out);
   }
 
   private static void write(AccessDelta delta, WriteBatch out) {

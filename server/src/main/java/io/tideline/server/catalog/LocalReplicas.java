@@ -3,6 +3,7 @@ package io.tideline.server.catalog;
 import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.partition.PartitionFailure;
 import io.tideline.server.partition.PartitionHost;
+import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.Replica;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,10 +27,14 @@ public final class LocalReplicas {
 
   /** A replica running on this node, that of partition 0 included. */
   public Optional<Replica> partition(long partitionId) {
-    return (partitionId == PartitionHost.CATALOG_PARTITION
-            ? catalog.replica()
-            : partitions.find(partitionId))
-        .map(Replica.class::cast);
+    return replica(partitionId).map(Replica.class::cast);
+  }
+
+  /** The same, for those who copy it. */
+  public Optional<PartitionReplica> replica(long partitionId) {
+    return partitionId == PartitionHost.CATALOG_PARTITION
+        ? catalog.replica()
+        : partitions.find(partitionId);
   }
 
   /** All replicas running on this node by partition, that of partition 0 included. */

@@ -4,10 +4,12 @@ import io.tideline.manager.CatalogImage;
 import io.tideline.manager.Media;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ClusterNodes;
+import io.tideline.proto.internal.v1.Erasure;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.proto.v1.StorageType;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.partition.PartitionDisks;
+import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -82,5 +84,10 @@ final class StoreCatalog implements Catalog {
   @Override
   public CompletableFuture<Boolean> current() {
     return log.current();
+  }
+
+  @Override
+  public List<Erasure> erasures() throws IOException, InterruptedException {
+    return log.erasures();
   }
 }

@@ -50,6 +50,7 @@ public final class JoinCall {
   public JoinResponse ask(List<String> addresses, JoinRequest request)
       throws IOException, InterruptedException {
     String last = "";
+    boolean lacksMajority = false;
     for (int round = 0; round < ROUNDS; round++) {
       for (String address : addresses) {
         try {
@@ -57,6 +58,7 @@ public final class JoinCall {
         } catch (StatusRuntimeException e) {
           Status status = e.getStatus();
           last = address + " says " + status.getCode() + ": " + status.getDescription();
+          lacksMajority |= Joins.NO_LEADER.equals(status.getDescription());
           if (status.getCause() instanceof SSLException tls) {
             last += " (" + tls.getMessage() + ")";
           }
@@ -67,6 +69,13 @@ public final class JoinCall {
         }
       }
       TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+    }
+    if (lacksMajority) {
+      throw new IOException(
+          "the cluster cannot accept this node, because its catalog has no majority. Start the"
+              + " nodes that are down. "
+              + Joins.IF_MOST_DISKS_ARE_LOST
+              + "; then start this node again");
     }
     throw new IOException(
         "no node of the cluster accepted this node: "

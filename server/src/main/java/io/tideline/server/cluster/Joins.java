@@ -9,6 +9,14 @@ import io.tideline.proto.internal.v1.JoinResponse;
 @FunctionalInterface
 public interface Joins {
 
+  /** What a node answers while its catalog has no majority. */
+  String NO_LEADER = "the catalog has no leader yet";
+
+  /** The way out for a cluster whose majority does not come back, for people. */
+  String IF_MOST_DISKS_ARE_LOST =
+      "If most disks are lost for good, run `tideline cluster unsafe-recover` on a node that has"
+          + " its data";
+
   /**
    * Blocks until the node is in the catalog; or answers the question of one that is.
    *

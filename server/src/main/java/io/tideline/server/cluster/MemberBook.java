@@ -1,5 +1,6 @@
 package io.tideline.server.cluster;
 
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.server.replica.GroupMembers;
 import java.io.IOException;
@@ -19,8 +20,16 @@ public interface MemberBook {
         public void changed(List<Member> all) {}
 
         @Override
+        public void activated(ClusterVersion version) {}
+
+        @Override
         public Optional<JoinResponse> entry() {
           return Optional.empty();
+        }
+
+        @Override
+        public void entered(int incarnation) throws IOException {
+          throw new IOException("this node cannot keep another incarnation than its first");
         }
 
         @Override
@@ -35,6 +44,9 @@ public interface MemberBook {
   /** Nodes have joined or left the cluster; these are there. */
   void changed(List<Member> all);
 
+  /** This version or a newer one is active. Told again at each change of the catalog. */
+  void activated(ClusterVersion version);
+
   /**
    * For a node that has nothing of the catalog: asks the others who is in its group. Blocks until
    * one has answered.
@@ -46,4 +58,7 @@ public interface MemberBook {
 
   /** Which member of the catalog's group this node is, as it was told when it entered. */
   int incarnation();
+
+  /** Makes this node another member of the catalog's group. Durable on return. */
+  void entered(int incarnation) throws IOException;
 }

@@ -1,5 +1,6 @@
 package io.tideline.server.cluster;
 
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.JoinResponse;
@@ -116,6 +117,11 @@ public final class Members {
     return book.incarnation();
   }
 
+  /** As {@link MemberBook#entered}. */
+  public void enter(int incarnation) throws IOException {
+    book.entered(incarnation);
+  }
+
   /** As {@link MemberBook#entry}. */
   public Optional<JoinResponse> entry() throws IOException, InterruptedException {
     return book.entry();
@@ -128,6 +134,7 @@ public final class Members {
    * @param nodes as the catalog says; none if they are those of the configuration
    */
   public void follow(ClusterNodes nodes) {
+    book.activated(ClusterVersion.of(nodes.getActiveVersion()));
     take(nodes, false);
   }
 
@@ -181,6 +188,7 @@ public final class Members {
 
   /** As {@link #follow}, of a list that may be older than what is known: nobody is forgotten. */
   public void recall(ClusterNodes stored) {
+    book.activated(ClusterVersion.of(stored.getActiveVersion()));
     if (stored.getNodesCount() == 0) {
       return;
     }

@@ -4,6 +4,7 @@ import io.grpc.ConnectivityState;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.FitToLeadRequest;
 import io.tideline.proto.internal.v1.JoinRequest;
@@ -40,6 +41,7 @@ final class Namesakes {
     JoinRequest question =
         JoinRequest.newBuilder()
             .setStarting(true)
+            .setSupportedVersion(ClusterVersion.NEWEST.number())
             // So a build that does not know this question only answers, and enters no node.
             .setConfigured(true)
             .setNode(ClusterNode.newBuilder().setNodeId(members.self().nodeId()))

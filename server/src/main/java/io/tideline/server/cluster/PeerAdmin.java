@@ -1,12 +1,14 @@
 package io.tideline.server.cluster;
 
 import io.tideline.proto.v1.AdminServiceGrpc;
+import io.tideline.proto.v1.CompactStoreRequest;
 import io.tideline.proto.v1.HotTimeline;
 import io.tideline.proto.v1.ListHotTimelinesRequest;
 import io.tideline.proto.v1.ListNodesRequest;
 import io.tideline.proto.v1.ListPartitionsRequest;
 import io.tideline.proto.v1.MergePartitionsRequest;
 import io.tideline.proto.v1.MergePartitionsResponse;
+import io.tideline.proto.v1.NodeCompaction;
 import io.tideline.proto.v1.NodeDescriptor;
 import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.PlanClusterRequest;
@@ -39,6 +41,9 @@ public final class PeerAdmin {
 
   /** The asked node waits for its peers for as long as {@link #LIST_MILLIS}. */
   private static final long LIST_ALL_MILLIS = 5_000;
+
+  /** The asked node waits for half a second, and its disks are busy. */
+  private static final long COMPACT_MILLIS = 4_000;
 
   /** An election timeout and what follows it. */
   private static final long TRANSFER_MILLIS = 15_000;
@@ -90,6 +95,11 @@ public final class PeerAdmin {
                     .setLimit(limit)
                     .build()),
         reply -> new ArrayList<>(reply.getTimelinesList()));
+  }
+
+  /** Has a node compact its own files, and tell how far it has come. */
+  public CompletableFuture<NodeCompaction> compactStore(Member member, CompactStoreRequest own) {
+    return Answers.of(stub(member, COMPACT_MILLIS).compactStore(own), reply -> reply.getNodes(0));
   }
 
   /** Passes a transfer of leadership on. */

@@ -39,6 +39,10 @@ public final class PeerCalls {
   public static final Metadata.Key<String> RECIPIENT =
       Metadata.Key.of("tideline-to-node", Metadata.ASCII_STRING_MARSHALLER);
 
+  /** Header with the newest unsafe recovery that the caller, or the answering node, knows of. */
+  public static final Metadata.Key<String> GENERATION =
+      Metadata.Key.of("tideline-generation", Metadata.ASCII_STRING_MARSHALLER);
+
   /** Header that names the cluster a call is meant for, and tells callers which one answers. */
   public static final Metadata.Key<String> CLUSTER_ID =
       Metadata.Key.of("tideline-cluster-id", Metadata.ASCII_STRING_MARSHALLER);
@@ -111,6 +115,10 @@ public final class PeerCalls {
   PeerCalls(PeerChannels channels, String self) {
     this.channels = channels;
     this.self = self;
+  }
+
+  ReplicaOffers offers() {
+    return new ReplicaOffers(channels);
   }
 
   /** Begins to hear of news in timelines of another node's replicas. */

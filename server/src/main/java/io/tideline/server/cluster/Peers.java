@@ -77,9 +77,24 @@ public final class Peers implements AutoCloseable {
     return admin;
   }
 
+  /** Which cluster versions other nodes support. */
+  public PeerVersions versions() {
+    return new PeerVersions(members, channels);
+  }
+
+  /** What other nodes know for an unsafe recovery, and of one. */
+  public PeerRecovery recovery() {
+    return new PeerRecovery(members, channels);
+  }
+
   /** Copies of other nodes' replicas. */
   public ReplicaOffers offers() {
     return offers;
+  }
+
+  /** The logs of all nodes. */
+  public ClusterLogs logs(LocalLogs local) {
+    return new ClusterLogs(members, channels, local);
   }
 
   /** Merges of partitions, as far as other nodes carry them out. */

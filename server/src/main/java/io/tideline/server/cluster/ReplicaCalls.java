@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.StreamObserver;
 import io.tideline.lsm.RangeHash;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.FitToLeadRequest;
 import io.tideline.proto.internal.v1.FitToLeadResponse;
 import io.tideline.proto.internal.v1.HashRequest;
@@ -85,7 +86,11 @@ final class ReplicaCalls extends ReplicaServiceGrpc.ReplicaServiceImplBase {
   public void tellTime(TellTimeRequest request, StreamObserver<TellTimeResponse> answer) {
     boolean isStale = heartbeats.receive(request);
     answer.onNext(
-        TellTimeResponse.newBuilder().setTimeMs(clock.machineMillis()).setOldData(isStale).build());
+        TellTimeResponse.newBuilder()
+            .setTimeMs(clock.machineMillis())
+            .setOldData(isStale)
+            .setSupportedVersion(ClusterVersion.NEWEST.number())
+            .build());
     answer.onCompleted();
   }
 
@@ -188,7 +193,7 @@ final class ReplicaCalls extends ReplicaServiceGrpc.ReplicaServiceImplBase {
     var _ =
         replica
             .get()
-            .offerSnapshot()
+            .offerSnapshot(request.getSettleMs())
             .whenComplete(
                 (offer, error) -> {
                   if (error == null) {

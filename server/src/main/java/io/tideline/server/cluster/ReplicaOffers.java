@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 public final class ReplicaOffers {
 
   /** The asked node flushes first, which writes a memtable to a disk that may be busy. */
-  private static final long COPY_MILLIS = 30_000;
+  static final long COPY_MILLIS = 30_000;
 
   /** It is answered from memory. */
   private static final long ALIVE_MILLIS = 1_000;
@@ -30,9 +30,18 @@ public final class ReplicaOffers {
 
   /** What {@code SnapshotTransfers.fetch} takes: a snapshot of all that the replica had applied. */
   public CompletableFuture<String> ask(Member member, long partitionId) {
+    return ask(member, partitionId, 0);
+  }
+
+  /** The same, once the replica's compactions have ended, or after so many milliseconds. */
+  CompletableFuture<String> ask(Member member, long partitionId, long settleMillis) {
     return Answers.of(
-        stub(member, COPY_MILLIS)
-            .offerSnapshot(OfferSnapshotRequest.newBuilder().setPartitionId(partitionId).build()),
+        stub(member, COPY_MILLIS + settleMillis)
+            .offerSnapshot(
+                OfferSnapshotRequest.newBuilder()
+                    .setPartitionId(partitionId)
+                    .setSettleMs(settleMillis)
+                    .build()),
         OfferSnapshotResponse::getUri);
   }
 

@@ -7,6 +7,7 @@ import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.WriteBatch;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
 import java.io.IOException;
 import java.util.HashMap;
@@ -109,6 +110,7 @@ final class ApplyContext implements AutoCloseable {
   private final Map<ByteKey, Optional<MetaRecord>> metas = new HashMap<>();
   private final Map<ByteKey, CursorRecord> cursors = new HashMap<>();
   private final Map<ByteKey, InsertCount> inserts = new HashMap<>();
+  private final Map<ByteKey, SkippedIds> skipped = new HashMap<>();
 
   /**
    * The last change in {@link #out} of each row that has one, as far as {@link #rowChangesEnd}.
@@ -124,7 +126,11 @@ final class ApplyContext implements AutoCloseable {
   /** Null until a command asks for it. */
   private @Nullable SealRecord seal;
 
+  /** Null until a command asks for it. */
+  private ErasureMarks.@Nullable Salt salt;
+
   private @Nullable PartitionState state;
+  private IdFloor floor;
   private int ordinal;
 
   /**
@@ -137,6 +143,7 @@ final class ApplyContext implements AutoCloseable {
       ReadView view,
       WriteBatch out,
       @Nullable PartitionState state,
+      IdFloor floor,
       int commands) {
     this.timelines = HashMap.newHashMap(commands);
     this.position = position;
@@ -145,6 +152,7 @@ final class ApplyContext implements AutoCloseable {
     this.view = view;
     this.out = out;
     this.state = state;
+    this.floor = floor;
   }
 
   /** Moves on to the command at {@code index} of the entry. */
@@ -154,11 +162,7 @@ final class ApplyContext implements AutoCloseable {
 
   /** A number that rises over all commands of the log; at least 1. */
   long commandNumber() {
-    long index = position.index();
-    if (index > Long.MAX_VALUE >>> CommandBatch.ORDINAL_BITS) {
-      throw new IllegalStateException("log index " + index + " leaves no room for command numbers");
-    }
-    return (index << CommandBatch.ORDINAL_BITS) | ordinal;
+    return floor.commandNumber(position.index(), ordinal);
   }
 
   @Nullable PartitionState stateOrNull() {
@@ -178,6 +182,23 @@ final class ApplyContext implements AutoCloseable {
     state = newState;
     out.putRecord(
         RecordTables.PARTITION, PartitionState.RECORD_KEY, newState.encode(), WriteBatch.NEVER);
+  }
+
+  IdFloor floor() {
+    return floor;
+  }
+
+  void raiseFloor(long timeMillis) {
+    if (timeMillis > floor.timeMillis()) {
+      SequenceMode mode = state().options().sequenceMode();
+      floor = floor.raised(timeMillis, position.index(), mode);
+      out.putRecord(RecordTables.PARTITION, IdFloor.RECORD_KEY, floor.encode(), WriteBatch.NEVER);
+    }
+  }
+
+  SkippedIds skipped(byte[] timeline) throws IOException {
+    SkippedIds known = skipped.get(new ByteKey(timeline));
+    return known == null ? SkippedIds.read(view, timeline) : known;
   }
 
   SealRecord seal() throws IOException {
@@ -229,24 +250,66 @@ final class ApplyContext implements AutoCloseable {
    *
    * @return the id given to it
    */
-  long append(Timeline timeline, int kind, byte[] value) {
+  long append(Timeline timeline, int kind, byte[] value) throws IOException {
     Head head = timeline.head;
     long last = head.lastSequenceId();
+    long erasedAtMillis = head.exists() ? 0 : erasedAtMillis(timeline.key);
+    long given = Math.max(floor.throughSequenceId(), erasedAtMillis * IdFloor.IDS_PER_MILLI);
     long sequenceId =
         state().options().sequenceMode() == SequenceMode.SEQUENCE_MODE_DENSE
-            ? last + 1
+            ? Math.max(last, given) + 1
             : commandNumber();
     if (sequenceId <= last) {
       throw new IllegalStateException(
           "sequence id " + sequenceId + " is not above the last, " + last);
     }
+    if (last < floor.throughSequenceId() && erasedAtMillis == 0) {
+      SkippedIds ids = skipped(timeline.key).with(new SkippedIds.Gap(last, sequenceId - 1));
+      skipped.put(new ByteKey(timeline.key), ids);
+      out.putRecord(RecordTables.SKIPPED_IDS, timeline.key, ids.encode(), WriteBatch.NEVER);
+    }
     out.append(timeline.key, sequenceId, appendMillis(timeline), kind, value);
     timeline.head = head.withLast(sequenceId);
+    if (erasedAtMillis != 0) {
+      // As after a deletion, readers are told that all before this entry is gone.
+      out.trim(timeline.key, sequenceId - 1, sequenceId - 1);
+      timeline.head =
+          beginAfterErasure(timeline.key, timeline.head.withTrim(sequenceId - 1), erasedAtMillis);
+      TrimTime.note(this, timeline.key);
+    }
     return sequenceId;
+  }
+
+  /** As {@link ErasureMarks#erasedAtMillis}. */
+  long erasedAtMillis(byte[] timeline) throws IOException {
+    ErasureMarks.Salt known = salt;
+    if (known == null) {
+      known = ErasureMarks.Salt.read(view);
+      salt = known;
+    }
+    return ErasureMarks.erasedAtMillis(view, known, timeline);
+  }
+
+  /** Gives a timeline that has just got its first row an epoch that it never had before. */
+  Head beginAfterErasure(byte[] timeline, Head head, long erasedAtMillis) {
+    if (erasedAtMillis == 0) {
+      return head;
+    }
+    out.raiseEpoch(timeline, erasedAtMillis);
+    return new Head(
+        true, head.lastSequenceId(), head.trimmedThrough(), erasedAtMillis, head.lastMillis());
+  }
+
+  /** Whether the partition applies commands by the rules of a version, at this place in its log. */
+  boolean isActive(ClusterVersion version) {
+    return state().options().version().isAtLeast(version);
   }
 
   /** Counts a new row at or below the last id of its timeline. */
   void countInsert(byte[] timeline) throws IOException {
+    if (!isActive(ClusterVersion.V0_3)) {
+      return;
+    }
     ByteKey key = new ByteKey(timeline);
     InsertCount known = inserts.get(key);
     InsertCount before = known == null ? InsertCount.read(view, timeline) : known;
@@ -289,8 +352,13 @@ final class ApplyContext implements AutoCloseable {
   void deleteMeta(byte[] timeline, MetaRecord present) throws IOException {
     metas.put(new ByteKey(timeline), Optional.empty());
     out.deleteRecord(RecordTables.META, timeline);
-    if (present.revision() > deletedMetas().revision()) {
-      DeletedMetas higher = new DeletedMetas(present.revision());
+    noteDeletedMeta(present.revision());
+  }
+
+  /** Has new metas begin above a revision. */
+  void noteDeletedMeta(long revision) throws IOException {
+    if (revision > deletedMetas().revision()) {
+      DeletedMetas higher = new DeletedMetas(revision);
       deletedMetas = higher;
       out.putRecord(
           RecordTables.PARTITION, DeletedMetas.RECORD_KEY, higher.encode(), WriteBatch.NEVER);
@@ -365,7 +433,7 @@ final class ApplyContext implements AutoCloseable {
             rowChanges.put(
                 new RowKey(new ByteKey(out.key(rowChangesEnd)), out.sequenceId(rowChangesEnd)),
                 rowChangesEnd);
-        case TRIM, DELETE_TIMELINE, PUT_RECORD, DELETE_RECORD -> {}
+        case TRIM, DELETE_TIMELINE, RAISE_EPOCH, PUT_RECORD, DELETE_RECORD, ERASE -> {}
       }
     }
     return rowChanges.get(new RowKey(new ByteKey(timeline), sequenceId));

@@ -338,6 +338,50 @@ public sealed interface Command {
   }
 
   /**
+   * Tells a partition that it may have lost writes until a time, so that it gives none of their ids
+   * again; see {@link IdFloor}. May be repeated. Answers {@link CommandResult.Done}.
+   *
+   * @param timeMillis the present time
+   */
+  record RaiseIdFloor(long timeMillis) implements Command {
+
+    /** The year 2255, beyond which DENSE ids would not fit into a double. */
+    private static final long TIME_MAX = (1L << 53) / 1_000;
+
+    public RaiseIdFloor {
+      if (timeMillis < 1 || timeMillis > TIME_MAX) {
+        throw new IllegalArgumentException("time " + timeMillis + " is outside 1.." + TIME_MAX);
+      }
+    }
+  }
+
+  /**
+   * Removes timelines with all that the partition has of them, also their names; see {@link
+   * ErasureMarks}. It is an entry of its own. Answers {@link CommandResult.Done}.
+   *
+   * @param timeMillis of the erasure in the catalog; what has had it, or a later one, is left alone
+   * @param salt of the hashes that stand for the prefixes from then on
+   * @param prefixes encoded identifiers, or their leading fields
+   */
+  record Erase(long timeMillis, byte[] salt, List<byte[]> prefixes) implements Command {
+
+    /** As many as one call can name. */
+    public static final int PREFIXES_MAX = 1_000;
+
+    public Erase {
+      Objects.requireNonNull(salt, "salt");
+      prefixes = List.copyOf(prefixes);
+      if (timeMillis < 1 || prefixes.isEmpty() || prefixes.size() > PREFIXES_MAX) {
+        throw new IllegalArgumentException(
+            "an erasure of " + prefixes.size() + " prefixes at time " + timeMillis);
+      }
+      if (prefixes.stream().anyMatch(prefix -> prefix.length == 0)) {
+        throw new IllegalArgumentException("an erasure of an empty prefix");
+      }
+    }
+  }
+
+  /**
    * A change of the catalog; only in partition 0. Answers a {@link CommandResult.CatalogChanged}.
    *
    * @param change the encoded change, see the catalog's format

@@ -32,6 +32,9 @@ public final class CommandFormat {
   private static final int SPLIT = 15;
   private static final int SEAL = 16;
   private static final int UNSEAL = 17;
+  private static final int SET_VERSIONED_OPTIONS = 18;
+  private static final int RAISE_ID_FLOOR = 19;
+  private static final int ERASE = 20;
 
   // Flags of APPEND: which optional fields follow.
   private static final int HAS_MESSAGE_KEY = 1;
@@ -137,6 +140,11 @@ public final class CommandFormat {
         }
         yield bytes;
       }
+      case Command.RaiseIdFloor c -> fixed;
+      case Command.Erase c ->
+          fixed
+              + c.salt().length
+              + c.prefixes().stream().mapToInt(p -> p.length + LENGTH_BYTES_MAX).sum();
       case Command.Seal c -> fixed;
       case Command.Unseal c -> fixed;
       case Command.SetOptions c -> fixed + c.options().store().getSerializedSize();
@@ -257,10 +265,18 @@ public final class CommandFormat {
         out.putByte(SPLIT).putLong(c.firstPartitionId()).putLength(c.splitPoints().size());
         c.splitPoints().forEach(out::putBytes);
       }
+      case Command.RaiseIdFloor c -> out.putByte(RAISE_ID_FLOOR).putLong(c.timeMillis());
+      case Command.Erase c -> {
+        out.putByte(ERASE)
+            .putLong(c.timeMillis())
+            .putBytes(c.salt())
+            .putLength(c.prefixes().size());
+        c.prefixes().forEach(out::putBytes);
+      }
       case Command.Seal c -> out.putByte(SEAL).putLong(c.mergeId());
       case Command.Unseal c -> out.putByte(UNSEAL).putLong(c.mergeId());
       case Command.SetOptions c -> {
-        out.putByte(SET_OPTIONS);
+        out.putByte(c.options().isVersioned() ? SET_VERSIONED_OPTIONS : SET_OPTIONS);
         c.options().writeTo(out);
       }
       case Command.ChangeCatalog c -> out.putByte(CHANGE_CATALOG).putBytes(c.change());
@@ -343,9 +359,12 @@ public final class CommandFormat {
       case ADVANCE_TIME -> new Command.AdvanceTime();
       case FLUSH -> new Command.Flush();
       case SPLIT -> readSplit(in);
+      case RAISE_ID_FLOOR -> new Command.RaiseIdFloor(in.readLong());
+      case ERASE -> readErase(in);
       case SEAL -> new Command.Seal(in.readLong());
       case UNSEAL -> new Command.Unseal(in.readLong());
-      case SET_OPTIONS -> new Command.SetOptions(PartitionOptions.readFrom(in));
+      case SET_OPTIONS -> new Command.SetOptions(PartitionOptions.readFrom(in, false));
+      case SET_VERSIONED_OPTIONS -> new Command.SetOptions(PartitionOptions.readFrom(in, true));
       case CHANGE_CATALOG -> new Command.ChangeCatalog(in.readBytes());
       default ->
           throw new FormatException(
@@ -411,6 +430,20 @@ public final class CommandFormat {
       points.add(in.readBytes());
     }
     return new Command.Split(points, firstPartitionId);
+  }
+
+  private static Command readErase(BinaryReader in) throws FormatException {
+    long timeMillis = in.readLong();
+    byte[] salt = in.readBytes();
+    int count = in.readLength();
+    if (count > Command.Erase.PREFIXES_MAX) {
+      throw new FormatException("erasure of " + count + " prefixes");
+    }
+    List<byte[]> prefixes = new ArrayList<>(count);
+    for (int i = 0; i < count; i++) {
+      prefixes.add(in.readBytes());
+    }
+    return new Command.Erase(timeMillis, salt, prefixes);
   }
 
   private static Command readReplaceEntry(BinaryReader in) throws FormatException {

@@ -37,8 +37,8 @@ public final class MergedPartition {
    * @param merged has all of both, at {@link #joinedAt}, but of the table {@link
    *     RecordTables#PARTITION} only what the left one has
    */
-  public static void complete(Engine merged, Engine left, Engine right, long mergeId)
-      throws IOException {
+  public static void complete(
+      Engine merged, Engine left, Engine right, byte[] boundary, long mergeId) throws IOException {
     LogPosition joinedAt = merged.appliedState().position();
     LogPosition begin = new LogPosition(joinedAt.index() + 1, joinedAt.term());
     long now = merged.appliedState().timeMillis();
@@ -55,6 +55,12 @@ public final class MergedPartition {
       put(batch, PartitionState.RECORD_KEY, state.encode());
       long revision = Math.max(deletedMetas(ofLeft).revision(), deletedMetas(ofRight).revision());
       put(batch, DeletedMetas.RECORD_KEY, new DeletedMetas(revision).encode());
+      IdFloor floor =
+          IdFloor.read(ofLeft).merged(sealIndex(ofLeft), IdFloor.read(ofRight), sealIndex(ofRight));
+      if (floor.isRaised()) {
+        put(batch, IdFloor.RECORD_KEY, floor.encode());
+      }
+      ErasureMarks.merge(ofLeft, ofRight, boundary, batch);
       put(batch, SealRecord.RECORD_KEY, new SealRecord(mergeId, LogPosition.START).encode());
     }
     merged.apply(batch);
@@ -66,6 +72,11 @@ public final class MergedPartition {
       throw new IllegalStateException("a partition was sealed before it got its options");
     }
     return PartitionState.decode(stored.get());
+  }
+
+  private static long sealIndex(ReadView view) throws IOException {
+    byte[] stored = view.record(RecordTables.PARTITION, SealRecord.RECORD_KEY).orElseThrow();
+    return SealRecord.decode(stored).sealedAt().index();
   }
 
   private static DeletedMetas deletedMetas(ReadView view) throws IOException {

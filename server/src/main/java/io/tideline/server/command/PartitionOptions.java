@@ -1,5 +1,6 @@
 package io.tideline.server.command;
 
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 
@@ -10,8 +11,10 @@ import io.tideline.proto.v1.StoreOptions;
  *     Command.SetOptions}
  * @param revision how often the store's options were altered before. A partition never goes back to
  *     a smaller one: whoever has not heard of the newest cannot undo it
+ * @param version by whose rules commands are applied. It comes through the partition's log, so all
+ *     replicas change their rules at the same index
  */
-public record PartitionOptions(StoreOptions store, long revision) {
+public record PartitionOptions(StoreOptions store, long revision, ClusterVersion version) {
 
   public PartitionOptions {
     if (store.getSequenceMode() == SequenceMode.SEQUENCE_MODE_UNSPECIFIED
@@ -20,6 +23,11 @@ public record PartitionOptions(StoreOptions store, long revision) {
       throw new IllegalArgumentException(
           "options of revision " + revision + " without their defaults: " + store);
     }
+  }
+
+  /** Options under the newest version. */
+  public PartitionOptions(StoreOptions store, long revision) {
+    this(store, revision, ClusterVersion.NEWEST);
   }
 
   /** How ids are given. */
@@ -43,14 +51,33 @@ public record PartitionOptions(StoreOptions store, long revision) {
         && store.getRetentionMaxBytes() == other.store.getRetentionMaxBytes();
   }
 
-  /** {@code revision i64 | options bytes}, as in the log and in the record of a partition. */
+  /** Whether the encoded form names the version. That of 0.2 does not. */
+  boolean isVersioned() {
+    return version != ClusterVersion.V0_2;
+  }
+
+  /**
+   * {@code [ version u8 ] | revision i64 | options bytes}, as in the log and in the record of a
+   * partition.
+   */
   void writeTo(BinaryWriter out) {
+    if (isVersioned()) {
+      out.putByte(version.number());
+    }
     out.putLong(revision).putBytes(store.toByteArray());
   }
 
-  static PartitionOptions readFrom(BinaryReader in) throws FormatException {
+  static PartitionOptions readFrom(BinaryReader in, boolean isVersioned) throws FormatException {
+    ClusterVersion version = isVersioned ? ClusterVersion.of(in.readByte()) : ClusterVersion.V0_2;
     long revision = in.readLong();
-    return new PartitionOptions(
-        ProtoFormat.parse(StoreOptions.parser(), in.readBytes(), "store options"), revision);
+    PartitionOptions options =
+        new PartitionOptions(
+            ProtoFormat.parse(StoreOptions.parser(), in.readBytes(), "store options"),
+            revision,
+            version);
+    if (options.isVersioned() != isVersioned) {
+      throw new FormatException("options in the versioned form are of cluster version " + version);
+    }
+    return options;
   }
 }

@@ -25,7 +25,10 @@ record PartitionState(
 
   static final byte[] RECORD_KEY = {1};
 
-  private static final int VERSION = 1;
+  private static final int UNVERSIONED = 1;
+
+  /** The options name their cluster version. */
+  private static final int VERSION = 2;
 
   /** Leaders whose clocks differ by less, and by less than half the window, change nothing. */
   private static final long AHEAD_MILLIS_MIN = 60_000;
@@ -156,14 +159,14 @@ record PartitionState(
   static PartitionState decode(byte[] bytes) throws FormatException {
     BinaryReader in = new BinaryReader(bytes);
     int version = in.readByte();
-    if (version != VERSION) {
+    if (version != UNVERSIONED && version != VERSION) {
       throw new FormatException(
           "partition record version " + version + " is unknown, this program reads " + VERSION);
     }
     try {
       PartitionState state =
           new PartitionState(
-              PartitionOptions.readFrom(in),
+              PartitionOptions.readFrom(in, version == VERSION),
               in.readLong(),
               in.readLong(),
               in.readLong(),
@@ -180,7 +183,7 @@ record PartitionState(
 
   /** Version u8, the options as in the command that sets them, then the numbers as i64. */
   byte[] encode() {
-    BinaryWriter out = new BinaryWriter().putByte(VERSION);
+    BinaryWriter out = new BinaryWriter().putByte(options.isVersioned() ? VERSION : UNVERSIONED);
     options.writeTo(out);
     return out.putLong(agingWindowMillis)
         .putLong(changedAtMillis)

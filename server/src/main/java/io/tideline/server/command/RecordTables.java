@@ -9,7 +9,10 @@ public final class RecordTables {
   /** Meta by timeline: encoded identifier to {@link MetaRecord}. */
   public static final int META = 1;
 
-  /** What the partition knows of itself, under fixed keys. */
+  /**
+   * What the partition knows of itself, under fixed keys. None may begin with an encoded
+   * identifier, such as one of the bytes 0x0c to 0x1c: its erasure would remove the record.
+   */
   public static final int PARTITION = 2;
 
   /** The catalog's stores and partitions; only in partition 0. */
@@ -26,6 +29,9 @@ public final class RecordTables {
 
   /** New entries that were put below the last id: timeline to {@link InsertCount}. */
   public static final int INSERT_COUNT = 7;
+
+  /** Ids left out after writes were lost: timeline to {@link SkippedIds}. */
+  public static final int SKIPPED_IDS = 8;
 
   private RecordTables() {}
 }

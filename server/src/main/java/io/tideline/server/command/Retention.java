@@ -62,7 +62,11 @@ final class Retention {
     long through = TimelineHead.NOTHING_TRIMMED;
     boolean countsIds = options.sequenceMode() == SequenceMode.SEQUENCE_MODE_DENSE;
     if (countsIds && options.store().getRetentionMaxEntries() > 0) {
-      through = head.lastSequenceId() - options.store().getRetentionMaxEntries();
+      long kept = options.store().getRetentionMaxEntries();
+      through = head.lastSequenceId() - kept;
+      if (context.floor().isRaised() && through < context.floor().throughSequenceId()) {
+        through = context.skipped(timeline).below(head.lastSequenceId(), kept);
+      }
     }
     RetentionRule rule =
         new RetentionRule(
@@ -154,7 +158,7 @@ final class Retention {
             all.computeIfAbsent(new ByteKey(out.key(i)), key -> new Written())
                 .bytesById
                 .put(out.sequenceId(i), RetentionRule.Pending.DELETED);
-        case TRIM, DELETE_TIMELINE, PUT_RECORD, DELETE_RECORD -> {}
+        case TRIM, DELETE_TIMELINE, RAISE_EPOCH, PUT_RECORD, DELETE_RECORD, ERASE -> {}
       }
     }
     return all;

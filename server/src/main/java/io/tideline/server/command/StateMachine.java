@@ -45,6 +45,11 @@ public interface StateMachine {
     return SealRecord.NONE;
   }
 
+  /** The ids that the partition must not give. Any thread. */
+  default IdFloor idFloor() {
+    return IdFloor.NONE;
+  }
+
   /**
    * Reads what it takes to apply commands now, and changes nothing. Any thread.
    *

@@ -18,12 +18,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariants: (1) one log entry is one engine batch, with the entry's position; (2) time never
  * falls; (3) DENSE ids of a timeline are 1, 2, 3 … in log order, whatever expired, was trimmed or
- * deleted; (4) a message key that is remembered never gives a second row; (5) after an entry, the
- * timelines it wrote to keep what their store's retention asks for, see {@link Retention}.
+ * deleted, until an {@link IdFloor} is raised; (4) a message key that is remembered never gives a
+ * second row; (5) after an entry, the timelines it wrote to keep what their store's retention asks
+ * for, see {@link Retention}.
  *
  * <p>MONOTONIC ids are the log index shifted left by {@link CommandBatch#ORDINAL_BITS} plus the
  * command's place in its entry: they rise with the log, so they are larger than every id the
- * timeline has, without asking. (The head is read all the same, to answer the previous id.)
+ * timeline has, without asking. (The head is read all the same, to answer the previous id.) See
+ * {@link IdFloor#commandNumber}.
  */
 public final class TimelineStateMachine implements StateMachine {
 
@@ -35,12 +37,15 @@ public final class TimelineStateMachine implements StateMachine {
   private final WriteBatch out = new WriteBatch();
   private volatile @Nullable PartitionState state;
   private volatile SealRecord seal;
+  private volatile IdFloor floor;
   private volatile long newestRowMillis;
 
   /** Of an entry that is applied, but whose trims could not be completed yet. */
   private @Nullable List<CommandResult> incomplete;
 
-  private TimelineStateMachine(Engine engine, @Nullable PartitionState state, SealRecord seal) {
+  private TimelineStateMachine(Engine engine, @Nullable PartitionState state, SealRecord seal)
+      throws IOException {
+    this.floor = storedFloor(engine);
     this.engine = engine;
     this.state = state;
     this.seal = seal;
@@ -50,6 +55,12 @@ public final class TimelineStateMachine implements StateMachine {
   /** Picks up where the engine's content stands. */
   public static TimelineStateMachine open(Engine engine) throws IOException {
     return new TimelineStateMachine(engine, stored(engine), storedSeal(engine));
+  }
+
+  private static IdFloor storedFloor(Engine engine) throws IOException {
+    try (ReadView view = engine.view()) {
+      return IdFloor.read(view);
+    }
   }
 
   private static SealRecord storedSeal(Engine engine) throws IOException {
@@ -69,7 +80,9 @@ public final class TimelineStateMachine implements StateMachine {
   @Override
   public void load(Engine other) throws IOException {
     PartitionState newState = stored(other);
+    IdFloor newFloor = storedFloor(other);
     seal = storedSeal(other);
+    floor = newFloor;
     state = newState;
     newestRowMillis = other.stats().newestRowMillis();
     engine = other;
@@ -85,6 +98,11 @@ public final class TimelineStateMachine implements StateMachine {
   @Override
   public SealRecord seal() {
     return seal;
+  }
+
+  @Override
+  public IdFloor idFloor() {
+    return floor;
   }
 
   @Override
@@ -133,7 +151,7 @@ public final class TimelineStateMachine implements StateMachine {
     LogPosition next = new LogPosition(last.index() + 1, last.term());
     try (ApplyContext context =
         new ApplyContext(
-            next, now, now, view, new WriteBatch().clear(next), state, commands.size())) {
+            next, now, now, view, new WriteBatch().clear(next), state, floor, commands.size())) {
       var unused = applyAll(context, commands);
     }
   }
@@ -150,19 +168,25 @@ public final class TimelineStateMachine implements StateMachine {
     List<CommandResult> results;
     PartitionState newState;
     SealRecord newSeal;
+    IdFloor newFloor;
     try (ApplyContext context =
         new ApplyContext(
-            position, now, stamp, engine.view(), out, state, batch.commands().size())) {
-      noteStamp(context, batch.timeMillis());
+            position, now, stamp, engine.view(), out, state, floor, batch.commands().size())) {
+      // Nothing may come before an erasure in the engine's batch; the next entry notes the stamp.
+      if (!(batch.commands().getFirst() instanceof Command.Erase)) {
+        noteStamp(context, batch.timeMillis());
+      }
       results = applyAll(context, batch.commands());
       newState = context.stateOrNull();
       newSeal = context.sealOrNull();
+      newFloor = context.floor();
       if (newState != null) {
         out.expireBefore(newState.expireBeforeMillis(now));
       }
     }
     // Without a view: it keeps the memtables whose memory this may wait for.
     engine.apply(out);
+    floor = newFloor;
     state = newState;
     if (newSeal != null) {
       seal = newSeal;
@@ -217,6 +241,11 @@ public final class TimelineStateMachine implements StateMachine {
       case Command.Flush flush -> CommandResult.Done.INSTANCE;
       case Command.Split split ->
           throw new IllegalStateException("a split changes the replica, not its timelines");
+      case Command.RaiseIdFloor raise -> {
+        context.raiseFloor(raise.timeMillis());
+        yield CommandResult.Done.INSTANCE;
+      }
+      case Command.Erase erase -> ErasureMarks.erase(context, erase);
       case Command.Seal c -> seal(context, c);
       case Command.Unseal c -> unseal(context, c);
       case Command.SetOptions set -> setOptions(context, set);
@@ -325,6 +354,9 @@ public final class TimelineStateMachine implements StateMachine {
       context.countInsert(timeline);
     }
     ApplyContext.Head newHead = head.withLast(put.sequenceId());
+    if (!head.exists()) {
+      newHead = context.beginAfterErasure(timeline, newHead, context.erasedAtMillis(timeline));
+    }
     context.setHead(timeline, newHead);
     return new PutResult.Done(newHead.lastSequenceId(), present != null, context.stamp);
   }
@@ -389,7 +421,8 @@ public final class TimelineStateMachine implements StateMachine {
     if (put.expectedVersion() != Command.PutMeta.ANY_VERSION && put.expectedVersion() != version) {
       return new PutMetaResult.Conflict(version, present == null ? 0 : present.revision());
     }
-    long revision = 1 + (present == null ? context.deletedMetas().revision() : present.revision());
+    long before = present == null ? context.deletedMetas().revision() : present.revision();
+    long revision = 1 + Math.max(before, context.floor().throughRevision());
     MetaRecord meta = new MetaRecord(revision, context.commandNumber(), context.stamp, put.value());
     context.putMeta(put.timeline(), meta);
     return new PutMetaResult.Done(revision, meta.version(), context.stamp);

@@ -6,6 +6,7 @@ import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.WriteBatch;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
 import java.io.IOException;
 import java.util.Optional;
@@ -40,6 +41,9 @@ public record TrimTime(long throughSequenceId, long newestMillis) {
 
   /** Notes the time for the trim mark that a command has just set. */
   static void note(ApplyContext context, byte[] timeline) throws IOException {
+    if (!context.isActive(ClusterVersion.V0_3)) {
+      return;
+    }
     if (context.state().options().sequenceMode() == SequenceMode.SEQUENCE_MODE_MANUAL) {
       return; // It has no scans by time.
     }

@@ -45,6 +45,9 @@
  * 15 SPLIT           := firstPartitionId i64 | count varint | splitPoint bytes * count
  * 16 SEAL            := mergeId i64
  * 17 UNSEAL          := mergeId i64
+ * 18 SET_VERSIONED_OPTIONS := clusterVersion u8 | revision i64 | options bytes
+ * 19 RAISE_ID_FLOOR  := time i64
+ * 20 ERASE           := time i64 | salt bytes | count varint | prefix bytes * count
  * </pre>
  *
  * <p><b>Fields.</b> {@code options}: {@code StoreOptions} of store.proto. {@code announcement}: an
@@ -79,12 +82,21 @@
  * CURSOR     key timeline | reader | length of reader u16                                         (big-endian)
  *            value format u8 | epoch i64 | sequenceId i64 | updateTime i64                        (big-endian)
  * PARTITION  key 01
- *            value format u8 | revision i64 | options bytes | agingWindow i64 | changedAt i64
+ *            value format u8 [ | clusterVersion u8 in format 2 ] | revision i64 | options bytes
+ *                  | agingWindow i64 | changedAt i64
  *                  | floor i64 | retentionSince i64 | behindSince i64                             (little-endian)
  *            key 02
  *            value format u8 | revision i64, the highest that a deleted META had                   (little-endian)
  *            key 03
  *            value format u8 | mergeId i64 | index i64 | term i64, where it is sealed, or 0         (little-endian)
+ *            key 05
+ *            value format u8 | time i64 | throughSequenceId i64 | indexOffset i64                 (little-endian)
+ *            key 20
+ *            value format u8 | salt bytes | appliedTime i64, of the last erasure                  (little-endian)
+ *            key 21 | hash of an erased identifier or prefix
+ *            value format u8 | erasureTime i64 | appliedTime i64                                  (little-endian)
+ * SKIPPED_IDS key timeline
+ *            value format u8 | count varint | (after i64 | through i64) * count                   (little-endian)
  * RETENTION  key timeline
  *            value format u8 | since i64 | rows i64 | valueBytes i64                              (little-endian)
  * TRIM_TIME  key timeline
@@ -93,11 +105,10 @@
  *            value format u8 | entries i64                                                        (little-endian)
  * </pre>
  *
- * <p>The format is 1. A reader refuses others.
+ * <p>The format is 1, or 2 where that is stated. A reader refuses others.
  *
- * <p>Version 0.2.0 applies the same commands, but neither writes nor reads TRIM_TIME and
- * INSERT_COUNT. Replicas may therefore differ in these records, and no command's result may depend
- * on them.
+ * <p>TRIM_TIME and INSERT_COUNT are written from the entry on that gives the partition options of
+ * cluster version 0.3.
  */
 @NullMarked
 package io.tideline.server.command;

@@ -2,11 +2,13 @@ package io.tideline.server.config;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +24,7 @@ public enum ConfigKey {
   NODE_RACK("node.rack", "", TextForm.NAME.orEmpty()),
   CLUSTER_MEMBERS("cluster.members", "", TextForm.MEMBERS),
   CLUSTER_JOIN("cluster.join", "", TextForm.ADDRESSES),
+  CLUSTER_AUTO_FINALIZE("cluster.auto_finalize", "true", TextForm.BOOLEAN),
   CLUSTER_ID("cluster.id", "", TextForm.UUID.orEmpty()),
 
   BIND_ADDRESS("network.bind_address", "127.0.0.1", TextForm.HOST),
@@ -35,6 +38,8 @@ public enum ConfigKey {
       90L * 86_400_000,
       86_400_000,
       3_650L * 86_400_000),
+
+  LOGGING_LEVEL("logging.level", "", TextForm.oneOf("error", "warn", "info", "debug").orEmpty()),
 
   TLS_DIRECTORY("tls.directory", "", TextForm.PATH.orEmpty()),
   TLS_PUBLIC_DIRECTORY("tls.public_directory", "", TextForm.PATH.orEmpty()),
@@ -94,7 +99,50 @@ public enum ConfigKey {
   MERGE_AFTER("partition.merge_after_ms", ConfigType.MILLIS, 0, 0, 365L * 86_400_000),
   REPLACE_AFTER("partition.replace_after_ms", ConfigType.MILLIS, 5L * 60_000, 0, 365L * 86_400_000),
 
+  BACKUP_TARGET("backup.target", "", TextForm.TARGET.orEmpty()),
+  BACKUP_INTERVAL(
+      "backup.interval_ms", ConfigType.MILLIS_OR_NEVER, 86_400_000, 60_000, 365L * 86_400_000),
+  BACKUP_START_TIME("backup.start_time", "00:00", TextForm.TIME_OF_DAY),
+  /** An hour at least: "30" or "6m" are meant as days or months, and would delete backups. */
+  BACKUP_KEEP(
+      "backup.keep_ms",
+      ConfigType.MILLIS_OR_EVER,
+      14L * 86_400_000,
+      3_600_000,
+      3_650L * 86_400_000),
+  BACKUP_KEEP_COUNT("backup.keep_count", ConfigType.NUMBER, 3, 1, 100_000),
+  BACKUP_RATE("backup.bytes_per_second", ConfigType.AUTO_BYTES, 0, 64L << 10, 1L << 40),
+  BACKUP_ARCHIVE("backup.archive", "false", TextForm.BOOLEAN),
+  BACKUP_ARCHIVE_INTERVAL("backup.archive_interval_ms", ConfigType.MILLIS, 60_000, 100, 240_000),
+  BACKUP_KEY_FILE("backup.key_file", "", TextForm.PATH.orEmpty()),
+  BACKUP_S3_ENDPOINT("backup.s3_endpoint", "", TextForm.ENDPOINT.orEmpty()),
+  BACKUP_S3_REGION("backup.s3_region", "us-east-1", TextForm.NAME),
+  BACKUP_S3_CREDENTIALS_FILE("backup.s3_credentials_file", "", TextForm.PATH.orEmpty()),
+  BACKUP_S3_INSTANCE_ROLE("backup.s3_instance_role", "false", TextForm.BOOLEAN),
+
+  RECLAIM_WITHIN(
+      "store.reclaim_within_ms",
+      ConfigType.MILLIS_OR_EVER,
+      7L * 86_400_000,
+      1_000,
+      3_650L * 86_400_000),
   DROP_GRACE("store.drop_grace_ms", ConfigType.MILLIS, 3L * 86_400_000, 0, 365L * 86_400_000);
+
+  private static final Set<ConfigKey> LIVE =
+      EnumSet.of(
+          LOGGING_LEVEL,
+          GRPC_WAIT,
+          HTTP_ORIGINS,
+          ENGINE_COMPACTION_RATE,
+          ENGINE_SCRUB_PERIOD,
+          ENGINE_SCRUB_RATE,
+          SPLIT_BYTES,
+          SPLIT_LOAD,
+          TIMELINE_ENTRIES_MAX,
+          MERGE_AFTER,
+          REPLACE_AFTER,
+          DROP_GRACE,
+          RECLAIM_WITHIN);
 
   private final String key;
   private final @Nullable ConfigType type;
@@ -131,6 +179,11 @@ public enum ConfigKey {
   /** As text that {@link #parse} takes. */
   public String defaultText() {
     return defaultText;
+  }
+
+  /** Whether a reload applies a new value. Every other key needs a restart. */
+  public boolean isLive() {
+    return LIVE.contains(this) || section().equals("backup");
   }
 
   /** The environment variable of this key, for example "TIDELINE_GRPC_PORT". */
@@ -177,10 +230,18 @@ public enum ConfigKey {
     }
   }
 
+  /** A parsed value as text that {@link #parse} takes. */
+  String show(Object value) {
+    return type == null ? (String) value : type.show((Long) value);
+  }
+
   private long number(String text) {
     long value = Objects.requireNonNull(type).parse(text);
     boolean isSpecial =
-        value == 0 && (type == ConfigType.AUTO_BYTES || type == ConfigType.MILLIS_OR_EVER);
+        value == 0
+            && (type == ConfigType.AUTO_BYTES
+                || type == ConfigType.MILLIS_OR_EVER
+                || type == ConfigType.MILLIS_OR_NEVER);
     if (!isSpecial && (value < min || value > max)) {
       throw new IllegalArgumentException(
           "is " + text + ", outside " + min + ".." + max + type.unit());

@@ -1,6 +1,7 @@
 package io.tideline.server.config;
 
 import io.tideline.server.text.Quantities;
+import java.util.List;
 import java.util.OptionalLong;
 
 /** How the text of a number is read. */
@@ -11,7 +12,8 @@ enum ConfigType {
       "a number of bytes, for example 268435456 or 256MiB, or 0 for automatic",
       " bytes, or 0 for automatic"),
   MILLIS("a time in milliseconds, for example 5000, 5s or 24h", " ms"),
-  MILLIS_OR_EVER("a time, for example 90d, or 0 for ever", " ms, or 0 for ever");
+  MILLIS_OR_EVER("a time, for example 90d, or 0 for ever", " ms, or 0 for ever"),
+  MILLIS_OR_NEVER("a time, for example 24h, or 0 for never", " ms, or 0 for never");
 
   private final String description;
   private final String unit;
@@ -24,6 +26,26 @@ enum ConfigType {
   /** For messages: what stands behind a number. */
   String unit() {
     return unit;
+  }
+
+  /** With the largest unit that gives a whole number. */
+  String show(long value) {
+    return switch (this) {
+      case NUMBER -> Long.toString(value);
+      case BYTES, AUTO_BYTES ->
+          inUnits(value, List.of("B", "KiB", "MiB", "GiB", "TiB"), 1024, 1024, 1024, 1024);
+      case MILLIS, MILLIS_OR_EVER, MILLIS_OR_NEVER ->
+          inUnits(value, List.of("ms", "s", "m", "h", "d"), 1000, 60, 60, 24);
+    };
+  }
+
+  private static String inUnits(long value, List<String> units, int... steps) {
+    long count = value;
+    int unit = 0;
+    while (unit < steps.length && count % steps[unit] == 0) {
+      count /= steps[unit++];
+    }
+    return value == 0 ? "0" : count + units.get(unit);
   }
 
   /**
@@ -42,7 +64,7 @@ enum ConfigType {
           switch (this) {
             case NUMBER -> OptionalLong.empty();
             case BYTES, AUTO_BYTES -> Quantities.bytes(number);
-            case MILLIS, MILLIS_OR_EVER -> Quantities.millis(number);
+            case MILLIS, MILLIS_OR_EVER, MILLIS_OR_NEVER -> Quantities.millis(number);
           };
     } catch (IllegalArgumentException ambiguous) {
       throw new IllegalArgumentException(

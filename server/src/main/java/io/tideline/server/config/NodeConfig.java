@@ -3,6 +3,7 @@ package io.tideline.server.config;
 import io.tideline.lsm.CompactionScheme;
 import io.tideline.lsm.EngineOptions;
 import io.tideline.proto.internal.v1.Medium;
+import io.tideline.server.backup.storage.TargetSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -29,10 +30,34 @@ public final class NodeConfig {
 
   private static final long LOG_SEGMENTS_MIN = 4;
 
-  private final Map<ConfigKey, Object> values;
+  /**
+   * @param value a {@link String} or a {@link Long}
+   * @param source names where it comes from, for people
+   */
+  private record Setting(Object value, String source) {
 
-  private NodeConfig(Map<ConfigKey, Object> values) {
+    static Setting of(ConfigKey key, String text, String source, Map<String, String> environment)
+        throws ConfigException {
+      return new Setting(key.parse(text, source, environment), source);
+    }
+  }
+
+  /** As given to {@link #load}. */
+  private record Sources(
+      @Nullable Path file, Map<String, String> environment, List<String> settings) {}
+
+  private final Map<ConfigKey, Setting> values;
+
+  /** Also those that another source overrides. */
+  private final Map<ConfigKey, Setting> ofFile;
+
+  private final Sources sources;
+
+  private NodeConfig(
+      Map<ConfigKey, Setting> values, Map<ConfigKey, Setting> ofFile, Sources sources) {
     this.values = values;
+    this.ofFile = ofFile;
+    this.sources = sources;
   }
 
   /** The built-in defaults. */
@@ -54,40 +79,59 @@ public final class NodeConfig {
   public static NodeConfig load(
       @Nullable Path file, Map<String, String> environment, List<String> settings)
       throws ConfigException {
-    Map<ConfigKey, Object> values = new EnumMap<>(ConfigKey.class);
+    Map<ConfigKey, Setting> values = new EnumMap<>(ConfigKey.class);
     for (ConfigKey key : ConfigKey.values()) {
-      values.put(key, key.parse(key.defaultText(), "default", environment));
+      values.put(key, Setting.of(key, key.defaultText(), "default", environment));
     }
+    Map<ConfigKey, Setting> ofFile = new EnumMap<>(ConfigKey.class);
     if (file != null) {
       for (var entry : ConfigFile.read(file).entrySet()) {
         ConfigFile.Located value = entry.getValue();
         ConfigKey key = entry.getKey();
         String text = Variables.expand(key, value, environment);
-        values.put(key, key.parse(text, value.where(), environment));
+        ofFile.put(key, Setting.of(key, text, value.where(), environment));
       }
     }
+    values.putAll(ofFile);
     putEnvironment(values, environment);
     for (String setting : settings) {
       putSetting(values, setting, environment);
     }
-    return new NodeConfig(values);
+    return new NodeConfig(values, ofFile, new Sources(file, environment, List.copyOf(settings)));
   }
 
   /** This configuration with further settings, each "key=value". */
   public NodeConfig with(String... settings) throws ConfigException {
-    Map<ConfigKey, Object> changed = new EnumMap<>(values);
+    Map<ConfigKey, Setting> changed = new EnumMap<>(values);
     for (String setting : settings) {
       putSetting(changed, setting, Map.of());
     }
-    return new NodeConfig(changed);
+    List<String> all = new ArrayList<>(sources.settings());
+    all.addAll(List.of(settings));
+    return new NodeConfig(changed, ofFile, new Sources(sources.file(), sources.environment(), all));
+  }
+
+  /** What the same sources say now. Of these, only the file can have changed. */
+  NodeConfig readAgain() throws ConfigException {
+    return load(sources.file(), sources.environment(), sources.settings());
+  }
+
+  NodeConfig withLiveValuesOf(NodeConfig other) {
+    Map<ConfigKey, Setting> changed = new EnumMap<>(values);
+    for (ConfigKey key : ConfigKey.values()) {
+      if (key.isLive()) {
+        changed.put(key, other.setting(key));
+      }
+    }
+    return new NodeConfig(changed, ofFile, sources);
   }
 
   /**
    * Variables in the form of a key must be one; others that begin with the prefix belong to other
    * programs (the launcher, the command line).
    */
-  private static void putEnvironment(Map<ConfigKey, Object> values, Map<String, String> environment)
-      throws ConfigException {
+  private static void putEnvironment(
+      Map<ConfigKey, Setting> values, Map<String, String> environment) throws ConfigException {
     Set<String> sections =
         List.of(ConfigKey.values()).stream()
             .map(key -> ENVIRONMENT_PREFIX + key.section().toUpperCase(Locale.ROOT) + "_")
@@ -108,7 +152,8 @@ public final class NodeConfig {
         throw new ConfigException(
             "environment: unknown variable " + name + Suggestion.of(name, known));
       }
-      values.put(key, key.parse(variable.getValue(), "environment variable " + name, environment));
+      values.put(
+          key, Setting.of(key, variable.getValue(), "environment variable " + name, environment));
     }
   }
 
@@ -124,7 +169,7 @@ public final class NodeConfig {
   }
 
   private static void putSetting(
-      Map<ConfigKey, Object> values, String setting, Map<String, String> environment)
+      Map<ConfigKey, Setting> values, String setting, Map<String, String> environment)
       throws ConfigException {
     int equals = setting.indexOf('=');
     if (equals < 1) {
@@ -136,17 +181,18 @@ public final class NodeConfig {
     if (key == null) {
       throw ConfigFile.unknown("command line", name);
     }
-    values.put(key, key.parse(setting.substring(equals + 1).strip(), "command line", environment));
+    values.put(
+        key, Setting.of(key, setting.substring(equals + 1).strip(), "command line", environment));
   }
 
   // --- Values ---
 
   public String text(ConfigKey key) {
-    return (String) value(key);
+    return (String) setting(key).value();
   }
 
   public long number(ConfigKey key) {
-    return (Long) value(key);
+    return (Long) setting(key).value();
   }
 
   /** A number that the key's range keeps within an int. */
@@ -154,8 +200,26 @@ public final class NodeConfig {
     return Math.toIntExact(number(key));
   }
 
-  private Object value(ConfigKey key) {
-    Object value = values.get(key);
+  /** The file that it was read from, if any. */
+  public Optional<Path> file() {
+    return Optional.ofNullable(sources.file());
+  }
+
+  /** A value as one could write it. No key holds a secret: they name the files of secrets. */
+  String shown(ConfigKey key) {
+    return key.show(setting(key).value());
+  }
+
+  Optional<String> shownInFile(ConfigKey key) {
+    return Optional.ofNullable(ofFile.get(key)).map(setting -> key.show(setting.value()));
+  }
+
+  String source(ConfigKey key) {
+    return setting(key).source();
+  }
+
+  private Setting setting(ConfigKey key) {
+    Setting value = values.get(key);
     if (value == null) {
       throw new IllegalStateException("no value for " + key.key());
     }
@@ -317,6 +381,22 @@ public final class NodeConfig {
   /** The folder with its certificate from a public CA, if it has one. */
   public Optional<Path> publicTlsDirectory() {
     return folder(ConfigKey.TLS_PUBLIC_DIRECTORY);
+  }
+
+  /** Where scheduled backups and the archive go, if anywhere. */
+  public Optional<String> backupTarget() {
+    return Optional.of(text(ConfigKey.BACKUP_TARGET)).filter(target -> !target.isEmpty());
+  }
+
+  /** How this node uses any backup target. */
+  public TargetSettings targetSettings() {
+    return new TargetSettings(
+        folder(ConfigKey.BACKUP_KEY_FILE).orElse(null),
+        text(ConfigKey.BACKUP_S3_ENDPOINT),
+        text(ConfigKey.BACKUP_S3_REGION),
+        folder(ConfigKey.BACKUP_S3_CREDENTIALS_FILE).orElse(null),
+        Boolean.parseBoolean(text(ConfigKey.BACKUP_S3_INSTANCE_ROLE)),
+        sources.environment());
   }
 
   private Optional<Path> folder(ConfigKey key) {

@@ -1,6 +1,7 @@
 package io.tideline.server.config;
 
 import com.google.common.net.InetAddresses;
+import io.tideline.server.backup.storage.TargetName;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -39,8 +40,12 @@ record TextForm(boolean isList, Reader reader) {
       matching("[0-9A-Za-z.:%_-]+", "a host name or an IP address, without port or brackets");
   static final TextForm UUID =
       matching("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", "a UUID").inLowerCase();
+  static final TextForm TIME_OF_DAY =
+      matching("([01][0-9]|2[0-3]):[0-5][0-9]", "a time of day in UTC, for example 02:30");
   static final TextForm BOOLEAN = new TextForm(false, (text, _) -> bool(text.strip()));
   static final TextForm PATH = new TextForm(false, TypedPaths::read);
+  static final TextForm TARGET = new TextForm(false, TextForm::target);
+  static final TextForm ENDPOINT = new TextForm(false, (text, _) -> endpoint(text.strip()));
   static final TextForm DISKS = new TextForm(false, TextForm::disk).list();
   static final TextForm ADDRESSES =
       matching(HOST_FORM + ":[0-9]{1,5}", "HOST:PORT, for example 10.0.0.1:7420").list();
@@ -111,6 +116,21 @@ record TextForm(boolean isList, Reader reader) {
       case "false", "no", "off" -> "false";
       default -> throw mustBe(text, "true or false");
     };
+  }
+
+  private static String target(String text, Map<String, String> environment) {
+    return TargetName.isUrl(text)
+        ? TargetName.bucket(text.strip()).toString()
+        : TypedPaths.read(text, environment);
+  }
+
+  private static String endpoint(String text) {
+    if (!text.matches("https?://" + HOST_FORM + "(:[0-9]{1,5})?/?")) {
+      throw mustBe(
+          TargetName.withoutSecrets(text),
+          "http://HOST[:PORT] or https://HOST[:PORT], without a bucket or credentials");
+    }
+    return text;
   }
 
   private static String disk(String text, Map<String, String> environment) {

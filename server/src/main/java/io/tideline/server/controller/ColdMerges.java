@@ -10,13 +10,13 @@ import io.tideline.proto.internal.v1.BeginMerge;
 import io.tideline.server.catalog.CatalogLog;
 import io.tideline.server.catalog.Changed;
 import io.tideline.server.clock.MonotonicClock;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,40 +54,38 @@ final class ColdMerges {
   private final PartitionMerges merges;
   private final ClusterLoad load;
   private final MonotonicClock monotonic;
-  private final long idleMillis;
+  private final Supplier<Thresholds> thresholds;
   private final ReentrantLock looking = new ReentrantLock();
 
   // Guarded by looking.
-  private final ColdNeighbours cold;
+  private Thresholds applied;
+  private ColdNeighbours cold;
   private long lookedMillis;
 
   /** Until when pairs are left alone, by the id of the left partition. */
   private final Map<Long, Long> refused = new HashMap<>();
 
-  /**
-   * @param splitBytes size of files above which a partition is split; 0 for never
-   * @param splitLoad load above which one is; 0 for never
-   * @param idle how long partitions were small and quiet that are merged; 0 for none
-   */
   ColdMerges(
       CatalogLog log,
       PartitionMerges merges,
       ClusterLoad load,
-      long splitBytes,
-      long splitLoad,
-      Duration idle,
+      Supplier<Thresholds> thresholds,
       MonotonicClock monotonic) {
     this.log = log;
     this.merges = merges;
     this.load = load;
     this.monotonic = monotonic;
-    this.idleMillis = idle.toMillis();
+    this.thresholds = thresholds;
     this.lookedMillis = monotonic.millis();
-    this.cold =
-        new ColdNeighbours(
-            (splitBytes == 0 ? SPLIT_BYTES : splitBytes) / BYTES_PART,
-            (splitLoad == 0 ? SPLIT_LOAD : splitLoad) / LOAD_PART,
-            idleMillis);
+    this.applied = thresholds.get();
+    this.cold = neighbours(applied);
+  }
+
+  private static ColdNeighbours neighbours(Thresholds limits) {
+    return new ColdNeighbours(
+        (limits.splitBytes() == 0 ? SPLIT_BYTES : limits.splitBytes()) / BYTES_PART,
+        (limits.splitLoad() == 0 ? SPLIT_LOAD : limits.splitLoad()) / LOAD_PART,
+        limits.mergeAfter().toMillis());
   }
 
   /**
@@ -97,12 +95,18 @@ final class ColdMerges {
    * @param isOn whether this node leads the catalog, and the cluster balances itself
    */
   void look(boolean isOn) throws InterruptedException {
-    if (idleMillis == 0 || !looking.tryLock()) {
+    if (!looking.tryLock()) {
       return;
     }
     try {
+      Thresholds wanted = thresholds.get();
+      if (!wanted.equals(applied)) {
+        applied = wanted;
+        cold = neighbours(wanted);
+      }
+      long idleMillis = wanted.mergeAfter().toMillis();
       long now = monotonic.millis();
-      if (!isOn) {
+      if (!isOn || idleMillis == 0) {
         cold.clear();
       } else if (now - lookedMillis >= idleMillis / LOOKS) {
         lookedMillis = now;

@@ -128,9 +128,13 @@ public final class ControlLoop {
     if (threads.isStopped()) {
       return;
     }
+    var _ = controller.finalizeIfDue();
     threads.start(() -> splitIfDue(awake));
     threads.start(() -> workflows.reports().look(image, awake));
     threads.start(() -> workflows.diskMoves().look(image));
+    if (workflows.restores().isDue(image)) {
+      threads.start(() -> workflows.restores().look(catalog.leads()));
+    }
     if (!members.isAlone()) {
       workflows.labels().labelIfDue(image);
       if (workflows.disk().isUntold()) {

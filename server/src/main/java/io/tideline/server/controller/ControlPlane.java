@@ -78,6 +78,11 @@ public final class ControlPlane {
     return workflows.disk();
   }
 
+  /** Registers restored stores, and makes them live. */
+  public StoreRestores restores() {
+    return workflows.restores();
+  }
+
   /** Takes nodes into the cluster. */
   public Joins joins() {
     return workflows.joins();

@@ -18,7 +18,9 @@ import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.CreateStore;
 import io.tideline.proto.internal.v1.DrainNode;
 import io.tideline.proto.internal.v1.DropStore;
+import io.tideline.proto.internal.v1.ErasureChange;
 import io.tideline.proto.internal.v1.MoveStage;
+import io.tideline.proto.internal.v1.RecoverStore;
 import io.tideline.proto.v1.PlannedMove;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.CatalogLog;
@@ -58,6 +60,7 @@ public final class Controller {
   private final MoveScheduler scheduler;
   private final DiskMoves diskMoves;
   private final ClusterLoad load;
+  private final VersionActivation versions;
 
   Controller(
       Catalog catalog,
@@ -78,6 +81,7 @@ public final class Controller {
     this.labels = workflows.labels();
     this.scheduler = workflows.scheduler();
     this.diskMoves = workflows.diskMoves();
+    this.versions = workflows.versions();
     this.load = workflows.reports().load();
   }
 
@@ -108,6 +112,16 @@ public final class Controller {
    */
   public CompletableFuture<WriteOutcome<Changed>> dropStore(DropStore request) {
     return submitWhileWanted(() -> stores.drop(request));
+  }
+
+  /** Brings a dropped store back. Completes when its partitions accept writes. May be repeated. */
+  public CompletableFuture<WriteOutcome<Changed>> recoverStore(RecoverStore request) {
+    return submitWhileWanted(() -> stores.recover(request));
+  }
+
+  /** Deletes a dropped store now. Completes when this node has deleted its files. */
+  public CompletableFuture<WriteOutcome<Changed>> purgeStore(long storeId) {
+    return submitWhileWanted(() -> stores.purge(storeId));
   }
 
   /** Until when a dropped store keeps its data, milliseconds since the epoch. */
@@ -193,6 +207,41 @@ public final class Controller {
   /** Switches that off, and on again after so many milliseconds. May be repeated. */
   public CompletableFuture<WriteOutcome<Changed>> pauseBalance(long millis) {
     return change(CatalogChange.newBuilder().setPauseBalanceMs(millis));
+  }
+
+  /**
+   * Activates the newest cluster version. Completes when every partition has applied it; the
+   * outcome tells all nodes, or as invalid those that stand in the way. May be repeated.
+   */
+  public CompletableFuture<WriteOutcome<Changed>> finalizeVersion() {
+    return submitWhileWanted(versions::activate);
+  }
+
+  /**
+   * From now on, has the newest version activated by itself on a single node and in a new cluster.
+   * Completes after the first attempt.
+   *
+   * @param isFounder whether this node has begun with an empty directory, and has joined nobody
+   */
+  public CompletableFuture<?> autoFinalize(boolean isFounder) {
+    versions.automate(isFounder);
+    return finalizeIfDue();
+  }
+
+  CompletableFuture<?> finalizeIfDue() {
+    return versions.takeTurn()
+        ? threads.submitInOrder(versions::look)
+        : CompletableFuture.completedFuture(false);
+  }
+
+  /** Begins, advances or ends erasures. Completes when this node's image shows it. */
+  public CompletableFuture<WriteOutcome<Changed>> changeErasures(ErasureChange.Builder change) {
+    return change(CatalogChange.newBuilder().setErasure(change));
+  }
+
+  /** Tells all nodes the time of a backup that was made. May be repeated. */
+  public CompletableFuture<WriteOutcome<Changed>> noteBackup(long timeMillis) {
+    return change(CatalogChange.newBuilder().setBackupMadeMs(timeMillis));
   }
 
   /** Changes accounts. Completes when this node's image shows it. */

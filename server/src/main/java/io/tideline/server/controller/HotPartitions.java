@@ -5,12 +5,12 @@ import io.tideline.manager.LoadHistory;
 import io.tideline.manager.LoadSplit;
 import io.tideline.proto.internal.v1.BeginSplit;
 import io.tideline.server.clock.MonotonicClock;
-import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.replica.PartitionLoad;
 import io.tideline.server.replica.PartitionReplica;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,15 +30,15 @@ final class HotPartitions {
 
   private static final Logger LOG = LoggerFactory.getLogger(HotPartitions.class);
 
-  private final long loadMax;
+  private final LongSupplier splitLoad;
   private final MonotonicClock monotonic;
   private long lookedMillis;
 
   /**
-   * @param loadMax above which a partition is split; 0 for never
+   * @param splitLoad above which a partition is split; 0 for never
    */
-  HotPartitions(long loadMax, MonotonicClock monotonic) {
-    this.loadMax = loadMax;
+  HotPartitions(LongSupplier splitLoad, MonotonicClock monotonic) {
+    this.splitLoad = splitLoad;
     this.monotonic = monotonic;
     this.lookedMillis = monotonic.millis();
   }
@@ -55,6 +55,7 @@ final class HotPartitions {
       Collection<PartitionReplica> replicas, int nodes, Function<PartitionReplica, Relief> relief) {
     long now = monotonic.millis();
     long before = lookedMillis;
+    long loadMax = splitLoad.getAsLong();
     if (now - before >= PartitionLoad.LOOK_MILLIS_MIN) {
       lookedMillis = now;
     }
@@ -62,14 +63,19 @@ final class HotPartitions {
     for (PartitionReplica replica : replicas) {
       LoadHistory history = replica.load().look(now, before, loadMax);
       if (loadMax > 0 && due.isEmpty() && replica.leads() && history.isHot(loadMax, true, now)) {
-        due = split(replica, history, nodes, relief.apply(replica), now);
+        due = split(replica, history, nodes, relief.apply(replica), loadMax, now);
       }
     }
     return due;
   }
 
   private Optional<BeginSplit> split(
-      PartitionReplica replica, LoadHistory history, int nodes, Relief relief, long now) {
+      PartitionReplica replica,
+      LoadHistory history,
+      int nodes,
+      Relief relief,
+      long loadMax,
+      long now) {
     boolean withReads = relief == Relief.OF_WRITES_AND_READS;
     if (relief == Relief.NONE || !history.isHot(loadMax, withReads, now)) {
       return Optional.empty();
@@ -83,12 +89,11 @@ final class HotPartitions {
     LoadSplit split = found.get();
     load.looked(split, now);
     LOG.info(
-        "partition {} has a load of {} a second, more than {}, and {} % of it in timeline {}: {}",
+        "partition {} has a load of {} a second, more than {}, and {} % of it in one timeline: {}",
         replica.partitionId(),
         perSecond,
         loadMax,
         split.hottestPercent(),
-        IdentifierCodec.describe(split.hottest()),
         split.isPossible()
             ? "it is split into " + (split.splitPoints().size() + 1)
             : "a split would not help, and is not tried for the next ten minutes");

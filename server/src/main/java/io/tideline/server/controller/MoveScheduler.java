@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,12 +35,14 @@ final class MoveScheduler {
   private final CatalogReplica replica;
   private final Members members;
   private final ClusterLoad load;
-  private final long replaceAfterMillis;
+  private final Supplier<Duration> replaceAfter;
   private final MonotonicClock clock;
   private final AtomicBoolean looking = new AtomicBoolean();
 
   /** What it knows of the cluster; null while another node leads the catalog. */
   private volatile @Nullable Balancer balancer;
+
+  private volatile long balancerReplaceAfterMillis;
 
   private volatile Plan last = Plan.NONE;
   private volatile Set<String> lost = Set.of();
@@ -56,13 +59,13 @@ final class MoveScheduler {
       CatalogReplica replica,
       Members members,
       ClusterLoad load,
-      Duration replaceAfter,
+      Supplier<Duration> replaceAfter,
       MonotonicClock clock) {
     this.log = log;
     this.replica = replica;
     this.members = members;
     this.load = load;
-    this.replaceAfterMillis = replaceAfter.toMillis();
+    this.replaceAfter = replaceAfter;
     this.clock = clock;
   }
 
@@ -107,8 +110,11 @@ final class MoveScheduler {
     try {
       Balancer present = balancer;
       long now = clock.millis();
-      if (present == null) {
+      long replaceAfterMillis = replaceAfter.get().toMillis();
+      // With another patience it begins anew, as a new leader of the catalog does.
+      if (present == null || replaceAfterMillis != balancerReplaceAfterMillis) {
         present = new Balancer(replaceAfterMillis);
+        balancerReplaceAfterMillis = replaceAfterMillis;
         balancer = present;
         leadsSinceMillis = now;
       }

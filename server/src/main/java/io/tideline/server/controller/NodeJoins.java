@@ -2,6 +2,7 @@ package io.tideline.server.controller;
 
 import io.grpc.Status;
 import io.grpc.StatusException;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.Media;
 import io.tideline.manager.NodePlace;
 import io.tideline.proto.internal.v1.AddNode;
@@ -70,10 +71,13 @@ final class NodeJoins implements Joins {
     Members members = peers.members();
     if (request.getServing() || request.getStarting()) {
       JoinResponse.Builder answer = JoinResponse.newBuilder().setClusterId(members.clusterId());
-      Optional<String> why =
-          request.getServing()
-              ? dismissal(request.getNode())
-              : running(request.getNode().getNodeId()).map(NodeJoins::runsAlready);
+      Optional<String> why = tooOld(request);
+      if (why.isEmpty()) {
+        why =
+            request.getServing()
+                ? dismissal(request.getNode())
+                : running(request.getNode().getNodeId()).map(NodeJoins::runsAlready);
+      }
       why.ifPresent(answer::setDismissal);
       return answer.build();
     }
@@ -86,7 +90,11 @@ final class NodeJoins implements Joins {
     }
     requireReachable(request, members);
     if (!isCurrent()) {
-      throw Status.UNAVAILABLE.withDescription("the catalog has no leader yet").asException();
+      throw Status.UNAVAILABLE.withDescription(NO_LEADER).asException();
+    }
+    Optional<String> tooOld = tooOld(request);
+    if (tooOld.isPresent()) {
+      throw refusal(tooOld.get());
     }
     ClusterNode node = request.getNode();
     Optional<ClusterNode> known = known(node.getNodeId());
@@ -120,6 +128,18 @@ final class NodeJoins implements Joins {
           .asException();
     }
     return answer;
+  }
+
+  /** Why the asking node's program cannot read what the cluster writes; empty if it can. */
+  private Optional<String> tooOld(JoinRequest request) {
+    ClusterVersion active = replica.image().activeVersion();
+    if (request.getSupportedVersion() >= active.number()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        ("the program of node %s is too old: the cluster was finalized at version %s, and a node"
+                + " cannot go back after that. Install Tideline %s or newer")
+            .formatted(request.getNode().getNodeId(), active, active));
   }
 
   /** Why a node that serves is no member any more; empty if it is, or if nobody can tell here. */

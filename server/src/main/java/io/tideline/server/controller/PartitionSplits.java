@@ -8,6 +8,7 @@ import io.tideline.manager.PartitionSplit;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.BeginSplit;
 import io.tideline.proto.internal.v1.CatalogChange;
+import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.CatalogLog;
 import io.tideline.server.catalog.Changed;
@@ -36,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -78,7 +80,7 @@ final class PartitionSplits {
   private final OptionsDelivery options;
   private final PartitionHost partitions;
   private final Peers peers;
-  private final long splitBytes;
+  private final Supplier<Thresholds> thresholds;
   private final MonotonicClock monotonic;
 
   private final HotPartitions hot;
@@ -95,10 +97,6 @@ final class PartitionSplits {
   /** Partitions that this node is splitting, or asking others about. */
   private final Set<Long> busy = ConcurrentHashMap.newKeySet();
 
-  /**
-   * @param splitBytes size of files above which a partition is split; 0 for never
-   * @param splitLoad load above which one is; 0 for never
-   */
   PartitionSplits(
       Catalog catalog,
       CatalogLog log,
@@ -106,13 +104,12 @@ final class PartitionSplits {
       OptionsDelivery options,
       PartitionHost partitions,
       Peers peers,
-      long splitBytes,
-      long splitLoad,
+      Supplier<Thresholds> thresholds,
       MonotonicClock monotonic) {
     this.monotonic = monotonic;
     this.pace = new SplitPace(monotonic);
-    this.splitBytes = splitBytes;
-    this.hot = new HotPartitions(splitLoad, monotonic);
+    this.thresholds = thresholds;
+    this.hot = new HotPartitions(() -> thresholds.get().splitLoad(), monotonic);
     this.catalog = catalog;
     this.log = log;
     this.router = router;
@@ -229,6 +226,7 @@ final class PartitionSplits {
 
   private Optional<BeginSplit> dueBySize() {
     looks = (looks + 1) % LOOKS_BETWEEN_SIZES;
+    long splitBytes = thresholds.get().splitBytes();
     if (splitBytes == 0 || looks != 0 || !busy.isEmpty()) {
       return Optional.empty();
     }
@@ -304,13 +302,17 @@ final class PartitionSplits {
    * copies of the parts can be made elsewhere only when all nodes have split the partition.
    */
   private boolean isWaiting(PartitionReplica replica) {
-    return log.membersOf(replica.partitionId())
-        .filter(
-            members ->
-                members.move() != null
-                    || !members.renewing().isEmpty()
-                    || !replica.aliveMembers().containsAll(members.nodes()))
-        .isPresent();
+    return log.stored()
+            .storeOf(replica.partitionId())
+            .filter(store -> store.state() == StoreState.RESTORING)
+            .isPresent()
+        || log.membersOf(replica.partitionId())
+            .filter(
+                members ->
+                    members.move() != null
+                        || !members.renewing().isEmpty()
+                        || !replica.aliveMembers().containsAll(members.nodes()))
+            .isPresent();
   }
 
   /** Whether this node is at work on a partition. */

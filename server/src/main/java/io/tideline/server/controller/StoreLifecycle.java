@@ -6,6 +6,7 @@ import io.tideline.proto.internal.v1.AlterStore;
 import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.CreateStore;
 import io.tideline.proto.internal.v1.DropStore;
+import io.tideline.proto.internal.v1.RecoverStore;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.catalog.CatalogLog;
 import io.tideline.server.catalog.Changed;
@@ -19,11 +20,12 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates, alters, drops and deletes stores.
+ * Creates, alters, drops, recovers and deletes stores.
  *
  * <p>Creating a store is three steps: it is registered as CREATING, its partitions are opened, it
  * becomes LIVE. A crash between them is made good at the next start, by going on from where it
@@ -44,7 +46,7 @@ final class StoreLifecycle {
   private final CatalogFollower follower;
   private final OptionsDelivery options;
   private final Admission admission;
-  private final Duration dropGrace;
+  private final Supplier<Duration> dropGrace;
   private final InstantSource clock;
 
   StoreLifecycle(
@@ -53,7 +55,7 @@ final class StoreLifecycle {
       CatalogFollower follower,
       OptionsDelivery options,
       Admission admission,
-      Duration dropGrace,
+      Supplier<Duration> dropGrace,
       InstantSource clock) {
     this.log = log;
     this.partitions = partitions;
@@ -101,17 +103,40 @@ final class StoreLifecycle {
 
   /** As {@link Controller#alterStore}. */
   WriteOutcome<Changed> alter(AlterStore request) throws InterruptedException {
-    WriteOutcome<Changed> outcome = log.change(CatalogChange.newBuilder().setAlterStore(request));
+    return whenServed(
+        log.change(CatalogChange.newBuilder().setAlterStore(request)),
+        "the options are stored, but not all partitions use them");
+  }
+
+  /** As {@link Controller#recoverStore}. */
+  WriteOutcome<Changed> recover(RecoverStore request) throws InterruptedException {
+    return whenServed(
+        log.change(CatalogChange.newBuilder().setRecoverStore(request)),
+        "the store is recovered, but not all partitions serve yet");
+  }
+
+  /** The outcome of a change, once all partitions of its store take writes with its options. */
+  private WriteOutcome<Changed> whenServed(WriteOutcome<Changed> outcome, String otherwise)
+      throws InterruptedException {
     if (Changed.storeOf(outcome).isPresent()) {
       StoreDescriptor store = Changed.storeOf(outcome).get();
       try {
         follower.open(List.of(store), partitions::openUnlessFailed);
         options.await(store);
       } catch (IOException e) {
-        LOG.warn("store {} has partitions with old options", store.name(), e);
-        return new WriteOutcome.Unknown<>(
-            "the options are stored, but not all partitions use them: " + e.getMessage());
+        LOG.warn("store {}: {}", store.name(), otherwise, e);
+        return new WriteOutcome.Unknown<>(otherwise + ": " + e.getMessage());
       }
+    }
+    return outcome;
+  }
+
+  /** As {@link Controller#purgeStore}. */
+  WriteOutcome<Changed> purge(long storeId) throws InterruptedException {
+    WriteOutcome<Changed> outcome = log.change(CatalogChange.newBuilder().setPurgeStore(storeId));
+    Optional<StoreDescriptor> purging = Changed.storeOf(outcome);
+    if (purging.isPresent()) {
+      delete(purging.get());
     }
     return outcome;
   }
@@ -125,7 +150,7 @@ final class StoreLifecycle {
 
   /** As {@link Controller#dataKeptUntilMillis}. */
   long dataKeptUntilMillis(StoreDescriptor dropped) {
-    return dropped.dropTimeMillis() + dropGrace.toMillis();
+    return dropped.dropTimeMillis() + dropGrace.get().toMillis();
   }
 
   /** Whether {@link #lookAfter} has something to do. */
@@ -161,7 +186,7 @@ final class StoreLifecycle {
     return switch (store.state()) {
       case PURGING -> true;
       case DROPPED -> clock.millis() >= dataKeptUntilMillis(store);
-      case CREATING, LIVE, UNRECOGNIZED -> false;
+      case CREATING, RESTORING, LIVE, UNRECOGNIZED -> false;
     };
   }
 

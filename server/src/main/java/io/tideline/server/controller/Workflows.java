@@ -12,10 +12,12 @@ import io.tideline.server.partition.DiskMoves;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.Admission;
 import java.time.InstantSource;
+import java.util.function.Supplier;
 
 /** The workflows of one node. Each knows the catalog's parts and the workflows it builds on. */
 record Workflows(
     StoreLifecycle stores,
+    StoreRestores restores,
     PartitionSplits splits,
     PartitionMerges merges,
     ColdMerges coldMerges,
@@ -27,6 +29,7 @@ record Workflows(
     NodeJoins joins,
     NodeLabels labels,
     CatalogGroup group,
+    VersionActivation versions,
     OwnDisk disk) {
 
   /**
@@ -46,39 +49,37 @@ record Workflows(
     CatalogLog log = parts.log();
     PartitionRouter router = parts.router();
     Members members = peers.members();
+    Supplier<Thresholds> thresholds = settings.thresholds();
     OptionsDelivery options = new OptionsDelivery(catalog, router, partitions, members, monotonic);
     LoadReports reports = new LoadReports(parts.replica(), partitions, peers, monotonic);
     PartitionSplits splits =
         new PartitionSplits(
-            catalog,
-            log,
-            router,
-            options,
-            partitions,
-            peers,
-            settings.splitBytes(),
-            settings.splitLoad(),
-            monotonic);
+            catalog, log, router, options, partitions, peers, thresholds, monotonic);
     PartitionMerges merges =
         new PartitionMerges(
             catalog, log, router, options, splits, reports.load(), partitions, peers, monotonic);
     MoveScheduler scheduler =
         new MoveScheduler(
-            log, parts.replica(), members, reports.load(), settings.replaceAfter(), monotonic);
+            log,
+            parts.replica(),
+            members,
+            reports.load(),
+            () -> thresholds.get().replaceAfter(),
+            monotonic);
     NodeJoins joins = new NodeJoins(log, parts.replica(), peers, monotonic);
     return new Workflows(
         new StoreLifecycle(
-            log, partitions, follower, options, admission, settings.dropGrace(), clock),
+            log,
+            partitions,
+            follower,
+            options,
+            admission,
+            () -> thresholds.get().dropGrace(),
+            clock),
+        new StoreRestores(log, options, members.self().nodeId(), clock, monotonic),
         splits,
         merges,
-        new ColdMerges(
-            log,
-            merges,
-            reports.load(),
-            settings.splitBytes(),
-            settings.splitLoad(),
-            settings.mergeAfter(),
-            monotonic),
+        new ColdMerges(log, merges, reports.load(), thresholds, monotonic),
         new SplitUpkeep(splits, merges, scheduler, threads, clock, monotonic),
         new ReplicaMoves(log, partitions, peers, monotonic),
         new DiskMoves(partitions, members.self().nodeId(), clock),
@@ -87,6 +88,7 @@ record Workflows(
         joins,
         new NodeLabels(joins, members, partitions.disks(), threads),
         new CatalogGroup(log),
+        new VersionActivation(log, members, peers.versions(), partitions, follower, options),
         new OwnDisk(log, partitions, members, settings.dataId()));
   }
 }

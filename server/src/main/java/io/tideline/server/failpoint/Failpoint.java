@@ -89,6 +89,29 @@ public enum Failpoint {
   /** A partition is on two disks of the node. */
   DISK_MOVE_ON_BOTH,
 
+  /** The engine of a restored replica is there, and the log does not know its group. */
+  RESTORE_FILES_MADE,
+  /** All replicas of a restore take writes, and their stores are not live. */
+  RESTORE_SEEDED,
+
+  /** The catalog's log has an unsafe recovery, and its only voter does not know its new name. */
+  RECOVERY_LOGGED,
+
+  /** It knows that name, and has not applied the recovery. */
+  RECOVERY_DECIDED,
+
+  /** The log of a recovered partition has its only voter, which does not run. */
+  RECOVERY_PARTITION_FORCED,
+
+  /** The catalog has an erasure, and no partition may know of it. */
+  ERASURE_BEGUN,
+  /** The logs of all its partitions have an erasure, and the catalog does not say so. */
+  ERASURE_DELIVERED,
+  /** A node's replicas have applied an erasure, and their files still have the bytes. */
+  ERASURE_CLEARING,
+  /** All nodes have cleared their files, and the catalog has not ended the erasure. */
+  ERASURE_CLEARED,
+
   /** The files of a partition are deleted, and the log still knows its group. */
   FILES_DELETED;
 

@@ -8,8 +8,12 @@ import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.manager.CatalogImage;
+import io.tideline.manager.CatalogTransition;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.ActivateVersion;
+import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.catalog.CatalogReplica;
 import io.tideline.server.clock.MonotonicClock;
@@ -40,10 +44,9 @@ import org.slf4j.LoggerFactory;
  * The way on for a node on its own whose log is lost: with what its partitions had flushed. Nobody
  * has what was acknowledged since.
  *
- * <p>Each partition goes on far behind its last place in the log. So what is made of places in the
- * log, the ids of MONOTONIC stores and the versions of metas, is not given again; and the old log,
- * should it turn up, is found not to fit. A crash in between leaves a node that does not start, and
- * can be told the same again.
+ * <p>Each partition gets an id floor, so that no id is given again. It also goes on far behind its
+ * last place in the log, so that the old log, should it turn up, is found not to fit. A crash in
+ * between leaves a node that does not start, and can be told the same again.
  */
 final class FlushedOnly {
 
@@ -61,17 +64,20 @@ final class FlushedOnly {
   private final Path partitions;
   private final PartitionDisks disks;
   private final boolean lacksDisks;
+  private final long nowMillis;
 
   /** Where each partition ends now. */
   private final Map<Long, LogPosition> ends = new TreeMap<>();
 
   private long earliestMillis = Long.MAX_VALUE;
 
-  private FlushedOnly(HostSettings settings, EngineResources resources, boolean lacksDisks)
+  private FlushedOnly(
+      HostSettings settings, EngineResources resources, boolean lacksDisks, long nowMillis)
       throws IOException {
     this.settings = settings;
     this.resources = resources;
     this.lacksDisks = lacksDisks;
+    this.nowMillis = nowMillis;
     this.files = resources.fileSystem();
     this.partitions = settings.dataDirectory().resolve(ReplicaHost.PARTITIONS);
     this.disks = new PartitionDisks(files, settings.disks(), settings.diskReserveBytes());
@@ -85,13 +91,17 @@ final class FlushedOnly {
    * @throws IOException if nothing was flushed; nothing was changed then
    */
   static void goOn(
-      HostSettings settings, EngineResources resources, boolean lacksDisks, IOException why)
+      HostSettings settings,
+      EngineResources resources,
+      boolean lacksDisks,
+      long nowMillis,
+      IOException why)
       throws IOException {
-    new FlushedOnly(settings, resources, lacksDisks).goOn(why);
+    new FlushedOnly(settings, resources, lacksDisks, nowMillis).goOn(why);
   }
 
   private void goOn(IOException why) throws IOException {
-    CatalogImage image;
+    CatalogTransition finalized;
     try (Engine catalog = open(PartitionHost.CATALOG_PARTITION, 0)) {
       EngineState durable = catalog.durableState();
       if (durable.position().index() == 0) {
@@ -101,8 +111,9 @@ final class FlushedOnly {
                 + ". Start in an empty directory",
             why);
       }
-      image = CatalogReplica.stored(catalog);
+      finalized = finalized(CatalogReplica.stored(catalog));
     }
+    CatalogImage image = finalized.image();
     Path data = settings.dataDirectory();
     if (files.exists(data.resolve(ReplicaHost.LOG_DIRECTORY))) {
       LostLog.setAside(files, data, List.of(ReplicaHost.LOG_DIRECTORY));
@@ -125,7 +136,9 @@ final class FlushedOnly {
     }
     try (Engine catalog = open(PartitionHost.CATALOG_PARTITION, 0)) {
       LogPosition end = behind(catalog);
-      catalog.apply(new WriteBatch().clear(end));
+      WriteBatch batch = new WriteBatch().clear(end);
+      CatalogReplica.write(finalized.delta(), batch);
+      catalog.apply(batch);
       finish(PartitionHost.CATALOG_PARTITION, catalog, end);
     }
     writeLog();
@@ -135,6 +148,15 @@ final class FlushedOnly {
         why.getMessage(),
         ends.size() - 1,
         earliestMillis == Long.MAX_VALUE ? "no time" : Instant.ofEpochMilli(earliestMillis));
+  }
+
+  /** Id floors need cluster version 0.3. */
+  private CatalogTransition finalized(CatalogImage image) {
+    ActivateVersion.Builder activate =
+        ActivateVersion.newBuilder()
+            .setVersion(ClusterVersion.V0_3.number())
+            .addAllNodes(settings.members().ids());
+    return image.apply(CatalogChange.newBuilder().setActivateVersion(activate).build(), nowMillis);
   }
 
   /**
@@ -200,7 +222,10 @@ final class FlushedOnly {
               .apply(
                   end,
                   new CommandBatch(
-                      0, List.of(new Command.SetOptions(CatalogFollower.optionsOf(store)))),
+                      0,
+                      List.of(
+                          new Command.SetOptions(CatalogFollower.optionsOf(store)),
+                          new Command.RaiseIdFloor(nowMillis))),
                   membership);
       finish(partitionId, engine, end);
     } catch (CorruptionException e) {

@@ -5,6 +5,7 @@ import io.tideline.lsm.EngineOptions;
 import io.tideline.proto.internal.v1.Medium;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
+import io.tideline.server.controller.Thresholds;
 import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.replica.ReadSettings;
 import java.net.InetSocketAddress;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 
 /**
  * What a {@link ReplicaHost} is told at start.
@@ -29,13 +31,7 @@ import java.util.Objects;
  * @param diskReserveBytes below this much free space writes are refused
  * @param logBacklogBytesMax log bytes not yet flushed to table files above which writes are refused
  * @param reads how replicas may be read
- * @param dropGrace how long a dropped store keeps its data
- * @param splitBytes size of files above which a partition is split; 0 for never
- * @param splitLoad load above which one is, as {@link io.tideline.server.replica.PartitionLoad}
- *     counts it; 0 for never
- * @param timelineEntriesMax entries a second that one timeline may get; 0 for any number
- * @param replaceAfter how long a node is silent before its copies are made elsewhere; 0 for ever
- * @param mergeAfter how long partitions were small and quiet that are merged; 0 for none
+ * @param thresholds those in force
  * @param dataId names this very data, as opposed to what the node had before; empty for no name
  * @param disks with partitions; the first is in the data directory, the others exist. If none is
  *     given, the data directory alone, on an SSD
@@ -51,12 +47,7 @@ public record HostSettings(
     long diskReserveBytes,
     long logBacklogBytesMax,
     ReadSettings reads,
-    Duration dropGrace,
-    long splitBytes,
-    long splitLoad,
-    long timelineEntriesMax,
-    Duration replaceAfter,
-    Duration mergeAfter,
+    Supplier<Thresholds> thresholds,
     String dataId,
     List<PartitionDisks.Disk> disks) {
 
@@ -73,9 +64,7 @@ public record HostSettings(
     Objects.requireNonNull(engineOptions, "engineOptions");
     Objects.requireNonNull(electionTimeout, "electionTimeout");
     Objects.requireNonNull(reads, "reads");
-    Objects.requireNonNull(dropGrace, "dropGrace");
-    Objects.requireNonNull(replaceAfter, "replaceAfter");
-    Objects.requireNonNull(mergeAfter, "mergeAfter");
+    Objects.requireNonNull(thresholds, "thresholds");
     if (engineOptions.scheme().kind() != CompactionScheme.Kind.LONG_LIVED) {
       throw new IllegalArgumentException(
           "engineOptions with scheme " + engineOptions.scheme() + ", which follows from a TTL");
@@ -95,12 +84,14 @@ public record HostSettings(
         256L << 20,
         2L << 30,
         ReadSettings.DEFAULTS,
-        Duration.ofDays(3),
-        8L << 30,
-        20_000,
-        20_000,
-        Duration.ofMinutes(5),
-        Duration.ofHours(1),
+        () ->
+            new Thresholds(
+                Duration.ofDays(3),
+                8L << 30,
+                20_000,
+                20_000,
+                Duration.ofMinutes(5),
+                Duration.ofHours(1)),
         "",
         List.of());
   }
@@ -140,12 +131,7 @@ public record HostSettings(
         diskReserveBytes,
         logBacklogBytesMax,
         reads,
-        dropGrace,
-        splitBytes,
-        splitLoad,
-        timelineEntriesMax,
-        replaceAfter,
-        mergeAfter,
+        thresholds,
         id,
         all);
   }

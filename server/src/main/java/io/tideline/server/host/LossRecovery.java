@@ -61,7 +61,7 @@ public final class LossRecovery {
       why = new IOException(String.join("; ", missing));
     }
     if (settings.members().isAlone()) {
-      FlushedOnly.goOn(settings, resources, lacksDisks, why);
+      FlushedOnly.goOn(settings, resources, lacksDisks, clock.millis(), why);
     } else {
       // First: under a new name of its data nobody would know it for an old copy any more.
       try (Peers others = new Peers(settings.members())) {

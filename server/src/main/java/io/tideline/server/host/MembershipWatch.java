@@ -1,6 +1,7 @@
 package io.tideline.server.host;
 
 import io.grpc.StatusException;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.JoinRequest;
 import io.tideline.server.catalog.Catalog;
@@ -54,6 +55,7 @@ final class MembershipWatch {
     this.question =
         JoinRequest.newBuilder()
             .setServing(true)
+            .setSupportedVersion(ClusterVersion.NEWEST.number())
             .setClusterId(members.clusterId())
             .setNode(
                 ClusterNode.newBuilder()

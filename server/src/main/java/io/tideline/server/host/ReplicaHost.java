@@ -5,6 +5,7 @@ import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.manager.PartitionDescriptor;
+import io.tideline.server.backup.restore.RestoreParts;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.CatalogParts;
 import io.tideline.server.catalog.CatalogReplica;
@@ -13,6 +14,9 @@ import io.tideline.server.catalog.PartitionRouter;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.ClusterClock;
+import io.tideline.server.cluster.ClusterLogs;
+import io.tideline.server.cluster.Joins;
+import io.tideline.server.cluster.LocalLogs;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.NodeHeartbeat;
@@ -37,6 +41,14 @@ import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.partition.ReplicaFailures;
 import io.tideline.server.partition.ReplicaRepair;
 import io.tideline.server.raft.JRaftGroups;
+import io.tideline.server.reclaim.NodeFiles;
+import io.tideline.server.reclaim.ReclaimSchedule;
+import io.tideline.server.reclaim.Reclaimer;
+import io.tideline.server.recovery.ForcedGroups;
+import io.tideline.server.recovery.GenerationWatch;
+import io.tideline.server.recovery.LocalCopies;
+import io.tideline.server.recovery.RecoveryCalls;
+import io.tideline.server.recovery.RecoveryCoordinator;
 import io.tideline.server.replica.Admission;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.Replica;
@@ -58,6 +70,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -137,9 +150,14 @@ public final class ReplicaHost implements AutoCloseable {
   private final CatalogReconciler reconciler;
   private final NodeListInquiry inquiry;
   private final MembershipWatch membership;
+  private final GenerationWatch generations;
+  private final RecoveryCalls recovery;
   private final ReplicaRepair repair;
   private final HostWarnings warnings;
   private final LogWatch logWatch;
+  private final RestoreParts restoreParts;
+  private final Reclaimer reclaimer;
+  private final ReclaimSchedule reclaimSchedule;
 
   /** Whether it was told to get over a loss, and has found none so far. */
   private volatile boolean isLossExpected;
@@ -207,7 +225,7 @@ public final class ReplicaHost implements AutoCloseable {
             timer,
             answers,
             settings.engineOptions().flushLogBytes(),
-            settings.timelineEntriesMax(),
+            () -> settings.thresholds().get().timelineEntriesMax(),
             settings.reads(),
             watchers,
             this::replicaFailed,
@@ -229,13 +247,7 @@ public final class ReplicaHost implements AutoCloseable {
     this.metadata = CatalogParts.of(catalogReplica, partitions, peers, monotonic);
     this.control =
         new ControlPlane(
-            new ControllerSettings(
-                settings.dataId(),
-                settings.dropGrace(),
-                settings.splitBytes(),
-                settings.splitLoad(),
-                settings.replaceAfter(),
-                settings.mergeAfter()),
+            new ControllerSettings(settings.dataId(), settings.thresholds()),
             metadata,
             partitions,
             follower,
@@ -256,12 +268,38 @@ public final class ReplicaHost implements AutoCloseable {
             metadata.replicas(),
             handOver,
             new DamageLog(settings.dataDirectory()));
+    NodeFiles files =
+        new NodeFiles(fileSystem, catalog, catalogReplica, partitions, log, transfers);
+    this.reclaimer = new Reclaimer(files, monotonic);
+    this.reclaimSchedule =
+        new ReclaimSchedule(reclaimer, files, settings.dataDirectory(), clock::passed, monotonic);
     this.reconciler = new CatalogReconciler(catalog, control.loop(), partitions, upkeep, timer);
     follower.onFollowed(() -> upkeep.handOverToFirsts(partitions.replicas()));
+    this.restoreParts =
+        new RestoreParts(
+            catalog,
+            control.restores(),
+            partitions.seeded(),
+            transfers,
+            settings.members(),
+            peers.calls(),
+            resources,
+            settings.engineOptions(),
+            partitionsDirectory.resolve(PartitionHost.TRANSFER).resolve("restore"),
+            clock,
+            monotonic);
     this.logWatch = new LogWatch(admission, groups::logHungMillis, upkeep::handOverIfRoomLacks);
     this.inquiry =
         new NodeListInquiry(settings.members(), settings.dataId(), catalog::image, answers);
     this.membership = new MembershipWatch(settings, catalog, control.joins(), answers, fatal);
+    LocalCopies copies =
+        new LocalCopies(
+            settings.members(), settings.dataId(), log, fileSystem, partitions, catalogReplica);
+    partitions.onOpening(new ForcedGroups(copies));
+    this.generations = new GenerationWatch(copies, peers.recovery(), answers);
+    this.recovery =
+        new RecoveryCalls(
+            copies, new RecoveryCoordinator(copies, metadata.log(), peers.recovery(), clock));
     this.warnings =
         new HostWarnings(
             admission,
@@ -295,7 +333,16 @@ public final class ReplicaHost implements AutoCloseable {
   public void serve(boolean givesUpOnlyCopies) throws IOException, InterruptedException {
     logWatch.start();
     upkeep.sampleDisk(logSpaceLow.get());
+    if (givesUpOnlyCopies && !settings.members().isAlone()) {
+      LOG.warn(
+          "--accept-loss gives up only sole replicas on this node's lost disk. It cannot replace a"
+              + " majority. {}",
+          Joins.IF_MOST_DISKS_ARE_LOST);
+    }
     awaitCatalog();
+    // Fenced nodes may have a majority among themselves.
+    generations.askAll().join();
+    requireNotFenced();
     // Before anybody takes this data for the node's newest, and so refuses the right disk.
     List<PartitionDescriptor> lost = control.disk().lostWithDisk();
     if (!lost.isEmpty() && !givesUpOnlyCopies) {
@@ -312,6 +359,9 @@ public final class ReplicaHost implements AutoCloseable {
       awaitCatalog();
     }
     control.loop().resume();
+    if (givesUpOnlyCopies && lost.isEmpty() && !settings.members().isAlone()) {
+      LOG.info("--accept-loss has found no sole replica to give up");
+    }
     if (isLossExpected) {
       LOG.info("the data is complete: no need to rejoin, nothing is lost");
     }
@@ -346,6 +396,7 @@ public final class ReplicaHost implements AutoCloseable {
       if (cause != null) {
         throw new IOException("the node failed while it started: " + cause.getMessage(), cause);
       }
+      requireNotFenced();
       if (catalogReplica.isReady() && isCurrent()) {
         // A removed node that has called meanwhile may have told of itself.
         settings.members().settle(catalog().image().nodes());
@@ -357,14 +408,24 @@ public final class ReplicaHost implements AutoCloseable {
         look = monotonic.after(MAINTENANCE_MILLIS, TimeUnit.MILLISECONDS);
         clocks.look();
         inquiry.meetStranger();
+        generations.look();
       }
       if (tell.isExpired()) {
         tell = monotonic.after(WAITING_TOLD_SECONDS, TimeUnit.SECONDS);
         LOG.info(
-            "waiting for a majority of the members {}; start the others", settings.members().all());
+            "waiting for a majority of the members {}; start the others. {}",
+            settings.members().all(),
+            Joins.IF_MOST_DISKS_ARE_LOST);
         inquiry.requireMember();
       }
       TimeUnit.MILLISECONDS.sleep(CATALOG_RETRY_MILLIS);
+    }
+  }
+
+  private void requireNotFenced() throws NotAMemberException {
+    Optional<String> why = generations.dismissal();
+    if (why.isPresent()) {
+      throw new NotAMemberException(why.get());
     }
   }
 
@@ -441,6 +502,21 @@ public final class ReplicaHost implements AutoCloseable {
     return control.controller();
   }
 
+  /** Takes removed data off this node's disks now. */
+  public Reclaimer reclaimer() {
+    return reclaimer;
+  }
+
+  /** As {@link ReclaimSchedule#limitBy}. */
+  public void reclaimWithin(LongSupplier millis) {
+    reclaimSchedule.limitBy(millis);
+  }
+
+  /** What restores use of this node. */
+  public RestoreParts restoreParts() {
+    return restoreParts;
+  }
+
   /** The nodes of the cluster. */
   public Members members() {
     return settings.members();
@@ -492,9 +568,24 @@ public final class ReplicaHost implements AutoCloseable {
         control::makeMerged);
   }
 
+  /** What an unsafe recovery calls; answers also before {@link #serve} returns. */
+  public BindableService recoveryService() {
+    return recovery;
+  }
+
+  /** That of the last unsafe recovery which this node has applied; 0 if there was none. */
+  public long generation() {
+    return catalogReplica.image().nodes().getRecovery().getGeneration();
+  }
+
   /** What other nodes read snapshots of partitions from. */
   public BindableService snapshotService() {
     return transfers.service();
+  }
+
+  /** Holds and reads the logs of all nodes, for backups. */
+  public ClusterLogs logs() {
+    return peers.logs(new LocalLogs(log, this::replica, monotonic));
   }
 
   /** Sends and receives snapshots; for its figures. */
@@ -520,7 +611,9 @@ public final class ReplicaHost implements AutoCloseable {
 
   /** What an operator should see to on this node: what is wrong, and what to do. */
   public List<String> warnings() {
-    return warnings.all();
+    List<String> all = new ArrayList<>(warnings.all());
+    reclaimSchedule.warning().ifPresent(all::add);
+    return all;
   }
 
   /** Counters of the shared log. */
@@ -536,6 +629,7 @@ public final class ReplicaHost implements AutoCloseable {
   /** Registers the metrics of partitions, disks, log and writes. */
   public void bindTo(NodeMetrics metrics, FileSystem files) {
     IndexMetrics.bind(indexes, metrics);
+    reclaimSchedule.bindTo(metrics);
     HealthMetrics.bindReplicas(this::allReplicas, metrics);
     HealthMetrics.bindDisks(partitions.disks().all(), files, metrics);
     metrics.gauge(
@@ -596,9 +690,14 @@ public final class ReplicaHost implements AutoCloseable {
       clocks.look();
       inquiry.meetStranger();
       membership.look();
+      generations
+          .dismissal()
+          .map(NotAMemberException::new)
+          .ifPresentOrElse(fatal, generations::look);
       List<PartitionReplica> due = upkeep.look(closed::get);
       repair.look();
       control.loop().tick(due);
+      reclaimSchedule.look();
     } catch (IOException | RuntimeException e) {
       LOG.error("maintenance failed and will be tried again", e);
     }
@@ -631,6 +730,7 @@ public final class ReplicaHost implements AutoCloseable {
     }
     membership.close();
     logWatch.close();
+    reclaimer.close();
     partitions.stopOpening();
     control.stop();
     repair.close();

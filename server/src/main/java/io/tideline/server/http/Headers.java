@@ -38,7 +38,9 @@ final class Headers {
   /** All that a call is told. What nodes say to each other cannot be said by HTTP. */
   private static final List<Metadata.Key<String>> PASSED_ON =
       List.of(
-          Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), PeerCalls.CLUSTER_ID);
+          Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
+          PeerCalls.CLUSTER_ID,
+          PeerCalls.GENERATION);
 
   private Headers() {}
 

@@ -16,6 +16,7 @@ import java.nio.channels.Selector;
 import java.nio.channels.ServerSocketChannel;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -74,7 +75,7 @@ public final class HttpPort implements AutoCloseable {
       InetSocketAddress address,
       @Nullable NodeTls tls,
       boolean takesPlainText,
-      List<String> origins,
+      Supplier<List<String>> origins,
       long memoryBytes) {}
 
   private final ServerSocketChannel listening;

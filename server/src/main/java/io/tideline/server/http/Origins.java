@@ -4,7 +4,7 @@ import com.google.common.net.InetAddresses;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
+import java.util.function.Supplier;
 import org.eclipse.jetty.http.HttpFields;
 
 /**
@@ -29,19 +29,20 @@ final class Origins {
   /** As long as Chromium keeps the answer to a preflight at most. */
   private static final int PREFLIGHT_SECONDS = 7_200;
 
-  private final Set<String> allowed;
+  private final Supplier<List<String>> sites;
 
   private final InetSocketAddress own;
 
   /**
    * @param own where the port listens
    */
-  Origins(List<String> allowed, InetSocketAddress own) {
+  Origins(Supplier<List<String>> sites, InetSocketAddress own) {
     this.own = own;
-    this.allowed = Set.copyOf(allowed);
+    this.sites = sites;
   }
 
   boolean allows(String origin) {
+    List<String> allowed = sites.get();
     return allowed.contains(ANY) || allowed.contains(origin);
   }
 
@@ -55,8 +56,8 @@ final class Origins {
         || InetAddresses.isUriInetAddress(name)
         || name.equals("localhost")
         || name.equalsIgnoreCase(own.getHostString())
-        || allowed.contains(ANY)
-        || allowed.stream().anyMatch(site -> (site + ":").contains("://" + name + ":"));
+        || sites.get().contains(ANY)
+        || sites.get().stream().anyMatch(site -> (site + ":").contains("://" + name + ":"));
   }
 
   /** Lets a page read the response. Never with cookies or the browser's certificates. */

@@ -140,10 +140,20 @@ public final class IdentifierCodec {
       return start + 1 + Math.abs(key[start] - TAG_INT64_ZERO);
     }
     int last = start;
-    while (key[last] != TERMINATOR) {
+    while (last < key.length && key[last] != TERMINATOR) {
       last++;
     }
     return last + 1;
+  }
+
+  /** The encodings of the first field of a key, of the first two, and so on to the key itself. */
+  public static List<byte[]> prefixes(byte[] key) {
+    List<byte[]> prefixes = new ArrayList<>(FIELDS_MAX);
+    for (int end = 0; end < key.length; ) {
+      end = Math.min(key.length, fieldEnd(key, end));
+      prefixes.add(Arrays.copyOf(key, end));
+    }
+    return prefixes;
   }
 
   /**

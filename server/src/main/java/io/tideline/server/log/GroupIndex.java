@@ -95,6 +95,12 @@ final class GroupIndex {
     return indexes;
   }
 
+  synchronized boolean isLiveIn(long index, long segment) {
+    return index >= durableFirst
+        && index <= last
+        && Segments.segmentOf(locations[at(index)]) == segment;
+  }
+
   /** Bytes of the live records in a segment. */
   synchronized long liveBytesIn(long segment) {
     long bytes = 0;
@@ -232,6 +238,24 @@ final class GroupIndex {
       base++;
       head++;
     }
+  }
+
+  /** Whether no entry can be read any more. */
+  synchronized boolean isAllForgotten() {
+    return base > last;
+  }
+
+  /** A copy in which every entry is given up, and readable while its segment exists. */
+  synchronized GroupIndex givenUp() {
+    GroupIndex copy = new GroupIndex();
+    copy.base = base;
+    copy.durableFirst = last + 1;
+    copy.first = first;
+    copy.last = last;
+    copy.locations = Arrays.copyOfRange(locations, head, at(last) + 2);
+    copy.lengths = Arrays.copyOfRange(lengths, head, at(last) + 2);
+    copy.known = true;
+    return copy;
   }
 
   private void moveTo(long firstIndex, long lastIndex) {

@@ -1,6 +1,7 @@
 package io.tideline.server.log;
 
 import io.tideline.lsm.CorruptionException;
+import io.tideline.lsm.Reclaimed;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.StorageFile;
 import io.tideline.server.clock.MonotonicClock;
@@ -83,10 +84,13 @@ public final class GroupLog implements Closeable {
   private final MonotonicClock monotonic;
   private final LogCounters counters = new LogCounters();
   private final ConcurrentMap<Long, LogGroup> groups = new ConcurrentHashMap<>();
+  private final DestroyedGroups destroyed = new DestroyedGroups();
+  private final LogHolds holds;
   private final RequestQueue queue;
   private final SegmentAllocator allocator;
   private final LogWriter writer;
   private final LogCollector collector;
+  private final LogReclaim reclaim;
   private final Thread thread;
   private volatile boolean closed;
   private volatile boolean diskShort;
@@ -115,6 +119,7 @@ public final class GroupLog implements Closeable {
     this.listener = listener;
     this.directoryLock = directoryLock;
     this.segments = recovered.segments();
+    this.holds = new LogHolds(segments, monotonic);
     this.cache = new EntryCache(options.cacheBytes());
     this.queue = new RequestQueue(options.queueBytes());
     recovered.groups().forEach((id, index) -> groups.put(id, new LogGroup(id, this, index)));
@@ -144,7 +149,13 @@ public final class GroupLog implements Closeable {
             writer,
             counters,
             groups,
+            destroyed,
+            this::isHeld,
             listener);
+    this.reclaim = new LogReclaim(segments, writer, holds, counters, groups);
+    if (tail != null) {
+      segments.mayHaveGarbage(segments.newest().number());
+    }
     this.thread = Thread.ofPlatform().name("log-writer").daemon().unstarted(this::run);
   }
 
@@ -255,6 +266,28 @@ public final class GroupLog implements Closeable {
     return Optional.ofNullable(groups.get(id));
   }
 
+  /** As {@link #existing}, or what a {@linkplain #holds hold} has kept of a destroyed group. */
+  public Optional<LogGroup> readable(long id) {
+    return existing(id).filter(group -> group.index().isKnown()).or(() -> destroyed.find(id));
+  }
+
+  /** Keep entries for those who copy the log. */
+  public LogHolds holds() {
+    return holds;
+  }
+
+  /** Holds may keep half of the soft limit, and an eighth while others need the disk. */
+  private boolean isHeld(Segment segment) {
+    long newerBytes = segments.bytesFrom(Segments.location(segment.number(), segment.size()));
+    return newerBytes < softLimitBytes / (diskShort ? 8 : 2) && holds.keeps(segment.number());
+  }
+
+  void keepIfHeld(LogGroup group) {
+    if (holds.isAnyTaken()) {
+      destroyed.keep(group);
+    }
+  }
+
   /** Ids of all groups that have entries, meta or a position, ascending. */
   public List<Long> groups() {
     return groups.entrySet().stream()
@@ -262,6 +295,19 @@ public final class GroupLog implements Closeable {
         .map(Map.Entry::getKey)
         .sorted()
         .toList();
+  }
+
+  /**
+   * Takes all entries off the disk that were given up before the call: truncated ones, and those of
+   * destroyed groups. It copies the live entries of their segments, between other requests.
+   *
+   * @return completes on the writer thread when the segments are durably deleted, which a
+   *     {@linkplain #holds hold} delays; fails if the disk is full or an entry cannot be read
+   */
+  public CompletableFuture<Reclaimed> reclaim() {
+    CompletableFuture<Reclaimed> done = reclaim.request();
+    queue.wake();
+    return done;
   }
 
   /** Where its files are. */
@@ -449,8 +495,12 @@ public final class GroupLog implements Closeable {
           reportedMillis = monotonic.millis();
         }
         collector.collect();
+        if (reclaim.step()) {
+          queue.wake();
+        }
         busySinceMillis = NOT_BUSY;
       }
+      reclaim.end(new IOException("the log is closed"));
       writer.idle();
     } catch (Throwable t) {
       fail(t, batch == null ? List.of() : batch);
@@ -460,7 +510,7 @@ public final class GroupLog implements Closeable {
 
   /** How long to wait for requests, 0 if there is nothing else to do. */
   private long idleNanos() {
-    return writer.hasIdleWork() || collector.isStuck() ? idleNanos : 0;
+    return writer.hasIdleWork() || collector.isStuck() || reclaim.isUnderWay() ? idleNanos : 0;
   }
 
   /** Those who wait for space try again and again, so a full log is never idle. */
@@ -480,6 +530,7 @@ public final class GroupLog implements Closeable {
     } finally {
       batch.forEach(request -> request.done().completeExceptionally(failure));
       stranded.forEach(request -> request.done().completeExceptionally(failure));
+      reclaim.end(failure);
     }
   }
 }

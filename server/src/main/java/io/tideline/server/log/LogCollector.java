@@ -46,7 +46,12 @@ final class LogCollector {
   private final LogWriter writer;
   private final LogCounters counters;
   private final ConcurrentMap<Long, LogGroup> groups;
+  private final DestroyedGroups destroyed;
+  private final Predicate<Segment> isHeld;
   private final GroupLogListener listener;
+
+  /** Whether the oldest segment stays only because of a hold, which may end without a request. */
+  private boolean waitsForHold;
 
   /** The newest segment when groups were last reported: once for each is enough. */
   private long reportedAt;
@@ -72,6 +77,8 @@ final class LogCollector {
       LogWriter writer,
       LogCounters counters,
       ConcurrentMap<Long, LogGroup> groups,
+      DestroyedGroups destroyed,
+      Predicate<Segment> isHeld,
       GroupLogListener listener) {
     this.fileSystem = fileSystem;
     this.directory = directory;
@@ -82,6 +89,8 @@ final class LogCollector {
     this.writer = writer;
     this.counters = counters;
     this.groups = groups;
+    this.destroyed = destroyed;
+    this.isHeld = isHeld;
     this.listener = listener;
   }
 
@@ -94,6 +103,7 @@ final class LogCollector {
    */
   void collect() throws IOException {
     carrying = false;
+    waitsForHold = false;
     while (deleteDead() && isOverLimit() && hasOlderSegments()) {
       Segment oldest = segments.oldest();
       if (oldest.liveBytes() <= copiedBytesMax) {
@@ -128,9 +138,9 @@ final class LogCollector {
     return segment.liveBytes() < held;
   }
 
-  /** Whether the log is too long, and there is something to do about it without new requests. */
+  /** Whether the log is too long or held, so that there may be work without new requests. */
   boolean isStuck() {
-    return (carrying || reportedAt != 0) && isOverLimit() && hasOlderSegments();
+    return waitsForHold || ((carrying || reportedAt != 0) && isOverLimit() && hasOlderSegments());
   }
 
   /** Asks them again at the next occasion. */
@@ -150,8 +160,13 @@ final class LogCollector {
   private boolean deleteDead() throws IOException {
     while (hasOlderSegments() && segments.oldest().liveEntries() == 0) {
       Segment oldest = segments.oldest();
+      if (!isOverLimit() && isHeld.test(oldest)) {
+        waitsForHold = true;
+        return false;
+      }
       // First nobody can find a place in it any more, then it goes.
       groups.values().forEach(group -> group.index().forgetUpTo(oldest.number()));
+      destroyed.forgetUpTo(oldest.number());
       if (!delete(oldest)) {
         return false;
       }
@@ -218,7 +233,7 @@ final class LogCollector {
         .forEach(copy -> counters.addRewrittenEntry());
   }
 
-  private static LogEntry read(Segment segment, LogGroup group, long index) throws IOException {
+  static LogEntry read(Segment segment, LogGroup group, long index) throws IOException {
     GroupIndex.Place place = group.index().locate(index);
     if (place == null) {
       throw new AssertionError(

@@ -37,6 +37,11 @@ public final class LogGroup {
   /** Whether nobody will let go of its entries for now; any thread. */
   private volatile boolean unattended;
 
+  private volatile Committed committed = new Committed(0, 0);
+
+  /** An entry that is committed. The log may still have another one in its place, or none. */
+  public record Committed(long index, long term) {}
+
   LogGroup(long id, GroupLog log, GroupIndex index) {
     this.id = id;
     this.log = log;
@@ -161,6 +166,29 @@ public final class LogGroup {
    */
   public CompletableFuture<Void> destroy() {
     return log.submit(new LogRequest.Destroy(this, new CompletableFuture<>()));
+  }
+
+  /** Notes for readers of the log that an entry is committed. Kept in memory only. */
+  public void noteCommitted(long entryIndex, long term) {
+    committed = new Committed(entryIndex, term);
+  }
+
+  /** What was noted last since the log was opened; index 0 if nothing was. */
+  public Committed committed() {
+    return committed;
+  }
+
+  /** What is left to read once this group is destroyed. */
+  LogGroup remains() {
+    LogGroup remains = new LogGroup(id, log, index.givenUp());
+    remains.committed = committed;
+    remains.setPendingDestroyed();
+    return remains;
+  }
+
+  /** Called on the writer thread before the group's index is emptied for good. */
+  void destroying() {
+    log.keepIfHeld(this);
   }
 
   GroupIndex index() {

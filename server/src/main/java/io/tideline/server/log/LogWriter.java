@@ -417,6 +417,7 @@ final class LogWriter {
         group.unpinLast();
       }
       case LogRequest.Destroy destroy -> {
+        group.destroying();
         index.destroy(segments);
         unforcedPrefixes.remove(group);
         group.unpinLast();
@@ -483,6 +484,16 @@ final class LogWriter {
    */
   @Nullable DiskFullException begin() throws IOException {
     return roll(0, truncationReserve(), true);
+  }
+
+  /**
+   * Goes on to a new segment, so that the current one can be deleted; nothing may be staged.
+   *
+   * @return null, or why there is no room for one
+   */
+  @Nullable LogFullException endSegment() throws IOException {
+    DiskFullException full = roll(0, controlReserve(), false);
+    return full == null ? null : logFull(full);
   }
 
   /**

@@ -22,6 +22,7 @@ final class RequestQueue {
   private final long bytesMax;
   private long bytes;
   private boolean closed;
+  private boolean isWoken;
   private @Nullable Throwable failure;
 
   RequestQueue(long bytesMax) {
@@ -53,7 +54,7 @@ final class RequestQueue {
    * Takes what is waiting, up to {@code bytesWanted} but at least one request.
    *
    * @param timeoutNanos how long to wait for the first, 0 for as long as it takes
-   * @return empty if the time ran out, null if the queue is closed and empty
+   * @return empty if the time ran out or it was woken, null if the queue is closed and empty
    */
   @Nullable List<LogRequest> take(long bytesWanted, long timeoutNanos) throws InterruptedException {
     lock.lock();
@@ -63,7 +64,10 @@ final class RequestQueue {
         if (closed) {
           return null;
         }
-        if (timeoutNanos == 0) {
+        if (isWoken) {
+          isWoken = false;
+          return List.of();
+        } else if (timeoutNanos == 0) {
           arrived.await();
         } else if (left <= 0) {
           return List.of();
@@ -81,6 +85,17 @@ final class RequestQueue {
       bytes -= takenBytes;
       drained.signalAll();
       return taken;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Has the taker return once, instead of waiting. */
+  void wake() {
+    lock.lock();
+    try {
+      isWoken = true;
+      arrived.signal();
     } finally {
       lock.unlock();
     }

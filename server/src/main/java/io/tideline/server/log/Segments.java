@@ -18,6 +18,9 @@ final class Segments {
   private volatile long liveEntries;
   private volatile long fileBytes;
 
+  /** The newest segment that may have an entry which nobody needs; 0 if none has. */
+  private long lastWithGarbage;
+
   /** Where the next segment begins in the stream of all segments since the log was opened. */
   private long nextStart;
 
@@ -120,7 +123,16 @@ final class Segments {
   void removeLive(long location, int payloadLength) {
     int bytes = LogFormat.recordBytes(payloadLength);
     at(location).removeLive(bytes);
+    mayHaveGarbage(segmentOf(location));
     countLive(-1, -bytes);
+  }
+
+  void mayHaveGarbage(long segment) {
+    lastWithGarbage = Math.max(lastWithGarbage, segment);
+  }
+
+  long lastWithGarbage() {
+    return lastWithGarbage;
   }
 
   private Segment at(long location) {

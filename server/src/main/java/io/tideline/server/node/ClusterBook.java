@@ -1,5 +1,6 @@
 package io.tideline.server.node;
 
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.JoinRequest;
 import io.tideline.proto.internal.v1.JoinResponse;
@@ -60,6 +61,15 @@ final class ClusterBook implements MemberBook {
   }
 
   @Override
+  public void activated(ClusterVersion version) {
+    try {
+      directory.activated(version);
+    } catch (IOException e) {
+      log.warn("cannot save that cluster version {} is active", version, e);
+    }
+  }
+
+  @Override
   public Optional<JoinResponse> entry() throws IOException, InterruptedException {
     NodeIdentity identity = directory.identity();
     Optional<Member> self =
@@ -107,6 +117,11 @@ final class ClusterBook implements MemberBook {
   }
 
   @Override
+  public void entered(int incarnation) throws IOException {
+    directory.entered(incarnation);
+  }
+
+  @Override
   public int incarnation() {
     return directory.identity().incarnation();
   }
@@ -123,6 +138,7 @@ final class ClusterBook implements MemberBook {
   static JoinRequest request(String clusterId, Member self, String dataId) {
     return JoinRequest.newBuilder()
         .setClusterId(clusterId)
+        .setSupportedVersion(ClusterVersion.NEWEST.number())
         .setNode(
             ClusterNode.newBuilder()
                 .setNodeId(self.nodeId())

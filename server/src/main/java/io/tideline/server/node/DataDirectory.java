@@ -2,6 +2,7 @@ package io.tideline.server.node;
 
 import io.tideline.lsm.file.Syncs;
 import io.tideline.lsm.fs.FileSystem;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.host.ReplicaHost;
 import io.tideline.server.node.NodeIdentity.NodeDisk;
@@ -236,6 +237,13 @@ final class DataDirectory implements Closeable {
   /** Remembers which member of the catalog's group the node is. */
   synchronized void entered(int incarnation) throws IOException {
     remember(identity.withIncarnation(incarnation));
+  }
+
+  /** Closes the directory to programs that do not support a version. */
+  synchronized void activated(ClusterVersion version) throws IOException {
+    if (!identity.version().isAtLeast(version)) {
+      remember(identity.withVersion(version));
+    }
   }
 
   /** Remembers which nodes the cluster has. */

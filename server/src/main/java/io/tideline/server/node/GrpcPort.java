@@ -13,9 +13,11 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.FixedRecvByteBufAllocator;
 import io.tideline.proto.v1.AccessMode;
 import io.tideline.server.access.Doorkeeper;
+import io.tideline.server.backup.restore.Restores;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
+import io.tideline.server.erasure.Eraser;
 import io.tideline.server.host.ReplicaHost;
 import io.tideline.server.http.HttpPort;
 import io.tideline.server.metrics.NodeMetrics;
@@ -99,7 +101,11 @@ final class GrpcPort {
       InetSocketAddress address,
       HttpPort http,
       ReplicaHost host,
+      Restores restores,
+      BackupSetup backups,
       Doorkeeper door,
+      Reloads reloads,
+      Eraser eraser,
       CallRunner runner,
       InboundBudget inbound,
       NodeMetrics metrics,
@@ -121,6 +127,9 @@ final class GrpcPort {
             stock(health.getHealthService()),
             ServerInterceptors.intercept(peers, new InboundGuard()),
             ServerInterceptors.intercept(host.snapshotService(), new InboundGuard()),
+            ServerInterceptors.intercept(host.recoveryService(), new InboundGuard()),
+            ServerInterceptors.intercept(host.logs().service(), new InboundGuard()),
+            ServerInterceptors.intercept(backups.duty().service(), new InboundGuard()),
             stock(ProtoReflectionServiceV1.newInstance()),
             stock(reflectionV1Alpha()))
         .map(EagerRequests::of)
@@ -132,7 +141,7 @@ final class GrpcPort {
     List<ServerInterceptor> guards =
         List.of(
             new AccessGuard(door, runner, transport.plainNodes()),
-            new ClusterGuard(host.members()));
+            new ClusterGuard(host.members(), host::generation));
     guards.forEach(builder::intercept);
     builder.intercept(new RetryBackoff());
     CallThreads.use(builder, threads);
@@ -143,14 +152,19 @@ final class GrpcPort {
             host.router(),
             host.localReplicas(),
             host.controller(),
+            restores,
+            host.reclaimer(),
             host.members(),
             host.peerAdmin(),
             host.peerCalls(),
+            backups.backups(),
+            backups.duty(),
             host.watchers(),
             new Tails.Threads(heartbeats, threads, clock),
             runner,
             door,
             host.clock(),
+            eraser,
             config.count(ConfigKey.MESSAGE_BYTES_MAX),
             config.count(ConfigKey.GRPC_CALLS_PER_CONNECTION),
             info,
@@ -159,10 +173,13 @@ final class GrpcPort {
             () ->
                 Stream.of(
                         host.warnings(),
+                        backups.warnings(),
+                        eraser.warnings(),
                         tls.map(NodeTls::warnings).orElse(List.of()),
                         door.warnings())
                     .flatMap(List::stream)
                     .toList(),
+            reloads,
             monotonic);
     services.definitions().stream().map(EagerRequests::of).forEach(builder::addService);
     services.bindTo(metrics);

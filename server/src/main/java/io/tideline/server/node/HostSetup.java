@@ -4,8 +4,10 @@ import io.tideline.server.cluster.Members;
 import io.tideline.server.config.ConfigException;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.DataDisk;
+import io.tideline.server.config.LiveConfig;
 import io.tideline.server.config.MemoryPlan;
 import io.tideline.server.config.NodeConfig;
+import io.tideline.server.controller.Thresholds;
 import io.tideline.server.host.HostSettings;
 import io.tideline.server.host.ReplicaHost;
 import io.tideline.server.partition.PartitionDisks;
@@ -26,8 +28,9 @@ final class HostSetup {
    * @throws StartException if the Raft port is in use
    */
   static HostSettings settings(
-      NodeConfig config, DataDirectory directory, MemoryPlan memory, PeerTransport transport)
+      LiveConfig live, DataDirectory directory, MemoryPlan memory, PeerTransport transport)
       throws InterruptedException, ConfigException, StartException, IOException {
+    NodeConfig config = live.current();
     String raftHost = ClusterSetup.raftHost(config, config.members());
     InetSocketAddress raftAddress = Ports.address(raftHost, config.count(ConfigKey.RAFT_PORT));
     if (raftAddress.getPort() == 0) {
@@ -53,14 +56,19 @@ final class HostSetup {
         new ReadSettings(
             Boolean.parseBoolean(config.text(ConfigKey.RAFT_LEASE_READS)),
             Duration.ofMillis(config.number(ConfigKey.READS_SESSION_STALENESS))),
+        live.derived(HostSetup::thresholds),
+        directory.identity().dataId(),
+        disks(config, directory));
+  }
+
+  private static Thresholds thresholds(NodeConfig config) {
+    return new Thresholds(
         Duration.ofMillis(config.number(ConfigKey.DROP_GRACE)),
         config.number(ConfigKey.SPLIT_BYTES),
         config.number(ConfigKey.SPLIT_LOAD),
         config.number(ConfigKey.TIMELINE_ENTRIES_MAX),
         Duration.ofMillis(config.number(ConfigKey.REPLACE_AFTER)),
-        Duration.ofMillis(config.number(ConfigKey.MERGE_AFTER)),
-        directory.identity().dataId(),
-        disks(config, directory));
+        Duration.ofMillis(config.number(ConfigKey.MERGE_AFTER)));
   }
 
   /** All disks for partitions. */

@@ -2,6 +2,7 @@ package io.tideline.server.node;
 
 import static java.util.stream.Collectors.joining;
 
+import io.tideline.manager.ClusterVersion;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.replica.GroupMembers;
 import java.nio.charset.StandardCharsets;
@@ -30,12 +31,13 @@ import java.util.zip.CRC32C;
  *   crc32c 89abcdef
  * </pre>
  *
- * The number of the first line is the version of all formats in the directory. The last line is the
- * CRC32C, in hex, of all bytes before it. A member is written with its Raft address and its gRPC
- * address; a node on its own has none. The line {@code nodes} is there once a node has joined the
- * cluster or left it, {@code incarnation} unless it is 1, {@code disks} if there are some beside
- * the data directory, and {@code lost} if some were given up. On such a disk {@code disks} names
- * that one alone.
+ * The number of the first line is the version of all formats in the directory: 1 under cluster
+ * version 0.2, and one more for each later one. A program refuses a higher number before it changes
+ * anything. The last line is the CRC32C, in hex, of all bytes before it. A member is written with
+ * its Raft address and its gRPC address; a node on its own has none. The line {@code nodes} is
+ * there once a node has joined the cluster or left it, {@code incarnation} unless it is 1, {@code
+ * disks} if there are some beside the data directory, and {@code lost} if some were given up. On
+ * such a disk {@code disks} names that one alone.
  *
  * @param clusterId UUID of the cluster
  * @param nodeId name of the node, also in its replication groups
@@ -47,6 +49,7 @@ import java.util.zip.CRC32C;
  * @param incarnation which member of the catalog's group the node is, from 1
  * @param disks with more partitions
  * @param lostDisks those that were given up with partitions on them; one may return
+ * @param version the cluster's active version, as far as this node has applied the catalog
  */
 record NodeIdentity(
     String clusterId,
@@ -57,7 +60,8 @@ record NodeIdentity(
     List<Member> nodes,
     int incarnation,
     List<NodeDisk> disks,
-    List<NodeDisk> lostDisks) {
+    List<NodeDisk> lostDisks,
+    ClusterVersion version) {
 
   /**
    * A disk beside the data directory.
@@ -68,8 +72,10 @@ record NodeIdentity(
    */
   record NodeDisk(String id, String path, boolean isMounted) {}
 
-  /** The version that this program writes and reads. */
-  static final int VERSION = 1;
+  /** The number of the first line under cluster version 0.2. */
+  private static final int FIRST_FORMAT = 1;
+
+  private static final int NEWEST_FORMAT = FIRST_FORMAT + ClusterVersion.NEWEST.number();
 
   private static final String MAGIC = "tideline-data";
   private static final String CHECKSUM = "crc32c";
@@ -87,12 +93,30 @@ record NodeIdentity(
 
   NodeIdentity withData(String newDataId) {
     return new NodeIdentity(
-        clusterId, nodeId, newDataId, members, moved, nodes, incarnation, disks, lostDisks);
+        clusterId,
+        nodeId,
+        newDataId,
+        members,
+        moved,
+        nodes,
+        incarnation,
+        disks,
+        lostDisks,
+        version);
   }
 
   NodeIdentity withMembers(List<Member> configured, List<Member> elsewhere) {
     return new NodeIdentity(
-        clusterId, nodeId, dataId, configured, elsewhere, nodes, incarnation, disks, lostDisks);
+        clusterId,
+        nodeId,
+        dataId,
+        configured,
+        elsewhere,
+        nodes,
+        incarnation,
+        disks,
+        lostDisks,
+        version);
   }
 
   /** A node that begins, in a cluster that has the nodes it was configured with. */
@@ -106,22 +130,28 @@ record NodeIdentity(
         List.of(),
         GroupMembers.FIRST_INCARNATION,
         List.of(),
-        List.of());
+        List.of(),
+        ClusterVersion.V0_2);
   }
 
   NodeIdentity withIncarnation(int entered) {
     return new NodeIdentity(
-        clusterId, nodeId, dataId, members, moved, nodes, entered, disks, lostDisks);
+        clusterId, nodeId, dataId, members, moved, nodes, entered, disks, lostDisks, version);
   }
 
   NodeIdentity withNodes(List<Member> all) {
     return new NodeIdentity(
-        clusterId, nodeId, dataId, members, moved, all, incarnation, disks, lostDisks);
+        clusterId, nodeId, dataId, members, moved, all, incarnation, disks, lostDisks, version);
   }
 
   NodeIdentity withDisks(List<NodeDisk> present, List<NodeDisk> lost) {
     return new NodeIdentity(
-        clusterId, nodeId, dataId, members, moved, nodes, incarnation, present, lost);
+        clusterId, nodeId, dataId, members, moved, nodes, incarnation, present, lost, version);
+  }
+
+  NodeIdentity withVersion(ClusterVersion active) {
+    return new NodeIdentity(
+        clusterId, nodeId, dataId, members, moved, nodes, incarnation, disks, lostDisks, active);
   }
 
   /** Where a member is: as it said itself, unless the configuration was changed since. */
@@ -151,7 +181,7 @@ record NodeIdentity(
         %s%s%s%s"""
             .formatted(
                 MAGIC,
-                VERSION,
+                FIRST_FORMAT + version.number(),
                 clusterId,
                 nodeId,
                 dataId,
@@ -221,9 +251,14 @@ record NodeIdentity(
       throw new IdentityException("is not an identity file of this Tideline; " + ADVICE);
     }
     int version = version(lines.getFirst());
-    if (version != VERSION) {
+    if (version < FIRST_FORMAT || version > NEWEST_FORMAT) {
       throw new IdentityException(
-          "has format version " + version + ", but this program reads " + VERSION + "; " + ADVICE);
+          "has format version "
+              + version
+              + ", but this program reads up to "
+              + NEWEST_FORMAT
+              + "; "
+              + ADVICE);
     }
     int checksumAt = text.lastIndexOf(CHECKSUM + " ");
     if (checksumAt < 0 || !text.endsWith("\n")) {
@@ -249,7 +284,8 @@ record NodeIdentity(
         members(optional(lines, "nodes")),
         incarnation(optional(lines, "incarnation")),
         disks(optional(lines, "disks")),
-        disks(optional(lines, "lost")));
+        disks(optional(lines, "lost")),
+        ClusterVersion.of(version - FIRST_FORMAT));
   }
 
   private static int incarnation(String text) throws IdentityException {

@@ -5,6 +5,8 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.joran.JoranConfigurator;
 import ch.qos.logback.core.joran.spi.JoranException;
+import io.tideline.server.config.ConfigKey;
+import io.tideline.server.config.LiveConfig;
 import java.net.URL;
 import java.util.List;
 import org.slf4j.LoggerFactory;
@@ -43,6 +45,16 @@ public final class ServerLogging {
       configurator.doConfigure(configuration);
     } catch (JoranException e) {
       throw new IllegalStateException(CONFIGURATION + " in the server's jar is broken", e);
+    }
+  }
+
+  /** Applies {@code logging.level} to the node's own loggers; those of libraries keep theirs. */
+  static void follow(LiveConfig live) {
+    if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
+      Logger own = context.getLogger("io.tideline");
+      Level configured = own.getLevel();
+      live.follow(
+          config -> own.setLevel(Level.toLevel(config.text(ConfigKey.LOGGING_LEVEL), configured)));
     }
   }
 

@@ -99,6 +99,7 @@ public final class ServerMain {
     // Before the start: its ready file tells others that they may signal.
     Thread onSignal = new Thread(() -> stopAndHalt(started), "tideline-signal");
     Runtime.getRuntime().addShutdownHook(onSignal);
+    reloadOnHangup(started, log);
     TidelineServer server;
     try {
       server = start.start(config);
@@ -127,6 +128,15 @@ public final class ServerMain {
     }
     stop(server);
     return cause instanceof NotAMemberException ? EXIT_CONFIG : EXIT_FAILURE;
+  }
+
+  /** A signal that comes during the start counts once the node serves. */
+  private static void reloadOnHangup(CompletableFuture<TidelineServer> started, Logger log) {
+    try {
+      Signals.handle(() -> started.join().reload(), "HUP");
+    } catch (IllegalStateException e) {
+      log.warn("SIGHUP ends this node and does not reload it: {}", e.getMessage());
+    }
   }
 
   private static int notStarted(Thread onSignal, int exitCode) {

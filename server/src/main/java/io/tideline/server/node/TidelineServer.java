@@ -7,6 +7,7 @@ import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.lsm.table.ZstdLibrary;
 import io.tideline.manager.NodePlace;
 import io.tideline.server.access.Doorkeeper;
+import io.tideline.server.backup.restore.Restores;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.cluster.Member;
@@ -15,9 +16,11 @@ import io.tideline.server.config.ClusterMember;
 import io.tideline.server.config.ConfigException;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.DataDisk;
+import io.tideline.server.config.LiveConfig;
 import io.tideline.server.config.MemoryPlan;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.config.SecurityMode;
+import io.tideline.server.erasure.Eraser;
 import io.tideline.server.host.ClosingStack;
 import io.tideline.server.host.HostSettings;
 import io.tideline.server.host.NotAMemberException;
@@ -59,7 +62,10 @@ public final class TidelineServer implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(TidelineServer.class);
 
+  /** As it was at the start. */
   private final NodeConfig config;
+
+  private final LiveConfig live;
   private final InstantSource clock;
   private final MonotonicClock monotonic = MonotonicClock.SYSTEM;
 
@@ -74,6 +80,8 @@ public final class TidelineServer implements AutoCloseable {
 
   /** Set once the node serves; asked by calls. */
   private final CompletableFuture<NodeInfo> info = new CompletableFuture<>();
+
+  private final CompletableFuture<Reloads> reloader = new CompletableFuture<>();
 
   /** Completes with the error that ends this node, if one does. */
   private final CompletableFuture<Throwable> fatal = new CompletableFuture<>();
@@ -90,6 +98,7 @@ public final class TidelineServer implements AutoCloseable {
       FileSystem files,
       RecoveryChoice recovery) {
     this.config = config;
+    this.live = new LiveConfig(config);
     this.clock = clock;
     this.expiryTimer = expiryTimer;
     this.files = files;
@@ -173,6 +182,7 @@ public final class TidelineServer implements AutoCloseable {
     requireCodecs();
     Machine.limitNetworkMemory(memory.networkBytes());
     Machine.stopLeakDetection();
+    ServerLogging.follow(live);
     log.info(
         "starting Tideline {} on Java {}, {} processors, pid {}",
         Machine.version(),
@@ -182,6 +192,8 @@ public final class TidelineServer implements AutoCloseable {
     log.info("memory: {}", memory.describe());
 
     Optional<NodeTls> tls = SecuritySetup.open(config, files).map(it -> opened("certificates", it));
+    Reloads reloads = new Reloads(live, tls);
+    reloader.complete(reloads);
     Closing closing = new Closing(config, files);
     PeerTransport transport = new PeerTransport(tls, closing.plainNodes());
     NodeMetrics metrics = opened("metrics", new NodeMetrics());
@@ -207,10 +219,14 @@ public final class TidelineServer implements AutoCloseable {
                 memory.memtablePoolBytes(),
                 memory.blockCacheBytes(),
                 config.count(ConfigKey.ENGINE_COMPACTION_THREADS)));
-    resources.setCompactionBytesPerSecond(config.number(ConfigKey.ENGINE_COMPACTION_RATE));
-    resources.setScrubPeriodMillis(config.number(ConfigKey.ENGINE_SCRUB_PERIOD));
-    resources.setBackgroundReadBytesPerSecond(config.number(ConfigKey.ENGINE_SCRUB_RATE));
+    live.follow(
+        now -> {
+          resources.setCompactionBytesPerSecond(now.number(ConfigKey.ENGINE_COMPACTION_RATE));
+          resources.setScrubPeriodMillis(now.number(ConfigKey.ENGINE_SCRUB_PERIOD));
+          resources.setBackgroundReadBytesPerSecond(now.number(ConfigKey.ENGINE_SCRUB_RATE));
+        });
     ReplicaHost host = openHost(directory, resources, memory, transport);
+    host.reclaimWithin(live.number(ConfigKey.RECLAIM_WITHIN));
     opened("flush before the stop", () -> flush(host, directory));
     tls.ifPresent(it -> closing.watch(host.catalog(), host.members(), it));
 
@@ -219,7 +235,7 @@ public final class TidelineServer implements AutoCloseable {
         new CallRunner(
             callMemory,
             metrics.rpc(),
-            config.number(ConfigKey.GRPC_WAIT),
+            live.number(ConfigKey.GRPC_WAIT),
             memory.networkBytes(),
             monotonic);
     runner.refuseUntilStarted();
@@ -233,7 +249,9 @@ public final class TidelineServer implements AutoCloseable {
             memory,
             audit -> opened("audit log", audit),
             monotonic);
+    Eraser eraser = opened("eraser", ErasureSetup.eraser(live, host, door, monotonic));
     InboundBudget inbound = new InboundBudget(memory.networkBytes(), monotonic);
+    BackupSetup backups = new BackupSetup(live, host, monotonic);
     // Before the host serves: other members may need its snapshots to make a majority with it.
     GrpcPort grpc =
         new GrpcPort(
@@ -241,7 +259,14 @@ public final class TidelineServer implements AutoCloseable {
             grpcAddress,
             http,
             host,
+            new Restores(
+                host.restoreParts(),
+                () -> live.current().backupTarget().orElse(""),
+                () -> live.current().targetSettings()),
+            backups,
             door,
+            reloads,
+            eraser,
             runner,
             inbound,
             metrics,
@@ -255,11 +280,15 @@ public final class TidelineServer implements AutoCloseable {
       isDiskRefused = true;
       throw new StartException(String.valueOf(e.getMessage()), e);
     }
+    if (Boolean.parseBoolean(config.text(ConfigKey.CLUSTER_AUTO_FINALIZE))) {
+      host.controller().autoFinalize(directory.isNew() && config.joinAddresses().isEmpty()).join();
+    }
     closing.noteServing();
     host.controller()
         .standsAt(
             new NodePlace(config.text(ConfigKey.NODE_ZONE), config.text(ConfigKey.NODE_RACK)));
 
+    eraser.start();
     metrics.observe(resources);
     memory.bindTo(metrics);
     replicaMetrics.observe(host.localReplicas()::partitions);
@@ -282,6 +311,8 @@ public final class TidelineServer implements AutoCloseable {
     }
     opened("ready file", ready::delete);
     opened("leaderships", host::handOver);
+    opened("backups", backups::close);
+    backups.start(metrics);
     serving = true;
     runner.started();
     grpc.markServing();
@@ -330,7 +361,7 @@ public final class TidelineServer implements AutoCloseable {
             address,
             tls.orElse(null),
             config.securityMode() != SecurityMode.ENFORCE,
-            config.httpOrigins(),
+            live.derived(NodeConfig::httpOrigins),
             memory.httpBytes());
     try {
       return opened("HTTP port", HttpPort.open(settings, metrics, () -> serving, monotonic));
@@ -399,7 +430,7 @@ public final class TidelineServer implements AutoCloseable {
       MemoryPlan memory,
       PeerTransport transport)
       throws InterruptedException, ConfigException, StartException, IOException {
-    HostSettings settings = HostSetup.settings(config, directory, memory, transport);
+    HostSettings settings = HostSetup.settings(live, directory, memory, transport);
     ClusterClock stamps = new ClusterClock(clock, expiryTimer, settings.members()::isAlone);
     return opened(
         "replicas", recovery.openHost(directory, settings, resources, stamps, this::onFatal));
@@ -447,6 +478,11 @@ public final class TidelineServer implements AutoCloseable {
   /** Addresses with the ports that were chosen, and what else the node tells of itself. */
   public NodeInfo info() {
     return info.join();
+  }
+
+  /** Reads the configuration again, as for a signal: only the log tells the result. */
+  void reload() {
+    var _ = reloader.join().reload(false);
   }
 
   /** Waits for an error after which the node must not go on. */

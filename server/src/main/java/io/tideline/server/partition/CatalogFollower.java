@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A partition that takes the place of others is made of what this node has of them, and opened
  * here only when it is there: opened before, it would be empty for good. Until then the others stay
- * open.
+ * open. Likewise, a partition of a store that is being restored is opened only once it is seeded.
  *
  * <p>Threading: safe for many threads; {@link #follow} works on a thread of its own.
  */
@@ -147,7 +147,7 @@ public final class CatalogFollower {
     List<Long> delete = forgotten(image);
     for (StoreDescriptor store : image.stores()) {
       switch (store.state()) {
-        case CREATING, LIVE -> open.add(store);
+        case CREATING, RESTORING, LIVE -> open.add(store);
         case DROPPED -> close(store);
         case PURGING -> delete.addAll(here(store));
       }
@@ -236,7 +236,10 @@ public final class CatalogFollower {
     for (PartitionDescriptor partition : store.allPartitions().toList()) {
       long id = partition.partitionId();
       // One that is to be given up may vote already: made anew, it would not know what it promised.
-      boolean mustBeHere = successors.contains(id) || partition.members().isGivenUpOn(nodeId);
+      boolean mustBeHere =
+          successors.contains(id)
+              || partition.members().isGivenUpOn(nodeId)
+              || store.state() == StoreState.RESTORING;
       if (partition.members().isPlacedOn(nodeId) && (!mustBeHere || partitions.has(id))) {
         due.add(partition);
       }
@@ -270,7 +273,7 @@ public final class CatalogFollower {
   }
 
   public static PartitionOptions optionsOf(StoreDescriptor store) {
-    return new PartitionOptions(store.options(), store.optionsRevision());
+    return new PartitionOptions(store.options(), store.optionsRevision(), store.clusterVersion());
   }
 
   /** Stops this node's partitions of a store, all at once. */

@@ -105,7 +105,8 @@ final class MergedFiles {
               joinedAt,
               ofLeft.appliedState().configuration()),
           Set.of(RecordTables.PARTITION));
-      LogPosition begin = complete(opening, joined, ofLeft, ofRight, merged.partitionId());
+      LogPosition begin =
+          complete(opening, joined, ofLeft, ofRight, boundary, merged.partitionId());
       left.indexes()
           .orElseThrow()
           .passOn(merged.partitionId(), joined, begin, right.indexes().orElseThrow());
@@ -127,10 +128,10 @@ final class MergedFiles {
 
   /** Returns where the content ends. */
   private static LogPosition complete(
-      Opening opening, Path joined, Engine ofLeft, Engine ofRight, long mergedId)
+      Opening opening, Path joined, Engine ofLeft, Engine ofRight, byte[] boundary, long mergedId)
       throws IOException {
     try (Engine engine = opening.open(joined)) {
-      MergedPartition.complete(engine, ofLeft, ofRight, mergedId);
+      MergedPartition.complete(engine, ofLeft, ofRight, boundary, mergedId);
       return engine.flush().get().position();
     } catch (ExecutionException e) {
       throw new IOException(joined + " was not flushed: " + e.getCause(), e);

@@ -4,6 +4,7 @@ import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.Engine;
 import io.tideline.lsm.EngineOptions;
 import io.tideline.lsm.EngineResources;
+import io.tideline.lsm.EngineState;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.PartitionMembers;
@@ -73,6 +74,7 @@ public final class PartitionHost {
   private final DiskRelocation relocation;
   private final LocalMerges merges;
   private final DamagedCopies damaged;
+  private final SeededPartitions seeded;
 
   /** Completes when the node stops. */
   private final CompletableFuture<Void> stopping = new CompletableFuture<>();
@@ -118,6 +120,29 @@ public final class PartitionHost {
         new LocalMerges(
             running, unopened, files, disks, relocation, locks, placements, fileSystem, context);
     this.damaged = new DamagedCopies(running, unopened, files, disks, locks, placements, members);
+    this.seeded =
+        new SeededPartitions(
+            running, files, disks, locks, fileSystem, context, members.self().nodeId());
+  }
+
+  /** Makes replicas that begin with given files. */
+  public SeededPartitions seeded() {
+    return seeded;
+  }
+
+  /** Changes the log of a partition that is about to be opened. */
+  public interface Preparation {
+    /**
+     * @param durable what the partition's tables have
+     */
+    void prepare(
+        long partitionId, PartitionMembers placed, PartitionOptions options, EngineState durable)
+        throws IOException;
+  }
+
+  /** Has it run each time before a partition joins its group. */
+  public void onOpening(Preparation preparation) {
+    running.onOpening(preparation);
   }
 
   /** Has it told when a partition was split here and its successors take its place. */
@@ -275,6 +300,10 @@ public final class PartitionHost {
       Running partition = running.get(partitionId);
       if (partition == null) {
         running.open(partitionId, placed, options, isNew);
+      } else if (placements.isRenamed(partition.placed(), placed)) {
+        running.stop(partitionId);
+        running.open(partitionId, placed, options, false);
+        context.changes().replaced(partitionId);
       } else {
         partition.place(placed);
         partition.want(options);

@@ -53,6 +53,12 @@ final class Placements {
         && (placed.move() == null || placed.isNewCopyWithoutVote());
   }
 
+  /** Whether a copy that runs here is to be another member, as after an unsafe recovery. */
+  boolean isRenamed(PartitionMembers running, PartitionMembers told) {
+    String self = members.self().nodeId();
+    return told.version() > running.version() && told.incarnation(self) > running.incarnation(self);
+  }
+
   GroupMembers groupMembers(PartitionMembers placed) {
     List<Member> voters = new ArrayList<>(holders(placed));
     ReplicaMove move = placed.move();

@@ -56,6 +56,8 @@ final class RunningPartitions {
   private final CompletableFuture<Void> stopping;
   private final Map<Long, Running> running = new ConcurrentHashMap<>();
 
+  private volatile PartitionHost.Preparation preparation = (_, _, _, _) -> {};
+
   /** Told of partitions that were split here. */
   private volatile LongConsumer splitHere = partitionId -> {};
 
@@ -89,6 +91,11 @@ final class RunningPartitions {
     this.nodeIndexes = nodeIndexes;
     this.context = context;
     this.stopping = stopping;
+  }
+
+  /** As {@link PartitionHost#onOpening}. */
+  void onOpening(PartitionHost.Preparation told) {
+    preparation = told;
   }
 
   /** As {@link PartitionHost#onSplit}. */
@@ -179,6 +186,7 @@ final class RunningPartitions {
     Engine engine = files.openEngine(partitionId, options.store().getTtlMs());
     TimelineStateMachine machine;
     try {
+      preparation.prepare(partitionId, placed, options, engine.durableState());
       machine = PatientReads.read(() -> TimelineStateMachine.open(engine), stopping::isDone);
     } catch (IOException | RuntimeException e) {
       engine.close();

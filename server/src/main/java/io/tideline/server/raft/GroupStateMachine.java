@@ -13,6 +13,7 @@ import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
 import io.tideline.lsm.LogPosition;
 import io.tideline.server.command.FormatException;
+import io.tideline.server.log.LogGroup;
 import io.tideline.server.raft.storage.GroupLogStorage;
 import io.tideline.server.raft.storage.LogCut;
 import io.tideline.server.raft.storage.Membership;
@@ -46,6 +47,7 @@ final class GroupStateMachine extends StateMachineAdapter {
   private final long partitionId;
   private final ReplicatedState state;
   private final LongFunction<@Nullable ConfigurationEntry> membershipAt;
+  private final LogGroup log;
   private final LogCut logCut;
   private final UnstoredEntries.Group unstored;
   private final AtomicReference<@Nullable Closure> flushing = new AtomicReference<>();
@@ -61,11 +63,13 @@ final class GroupStateMachine extends StateMachineAdapter {
       long partitionId,
       ReplicatedState state,
       LongFunction<@Nullable ConfigurationEntry> membershipAt,
+      LogGroup log,
       LogCut logCut,
       UnstoredEntries.Group unstored) {
     this.partitionId = partitionId;
     this.state = state;
     this.membershipAt = membershipAt;
+    this.log = log;
     this.logCut = logCut;
     this.unstored = unstored;
     this.membershipIndex = state.durableState().position().index();
@@ -115,6 +119,7 @@ final class GroupStateMachine extends StateMachineAdapter {
             ? Membership.of(membership).encode()
             : null;
     Proposal proposal = entries.done() instanceof ProposalClosure c ? c.proposal() : null;
+    log.noteCommitted(index, entries.getTerm());
     // Before the writer is answered, and sends more.
     unstored.applied(index, entries.getData().remaining());
     state.apply(

@@ -23,7 +23,6 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
 import com.alipay.sofa.jraft.rpc.RpcServer;
 import com.alipay.sofa.jraft.rpc.impl.AbstractClientService;
 import com.alipay.sofa.jraft.rpc.impl.BoltRpcServer;
-import com.alipay.sofa.jraft.rpc.impl.PingRequestProcessor;
 import com.alipay.sofa.jraft.rpc.impl.core.ReadIndexRequestProcessor;
 import com.alipay.sofa.jraft.util.RpcFactoryHelper;
 import com.google.common.util.concurrent.MoreExecutors;
@@ -295,7 +294,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
             security.guarded(
                 new MemberProcessors.Snapshots(threads, open), InstallSnapshotRequest::getServerId))
         .forEach(server::registerProcessor);
-    server.registerProcessor(new PingRequestProcessor(threads)); // It names nobody.
+    server.registerProcessor(SignsOfLife.pings(threads)); // It names nobody.
     return append;
   }
 
@@ -399,7 +398,13 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
 
   /** The membership of a group with one voter and nobody else, as engines store it. */
   public static byte[] membershipOf(GroupMembers.Name only) {
-    return new Membership(List.of(Membership.peer(only)), List.of(), List.of(), List.of()).encode();
+    return membershipOf(List.of(only));
+  }
+
+  /** The same of several voters. */
+  public static byte[] membershipOf(List<GroupMembers.Name> voters) {
+    List<PeerId> peers = voters.stream().map(Membership::peer).toList();
+    return new Membership(peers, List.of(), List.of(), List.of()).encode();
   }
 
   private void forget(String groupId, Rejoin rejoin) {
@@ -553,6 +558,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
             partitionId,
             state,
             index -> NodeFacts.membershipAt(node, index),
+            logGroup,
             logCut,
             unstored.join(logGroup::lastIndex));
     options.setFsm(stateMachine);

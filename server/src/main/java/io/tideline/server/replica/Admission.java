@@ -217,7 +217,7 @@ public final class Admission {
         "the disk has "
             + usable
             + why
-            + ": free space on it. Dropping a store does so only after store.drop_grace_ms",
+            + ": free space on it. A dropped store keeps its space until `tideline store purge`",
         usable,
         diskReserveBytes,
         DISK_RETRY_AFTER_MILLIS);

@@ -9,6 +9,7 @@ import io.tideline.server.command.StateMachine;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -80,6 +81,15 @@ final class DamagedWrites {
       }
       throw e;
     }
+  }
+
+  /** An erasure cannot be tried beforehand, and a damaged table can never be cleared. */
+  Optional<Refusal> ofErasure(RaftGroup group) {
+    return group.voters().size() > 1
+        ? Optional.empty()
+        : engine.get().damage().stream()
+            .findFirst()
+            .map(found -> damaged(new IOException(found.toString())));
   }
 
   private Refusal damaged(IOException cause) {

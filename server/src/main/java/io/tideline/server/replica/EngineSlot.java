@@ -12,6 +12,7 @@ import io.tideline.server.transfer.UnusableSnapshotException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
@@ -37,6 +38,8 @@ final class EngineSlot {
 
   /** Closed already while it is being replaced; its figures can still be asked for. */
   private volatile Engine engine;
+
+  private final AtomicLong installs = new AtomicLong();
 
   EngineSlot(EngineHome home, Engine engine) {
     this.home = home;
@@ -147,10 +150,16 @@ final class EngineSlot {
         throw e;
       }
       engine = next;
+      installs.incrementAndGet();
       indexes.ifPresent(following -> following.attach(next));
       return installed;
     } finally {
       lock.writeLock().unlock();
     }
+  }
+
+  /** How often {@link #install} has succeeded. */
+  long installs() {
+    return installs.get();
   }
 }

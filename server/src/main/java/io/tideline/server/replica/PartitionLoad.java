@@ -86,8 +86,10 @@ public final class PartitionLoad {
         }
         // The cluster's own, few.
         case Command.AdvanceTime c -> {}
+        case Command.RaiseIdFloor c -> {}
         case Command.Flush c -> {}
         case Command.Split c -> {}
+        case Command.Erase c -> {}
         case Command.Seal c -> {}
         case Command.Unseal c -> {}
         case Command.SetOptions c -> {}

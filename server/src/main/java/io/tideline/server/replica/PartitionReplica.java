@@ -8,9 +8,11 @@ import io.tideline.lsm.EngineState;
 import io.tideline.lsm.KeyRange;
 import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.RangeHash;
+import io.tideline.lsm.ReadView;
 import io.tideline.lsm.ScrubStatus;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandResult;
+import io.tideline.server.command.ErasureMarks;
 import io.tideline.server.command.SealRecord;
 import io.tideline.server.command.StateMachine;
 import io.tideline.server.failpoint.Failpoint;
@@ -149,7 +151,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
             waiters,
             lifecycle::stopped,
             state::knowsLeader,
-            view -> leads() ? load.read(view) : view);
+            view -> stateMachine.idFloor().attachTo(leads() ? load.read(view) : view));
     this.sealedReads = new SealedReads(stateMachine, successors);
   }
 
@@ -207,6 +209,13 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   public CompletableFuture<WriteOutcome<List<CommandResult>>> write(
       List<Command> commands, boolean internal) {
     wakefulness.wake();
+    if (commands.getFirst() instanceof Command.Erase erase
+        && leads()
+        && !isSplit()
+        && unfitFor(erase).isEmpty()) {
+      return read(Freshness.LINEARIZABLE)
+          .thenComposeAsync(present -> eraseIfDue(erase, present), context.answers());
+    }
     // Of one that was split the successors have the timeline, and room for it.
     PartialWrite part = internal || !leads() || isSplit() ? null : load.take(commands);
     if (part == null) {
@@ -216,6 +225,32 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     return rest.isEmpty()
         ? CompletableFuture.completedFuture(new WriteOutcome.Refused<>(part.refusal()))
         : writeAll(rest, false).thenApply(part::complete);
+  }
+
+  /**
+   * Several nodes may deliver an erasure. A late repetition must not get into the log: it has the
+   * identifiers, and the log may have been cleared of them by then.
+   */
+  private CompletableFuture<WriteOutcome<List<CommandResult>>> eraseIfDue(
+      Command.Erase erase, ReadOutcome present) {
+    return switch (present) {
+      case ReadOutcome.Refused(Refusal refusal) ->
+          CompletableFuture.completedFuture(new WriteOutcome.Refused<>(refusal));
+      case ReadOutcome.Ready(ReadView view) -> {
+        try (view) {
+          if (ErasureMarks.due(view, erase).isEmpty()) {
+            yield CompletableFuture.completedFuture(
+                new WriteOutcome.Applied<>(
+                    List.of(CommandResult.Done.INSTANCE), view.state().position().index()));
+          }
+        } catch (IOException e) {
+          yield CompletableFuture.completedFuture(
+              new WriteOutcome.Refused<>(
+                  Refusal.of(Refusal.Reason.UNAVAILABLE, e.toString(), ReplicaReads.RETRY_MILLIS)));
+        }
+        yield writeAll(List.of(erase), true);
+      }
+    };
   }
 
   private CompletableFuture<WriteOutcome<List<CommandResult>>> writeAll(
@@ -230,16 +265,9 @@ public final class PartitionReplica implements Replica, AutoCloseable {
       return write.future();
     }
     if (internal) {
-      // A split is flushed before anything else is applied, or read, and a merge makes files: not
-      // where there is no room.
-      Optional<Refusal> full =
-          leads()
-                  && (commands.getFirst() instanceof Command.Split
-                      || commands.getFirst() instanceof Command.Seal)
-              ? lacksRoom()
-              : Optional.empty();
-      if (full.isPresent()) {
-        write.refused(full.get());
+      Optional<Refusal> unfit = leads() ? unfitFor(commands.getFirst()) : Optional.empty();
+      if (unfit.isPresent()) {
+        write.refused(unfit.get());
         return write.future();
       }
       context.admission().acquireInternal(write.bytes());
@@ -262,6 +290,23 @@ public final class PartitionReplica implements Replica, AutoCloseable {
       Failpoint.SPLIT_PROPOSED.pass();
     }
     return write.future();
+  }
+
+  /**
+   * A split and an erasure are flushed before anything else is applied, or read, and a merge makes
+   * files: not where there is no room.
+   */
+  private Optional<Refusal> unfitFor(Command command) {
+    return switch (command) {
+      case Command.Split _, Command.Seal _ -> lacksRoom();
+      case Command.Erase _ -> damagedWrites.ofErasure(group).or(this::lacksRoom);
+      default -> Optional.empty();
+    };
+  }
+
+  @Override
+  public long snapshotsInstalled() {
+    return engine.installs();
   }
 
   /** Whether others have taken the place of the partition. */
@@ -490,6 +535,11 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     return engine.get().isDamaged() && !group.isShared();
   }
 
+  /** Its present engine. Another takes the place of it when a snapshot is installed. */
+  public Engine engine() {
+    return engine.get();
+  }
+
   /** Where its engine lives. */
   public Path directory() {
     return home.directory();
@@ -508,10 +558,11 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   /**
    * Flushes, and offers all of it for another member to copy.
    *
+   * @param settleMillis how long to wait after the flush for compactions to end
    * @return fails with an IOException if it cannot be had: a damaged table, a full disk, too many
    *     snapshots under way
    */
-  public CompletableFuture<SnapshotOffer> offerSnapshot() {
+  public CompletableFuture<SnapshotOffer> offerSnapshot(long settleMillis) {
     PartitionStatus.Role role = status().role();
     if (role != PartitionStatus.Role.LEADER && role != PartitionStatus.Role.FOLLOWER) {
       // Of one that is catching up the content ends somewhere in the past.
@@ -519,8 +570,9 @@ public final class PartitionReplica implements Replica, AutoCloseable {
           new IOException("partition " + partitionId + " is " + role + " here"));
     }
     return flush()
+        .thenCompose(flushed -> flushes.settled(settleMillis))
         .thenApplyAsync(
-            flushed -> {
+            settled -> {
               try {
                 return engine.offer(partitionId, context.transfers());
               } catch (IOException e) {

@@ -38,6 +38,9 @@ public interface Replica {
   /** Cheap; any time. */
   PartitionStatus status();
 
+  /** How often it has taken another replica's files since it was opened. */
+  long snapshotsInstalled();
+
   /** What it costs this node to lead the partition. */
   PartitionLoad load();
 

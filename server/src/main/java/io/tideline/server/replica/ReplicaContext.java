@@ -6,6 +6,7 @@ import java.time.InstantSource;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /**
  * What all replicas of a node share.
@@ -32,7 +33,7 @@ public record ReplicaContext(
     ScheduledExecutorService timer,
     Executor answers,
     long flushLogBytes,
-    long timelineEntriesMax,
+    LongSupplier timelineEntriesMax,
     ReadSettings reads,
     ChangeListener changes,
     Consumer<Throwable> fatal,

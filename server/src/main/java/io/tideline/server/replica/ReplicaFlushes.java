@@ -61,6 +61,29 @@ final class ReplicaFlushes {
     }
   }
 
+  /** Completes when no flush or compaction is due, or after so many milliseconds; says which. */
+  CompletableFuture<Boolean> settled(long millis) {
+    if (millis <= 0) {
+      return CompletableFuture.completedFuture(false);
+    }
+    CompletableFuture<Boolean> settled = new CompletableFuture<>();
+    Thread waiter =
+        Thread.ofVirtual()
+            .name("replica-settle-" + partitionId)
+            .start(
+                () -> {
+                  try {
+                    engine.get().awaitQuiescence();
+                    settled.complete(true);
+                  } catch (IOException | InterruptedException | RuntimeException e) {
+                    settled.completeExceptionally(e);
+                  }
+                });
+    return settled
+        .completeOnTimeout(false, millis, TimeUnit.MILLISECONDS)
+        .whenComplete((isSettled, error) -> waiter.interrupt());
+  }
+
   private CompletableFuture<EngineState> beginFlush() {
     flushLock.lock();
     try {

@@ -104,4 +104,8 @@ final class TimelineLimit {
   synchronized long refusedPerSecond() {
     return refusedPerSecond;
   }
+
+  long perSecondMax() {
+    return perSecondMax;
+  }
 }

@@ -4,8 +4,8 @@ import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,29 +19,27 @@ import org.slf4j.LoggerFactory;
  */
 final class TimelineLimits {
 
-  /** Of a timeline's identifier in the log; the longest have some kilobytes. */
-  private static final int SHOWN_BYTES_MAX = 64;
-
   private static final Logger LOG = LoggerFactory.getLogger(TimelineLimits.class);
 
   private final long partitionId;
-  private final long perSecondMax;
+  private final LongSupplier entriesMax;
   private final MonotonicClock monotonic;
 
   /** Those that are held to the limit, hardly ever any. */
   private volatile List<TimelineLimit> held = List.of();
 
   /**
-   * @param perSecondMax entries a second that one timeline may get; 0 for any number
+   * @param entriesMax entries a second that one timeline may get; 0 for any number
    */
-  TimelineLimits(long partitionId, long perSecondMax, MonotonicClock monotonic) {
+  TimelineLimits(long partitionId, LongSupplier entriesMax, MonotonicClock monotonic) {
     this.partitionId = partitionId;
-    this.perSecondMax = perSecondMax;
+    this.entriesMax = entriesMax;
     this.monotonic = monotonic;
   }
 
   /** Whether a partition with so much load may have a timeline with too many entries. */
   boolean mayApply(long writesPerSecond) {
+    long perSecondMax = entriesMax.getAsLong();
     return perSecondMax > 0 && writesPerSecond > perSecondMax;
   }
 
@@ -53,24 +51,24 @@ final class TimelineLimits {
    * @param samples of them
    */
   void look(long millis, long writesPerSecond, List<LoadSampler.Sample> samples) {
+    long perSecondMax = entriesMax.getAsLong();
     List<TimelineLimit> now = new ArrayList<>();
     for (TimelineLimit limit : held) {
       boolean wasRefusing = limit.refusedPerSecond() > 0;
-      if (limit.endSecond(millis)) {
+      if (limit.endSecond(millis) && limit.perSecondMax() == perSecondMax) {
         now.add(limit);
       }
       if (!wasRefusing && limit.refusedPerSecond() > 0) {
+        // Without its identifier, which no erasure could take out of the log.
         LOG.info(
-            "partition {}: timeline {} gets {} entries a second; more than {} are refused until"
-                + " callers send less (partition.timeline_entries_max)",
+            "partition {}: a timeline gets {} entries a second; more than {} are refused until"
+                + " callers send less (partition.timeline_entries_max). `tideline top --timelines` names it",
             partitionId,
-            HexFormat.of()
-                .formatHex(limit.timeline(), 0, Math.min(limit.timeline().length, SHOWN_BYTES_MAX)),
             limit.askedPerSecond(),
             perSecondMax);
       }
     }
-    if (mayApply(writesPerSecond)) {
+    if (perSecondMax > 0 && writesPerSecond > perSecondMax) {
       for (HotTimeline hot :
           HotTimeline.of(samples, writesPerSecond, List.of(), 0, Integer.MAX_VALUE)) {
         if (hot.writes() > perSecondMax && limitOf(now, hot.timeline()) == null) {

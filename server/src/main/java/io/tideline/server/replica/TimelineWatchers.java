@@ -173,11 +173,13 @@ public final class TimelineWatchers implements ChangeListener {
         case Command.DeleteEntry c -> changed(partitionId, c.timeline());
         case Command.Trim c -> changed(partitionId, c.timeline());
         case Command.DeleteTimeline c -> changed(partitionId, c.timeline());
+        case Command.Erase c -> erased(partitionId);
         // Nothing that a reader of entries would see.
         case Command.PutMeta c -> {}
         case Command.DeleteMeta c -> {}
         case Command.CommitCursors c -> {}
         case Command.AdvanceTime c -> {}
+        case Command.RaiseIdFloor c -> {}
         case Command.Flush c -> {}
         case Command.Split c -> {}
         case Command.Seal c -> {}
@@ -186,6 +188,16 @@ public final class TimelineWatchers implements ChangeListener {
         case Command.ChangeCatalog c -> {}
       }
     }
+  }
+
+  /** Erasures are rare and slow, so all who watch the partition may look. */
+  private void erased(long partitionId) {
+    chains.forEach(
+        (key, chain) -> {
+          if (key.partitionId() == partitionId) {
+            tell(key, chain);
+          }
+        });
   }
 
   @Override

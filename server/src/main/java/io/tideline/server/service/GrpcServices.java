@@ -2,15 +2,23 @@ package io.tideline.server.service;
 
 import io.grpc.ServerServiceDefinition;
 import io.tideline.proto.internal.v1.NodeAccessServiceGrpc;
+import io.tideline.proto.internal.v1.NodeErasureServiceGrpc;
 import io.tideline.proto.internal.v1.PartitionSearchServiceGrpc;
+import io.tideline.proto.internal.v1.SeedServiceGrpc;
 import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
+import io.tideline.proto.v1.BackupServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
+import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.MetaServiceGrpc;
+import io.tideline.proto.v1.RestoreServiceGrpc;
 import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.access.Doorkeeper;
+import io.tideline.server.backup.create.BackupDuty;
+import io.tideline.server.backup.create.Backups;
+import io.tideline.server.backup.restore.Restores;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.LocalReplicas;
 import io.tideline.server.catalog.Router;
@@ -19,13 +27,20 @@ import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerAdmin;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.controller.Controller;
+import io.tideline.server.erasure.Eraser;
 import io.tideline.server.metrics.NodeMetrics;
+import io.tideline.server.reclaim.Reclaimer;
 import io.tideline.server.replica.TimelineWatchers;
 import io.tideline.server.service.admin.AccessCalls;
 import io.tideline.server.service.admin.AdminCalls;
+import io.tideline.server.service.admin.BackupCalls;
 import io.tideline.server.service.admin.BalanceCalls;
 import io.tideline.server.service.admin.ClusterNodes;
+import io.tideline.server.service.admin.CompactCalls;
+import io.tideline.server.service.admin.ConfigCalls;
 import io.tideline.server.service.admin.DiskMoveListing;
+import io.tideline.server.service.admin.DroppedStoreCalls;
+import io.tideline.server.service.admin.ErasureCalls;
 import io.tideline.server.service.admin.HotTimelineCalls;
 import io.tideline.server.service.admin.LeaderCalls;
 import io.tideline.server.service.admin.MergeCalls;
@@ -33,8 +48,12 @@ import io.tideline.server.service.admin.MoveCalls;
 import io.tideline.server.service.admin.NodeCalls;
 import io.tideline.server.service.admin.OperatorCalls;
 import io.tideline.server.service.admin.PartitionListing;
+import io.tideline.server.service.admin.RemovalEstimates;
+import io.tideline.server.service.admin.RestoreCalls;
+import io.tideline.server.service.admin.RestoredIndexes;
 import io.tideline.server.service.admin.SplitCalls;
 import io.tideline.server.service.admin.StoreCalls;
+import io.tideline.server.service.admin.UpgradeCalls;
 import io.tideline.server.service.read.BatchReads;
 import io.tideline.server.service.read.ManyTimelineReads;
 import io.tideline.server.service.read.SyncReads;
@@ -47,6 +66,7 @@ import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.NodeInfo;
 import io.tideline.server.service.routing.StoreProtos;
 import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.rpc.CallRunner;
 import io.tideline.server.service.rpc.ServiceTable;
 import io.tideline.server.service.search.IndexDescriptions;
@@ -93,6 +113,7 @@ public final class GrpcServices {
   private final LateRefusals lateRefusals;
   private final Memberships memberships;
   private final BatchReads batchReads;
+  private final RestoreCalls restoreCalls;
   private final List<ServerServiceDefinition> definitions;
 
   private GrpcServices(
@@ -103,6 +124,7 @@ public final class GrpcServices {
       LateRefusals lateRefusals,
       Memberships memberships,
       BatchReads batchReads,
+      RestoreCalls restoreCalls,
       List<ServerServiceDefinition> definitions) {
     this.tails = tails;
     this.newsElsewhere = newsElsewhere;
@@ -111,6 +133,7 @@ public final class GrpcServices {
     this.lateRefusals = lateRefusals;
     this.memberships = memberships;
     this.batchReads = batchReads;
+    this.restoreCalls = restoreCalls;
     this.definitions = definitions;
   }
 
@@ -137,11 +160,13 @@ public final class GrpcServices {
 
   /** Waits for what calls have left running, after the server has stopped. */
   public void close() {
+    restoreCalls.close();
     searches.close();
   }
 
   /** Ends what does not end by itself, before the server stops. */
   public void endStreams() {
+    restoreCalls.stop();
     lateRefusals.close();
     tails.stop();
     newsElsewhere.close();
@@ -169,20 +194,26 @@ public final class GrpcServices {
       Router router,
       LocalReplicas localReplicas,
       Controller controller,
+      Restores restores,
+      Reclaimer reclaimer,
       Members members,
       PeerAdmin peers,
       PeerCalls calls,
+      Backups backups,
+      BackupDuty backupDuty,
       TimelineWatchers watchers,
       Tails.Threads tailThreads,
       CallRunner runner,
       Doorkeeper door,
       InstantSource clock,
+      Eraser eraser,
       int messageBytesMax,
       int callsPerConnection,
       Supplier<NodeInfo> node,
       LongSupplier logBytes,
       LongSupplier replayedEntries,
       Supplier<List<String>> warnings,
+      ConfigCalls.Reloader reloader,
       MonotonicClock monotonic) {
     StoreProtos protos = new StoreProtos(catalog, localReplicas, members, node);
     Stores stores = new Stores(catalog, router, localReplicas, members, protos);
@@ -237,11 +268,21 @@ public final class GrpcServices {
     SearchCalls search =
         new SearchCalls(
             stores,
+            new VersionGate(catalog, stores),
             new ScatterSearch.Ways(searches, new ReplicaSearches(members, peer, monotonic)));
     IndexDescriptions descriptions = new IndexDescriptions(members, stores, searches, calls);
     LateRefusals lateRefusals = new LateRefusals(monotonic, callsPerConnection);
     AdminCalls admin =
         new AdminCalls(localReplicas, node, messageBytesMax, logBytes, replayedEntries);
+    ErasureCalls erasures = new ErasureCalls(catalog, stores, eraser);
+    RestoreCalls restoreCalls =
+        new RestoreCalls(
+            restores,
+            stores,
+            new VersionGate(catalog, stores),
+            cluster,
+            new RestoredIndexes(catalog, descriptions, monotonic),
+            monotonic);
     return new GrpcServices(
         tails,
         newsElsewhere,
@@ -250,10 +291,20 @@ public final class GrpcServices {
         lateRefusals,
         memberships,
         batchReads,
+        restoreCalls,
         List.of(
             newsCalls.bindService(),
+            new ServiceTable(ErasureServiceGrpc.getServiceDescriptor(), runner, false)
+                .on(ErasureServiceGrpc.getEraseMethod(), erasures::erase)
+                .build(),
+            new ServiceTable(NodeErasureServiceGrpc.getServiceDescriptor(), runner, false)
+                .on(NodeErasureServiceGrpc.getClearFilesMethod(), erasures::clearFiles)
+                .build(),
             storeService(
-                new StoreCalls(catalog, controller, members, stores, protos, cluster), runner),
+                new StoreCalls(catalog, controller, members, stores, protos, cluster),
+                new DroppedStoreCalls(catalog, controller, stores),
+                new RemovalEstimates(stores, forwarding, clock),
+                runner),
             timelineService(
                 stores,
                 forwarding,
@@ -267,12 +318,22 @@ public final class GrpcServices {
                 runner),
             metaService(new MetaCalls(stores, forwarding, messages), metas, gate, runner),
             cursorService(new CursorCalls(stores, forwarding), reads, gate, runner),
+            backupService(
+                new BackupCalls(backups, backupDuty, new VersionGate(catalog, stores)), runner),
             accessService(access, runner),
+            new ServiceTable(RestoreServiceGrpc.getServiceDescriptor(), runner, false)
+                .onStream(RestoreServiceGrpc.getRestoreMethod(), restoreCalls::restore)
+                .build(),
+            new ServiceTable(SeedServiceGrpc.getServiceDescriptor(), runner, false)
+                .on(SeedServiceGrpc.getSeedReplicaMethod(), restoreCalls::seedReplica)
+                .build(),
             nodeAccessService(access, runner),
             partitionSearchService(searches, runner),
             searchService(search, descriptions, lateRefusals, runner),
             adminService(
                 admin,
+                new ConfigCalls(members, cluster, calls, reloader),
+                new CompactCalls(reclaimer, members, peers, stores),
                 catalog,
                 localReplicas,
                 controller,
@@ -377,13 +438,23 @@ public final class GrpcServices {
         .build();
   }
 
-  private static ServerServiceDefinition storeService(StoreCalls stores, CallRunner runner) {
+  private static ServerServiceDefinition storeService(
+      StoreCalls stores, DroppedStoreCalls dropped, RemovalEstimates estimates, CallRunner runner) {
     return new ServiceTable(StoreServiceGrpc.getServiceDescriptor(), runner, false)
         .on(StoreServiceGrpc.getCreateStoreMethod(), stores::create)
         .on(StoreServiceGrpc.getDescribeStoreMethod(), stores::describe, stores::describeToUser)
         .on(StoreServiceGrpc.getListStoresMethod(), stores::list)
         .on(StoreServiceGrpc.getAlterStoreMethod(), stores::alter)
         .on(StoreServiceGrpc.getDropStoreMethod(), stores::drop)
+        .on(StoreServiceGrpc.getRecoverStoreMethod(), dropped::recover)
+        .on(StoreServiceGrpc.getPurgeStoreMethod(), dropped::purge)
+        .on(StoreServiceGrpc.getEstimateRemovalMethod(), estimates::estimate)
+        .build();
+  }
+
+  private static ServerServiceDefinition backupService(BackupCalls backups, CallRunner runner) {
+    return new ServiceTable(BackupServiceGrpc.getServiceDescriptor(), runner, false)
+        .onStream(BackupServiceGrpc.getCreateBackupMethod(), backups::create)
         .build();
   }
 
@@ -418,6 +489,8 @@ public final class GrpcServices {
 
   private static ServerServiceDefinition adminService(
       AdminCalls admin,
+      ConfigCalls config,
+      CompactCalls compaction,
       Catalog catalog,
       LocalReplicas localReplicas,
       Controller controller,
@@ -462,6 +535,7 @@ public final class GrpcServices {
         .on(AdminServiceGrpc.getListNodesMethod(), nodes::listNodes)
         .on(AdminServiceGrpc.getListPartitionsMethod(), partitions::listPartitions)
         .on(AdminServiceGrpc.getFlushPartitionsMethod(), admin::flush)
+        .on(AdminServiceGrpc.getCompactStoreMethod(), compaction::compact)
         .on(AdminServiceGrpc.getTransferLeaderMethod(), leaders::transferLeader)
         .on(AdminServiceGrpc.getSplitPartitionMethod(), splits::splitPartition)
         .on(AdminServiceGrpc.getMergePartitionsMethod(), merges::merge)
@@ -471,6 +545,10 @@ public final class GrpcServices {
         .on(AdminServiceGrpc.getRemoveNodeMethod(), nodes::removeNode)
         .on(AdminServiceGrpc.getPlanClusterMethod(), balance::plan)
         .on(AdminServiceGrpc.getSetBalanceMethod(), balance::setBalance)
+        .on(
+            AdminServiceGrpc.getFinalizeUpgradeMethod(),
+            new UpgradeCalls(controller, stores)::finalizeUpgrade)
+        .on(AdminServiceGrpc.getReloadConfigMethod(), config::reload)
         .on(AdminServiceGrpc.getListOperatorsMethod(), operators::list)
         .on(AdminServiceGrpc.getListHotTimelinesMethod(), hotTimelines::list)
         .build();

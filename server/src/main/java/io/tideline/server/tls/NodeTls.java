@@ -141,19 +141,33 @@ public final class NodeTls implements AutoCloseable {
     }
   }
 
+  /**
+   * Changes nothing.
+   *
+   * @throws TlsException if {@link #reload} would not take the files
+   */
+  public void checkFiles() throws TlsException {
+    var _ = readFiles();
+  }
+
+  private NodeMaterial readFiles() throws TlsException {
+    CertificateIdentity.Node self = identity();
+    NodeMaterial found = NodeMaterial.read(folder, publicFolder, self.nodeId(), clock.instant());
+    if (!found.identity().equals(self)) {
+      throw new TlsException(
+          "%s is of cluster %s, but this node is in cluster %s"
+              .formatted(
+                  folder.resolve(CertifiedKey.CERTIFICATE_FILE),
+                  found.identity().clusterId(),
+                  self.clusterId()));
+    }
+    return found;
+  }
+
   /** Looks at the files now. */
   public synchronized void reload() {
-    CertificateIdentity.Node self = identity();
     try {
-      NodeMaterial found = NodeMaterial.read(folder, publicFolder, self.nodeId(), clock.instant());
-      if (!found.identity().equals(self)) {
-        throw new TlsException(
-            "%s is of cluster %s, but this node is in cluster %s"
-                .formatted(
-                    folder.resolve(CertifiedKey.CERTIFICATE_FILE),
-                    found.identity().clusterId(),
-                    self.clusterId()));
-      }
+      NodeMaterial found = readFiles();
       if (!found.equals(inUse.material())) {
         inUse = inUse(found, refusals);
         LOG.info("new certificates are in use, valid until {}", found.expiry().end());

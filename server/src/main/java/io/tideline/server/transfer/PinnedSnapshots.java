@@ -49,6 +49,7 @@ final class PinnedSnapshots {
     private final Set<String> unreadable = ConcurrentHashMap.newKeySet();
     private volatile long readAtNanos;
     private volatile boolean wasRead;
+    private volatile boolean isKept;
 
     Pin(
         String id,
@@ -63,6 +64,12 @@ final class PinnedSnapshots {
       this.snapshot = snapshot;
       this.indexFiles = indexFiles;
       this.readAtNanos = readAtNanos;
+    }
+
+    /** For a reader in this process, which cannot go without a word. */
+    void keepUntilReleased() {
+      wasRead = true;
+      isKept = true;
     }
 
     String id() {
@@ -93,7 +100,12 @@ final class PinnedSnapshots {
         return true;
       }
       sent.remove(file.name());
-      if (soFar.crc32c() == file.crc32c()) {
+      return verify(file, soFar.crc32c());
+    }
+
+    /** The same, given the checksum of all that was read of the file. */
+    boolean verify(FileInfo file, int crc32c) {
+      if (crc32c == file.crc32c()) {
         return true;
       }
       suspect.accept(
@@ -101,7 +113,7 @@ final class PinnedSnapshots {
               snapshot.directory().resolve(file.name()),
               0,
               "a file with crc32c " + Integer.toHexString(file.crc32c()),
-              Integer.toHexString(soFar.crc32c())));
+              Integer.toHexString(crc32c)));
       return false;
     }
 
@@ -291,7 +303,8 @@ final class PinnedSnapshots {
   void releaseIdle() {
     long now = ticker.read();
     for (Pin pin : pins.values()) {
-      if (now - pin.readAtNanos > TimeUnit.MILLISECONDS.toNanos(limits.idleMillis())) {
+      if (!pin.isKept
+          && now - pin.readAtNanos > TimeUnit.MILLISECONDS.toNanos(limits.idleMillis())) {
         LOG.info(
             "partition {}: snapshot {} was not read for {} ms and is withdrawn",
             pin.partitionId,

@@ -56,7 +56,7 @@ public final class SnapshotFetch {
   private static final int PIECE_SHRINKAGE = 4;
 
   /** Within the time an offer may be idle: a question or two may stay without an answer. */
-  private static final int ASKS_PER_IDLE_TIME = 6;
+  static final int ASKS_PER_IDLE_TIME = 6;
 
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotFetch.class);
 

@@ -22,6 +22,10 @@ public final class SnapshotOffer implements AutoCloseable {
     return uri.toString();
   }
 
+  PinnedSnapshots.Pin pin() {
+    return pin;
+  }
+
   /** What it contains. */
   public EngineState state() {
     return pin.snapshot().state();

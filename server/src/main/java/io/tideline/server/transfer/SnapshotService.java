@@ -75,6 +75,7 @@ final class SnapshotService extends SnapshotServiceGrpc.SnapshotServiceImplBase 
                   .addAllIndexFiles(pin.indexFiles())
                   .setLogIndex(snapshot.state().position().index())
                   .setLogTerm(snapshot.state().position().term())
+                  .setTimeMs(snapshot.state().timeMillis())
                   .setConfiguration(
                       UnsafeByteOperations.unsafeWrap(snapshot.state().configuration()));
           snapshot.files().forEach(file -> response.addFiles(toProto(file)));

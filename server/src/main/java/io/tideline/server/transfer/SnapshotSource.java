@@ -40,7 +40,7 @@ final class SnapshotSource implements AutoCloseable {
   /**
    * What the snapshot is.
    *
-   * @param state time and watermark are not told and 0: they arrive with the manifest
+   * @param state its watermark is not told and 0: it arrives with the manifest
    */
   record Description(EngineState state, List<FileInfo> files, List<SnapshotIndexFile> indexFiles) {}
 
@@ -67,7 +67,7 @@ final class SnapshotSource implements AutoCloseable {
         new EngineState(
             new LogPosition(response.getLogIndex(), response.getLogTerm()),
             response.getConfiguration().toByteArray(),
-            0,
+            response.getTimeMs(),
             0);
     return new Description(
         state,

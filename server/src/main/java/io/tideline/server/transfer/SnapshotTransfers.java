@@ -10,6 +10,8 @@ import io.tideline.server.search.index.PartitionIndexes;
 import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -21,7 +23,10 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,6 +73,9 @@ public final class SnapshotTransfers implements AutoCloseable {
    * times of being idle, an hour, nobody will. The member has caught up by the log after all, say.
    */
   private static final int IDLE_TIMES_KEPT = 60;
+
+  /** The directory of a snapshot: its partition, then its id or purpose, then a suffix. */
+  private static final Pattern PLACE = Pattern.compile("([0-9]{1,18})([^.]*).*");
 
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotTransfers.class);
 
@@ -168,13 +176,13 @@ public final class SnapshotTransfers implements AutoCloseable {
 
   private void tidy() {
     pins.releaseIdle();
-    verified.values().removeIf(files -> isLongAgo(files.atNanos()));
+    verified.values().removeIf(files -> isLongAgo(files.atNanos(), IDLE_TIMES_KEPT));
     for (Path directory : directories) {
       Path incoming = incoming(directory);
       try {
         if (fileSystem.exists(incoming)) {
           for (String name : fileSystem.list(incoming)) {
-            discardForgotten(IndexFetch.stagingOf(incoming.resolve(name)));
+            discardForgotten(IndexFetch.stagingOf(incoming.resolve(name)), IDLE_TIMES_KEPT);
           }
         }
       } catch (IOException e) {
@@ -183,13 +191,13 @@ public final class SnapshotTransfers implements AutoCloseable {
     }
   }
 
-  private void discardForgotten(Path staging) throws IOException {
-    if (!isForgotten(staging) || !fetching.add(staging)) {
+  private void discardForgotten(Path staging, int idleTimes) throws IOException {
+    if (!isForgotten(staging, idleTimes) || !fetching.add(staging)) {
       return;
     }
     try {
       // A fetch may have ended meanwhile.
-      if (isForgotten(staging)) {
+      if (isForgotten(staging, idleTimes)) {
         LOG.info("deleting {}, which is no longer needed", staging);
         delete(staging);
         restingSince.remove(staging);
@@ -199,12 +207,12 @@ public final class SnapshotTransfers implements AutoCloseable {
     }
   }
 
-  private boolean isForgotten(Path staging) {
-    return isLongAgo(restingSince.computeIfAbsent(staging, place -> ticker.read()));
+  private boolean isForgotten(Path staging, int idleTimes) {
+    return isLongAgo(restingSince.computeIfAbsent(staging, place -> ticker.read()), idleTimes);
   }
 
-  private boolean isLongAgo(long nanos) {
-    long keptMillis = IDLE_TIMES_KEPT * shared.limits().idleMillis();
+  private boolean isLongAgo(long nanos, int idleTimes) {
+    long keptMillis = idleTimes * shared.limits().idleMillis();
     return ticker.read() - nanos > TimeUnit.MILLISECONDS.toNanos(keptMillis);
   }
 
@@ -256,6 +264,27 @@ public final class SnapshotTransfers implements AutoCloseable {
         .filter(offer -> offer.partitionId() == partitionId && isMember.test(offer.address()))
         .ifPresent(offer -> fetch.whenEnded(() -> withdraw(offer)));
     return fetch;
+  }
+
+  /** Takes over an offer of this node, to read it here. */
+  public OfferedSnapshot open(SnapshotOffer offer) {
+    return new LocalSnapshot(fileSystem, pins, offer.pin());
+  }
+
+  /** Takes over another member's offer, to read its files without keeping them. */
+  public OfferedSnapshot open(long partitionId, String uri) throws IOException {
+    SnapshotUri offer =
+        SnapshotUri.parse(uri)
+            .filter(
+                parsed -> parsed.partitionId() == partitionId && isMember.test(parsed.address()))
+            .orElseThrow(
+                () ->
+                    new IOException(
+                        "not a member's snapshot of partition " + partitionId + ": " + uri));
+    return RemoteSnapshot.open(
+        new SnapshotSource(shared.transport(), offer, shared.limits().callMillis()),
+        Math.max(1, shared.limits().idleMillis() / SnapshotFetch.ASKS_PER_IDLE_TIME),
+        () -> withdraw(offer));
   }
 
   private void withdraw(SnapshotUri offer) {
@@ -318,6 +347,43 @@ public final class SnapshotTransfers implements AutoCloseable {
           fetches.release();
         });
     return fetch;
+  }
+
+  /** The snapshots that have links on a disk, by their ids, with their partitions. */
+  public Map<String, Long> offers() throws IOException {
+    Map<String, Long> offers = new HashMap<>();
+    for (Path directory : directories) {
+      for (String name : fileSystem.list(outgoing(directory))) {
+        Matcher offer = PLACE.matcher(name);
+        if (offer.matches()) {
+          offers.put(offer.group(2), Long.parseLong(offer.group(1)));
+        }
+      }
+    }
+    return offers;
+  }
+
+  /**
+   * Deletes what has arrived of some partitions, unless it may still be installed.
+   *
+   * @return the partitions of which something stays
+   */
+  public Set<Long> discardResting(LongPredicate partitions) throws IOException {
+    Set<Long> staying = new HashSet<>();
+    for (Path directory : directories) {
+      Path incoming = incoming(directory);
+      for (String name :
+          fileSystem.exists(incoming) ? fileSystem.list(incoming) : List.<String>of()) {
+        Matcher place = PLACE.matcher(name);
+        if (place.matches() && partitions.test(Long.parseLong(place.group(1)))) {
+          discardForgotten(IndexFetch.stagingOf(incoming.resolve(name)), 1);
+          if (fileSystem.exists(incoming.resolve(name))) {
+            staying.add(Long.parseLong(place.group(1)));
+          }
+        }
+      }
+    }
+    return staying;
   }
 
   /** Deletes what has arrived of a partition that is not wanted any more. */

@@ -170,6 +170,9 @@ final class AccessMatrixTest {
     if (!Visitor.isPublic(method)) {
       return List.of(UNIMPLEMENTED);
     }
+    if (byGrpc == OK && rule.name().equals("StoreService/RecoverStore")) {
+      return List.of(Status.Code.FAILED_PRECONDITION); // It is live by then.
+    }
     // A store is dropped only once.
     return rule.need() == Need.NEED_MANAGE && byGrpc == OK
         ? List.of(OK, NOT_FOUND, ALREADY_EXISTS)

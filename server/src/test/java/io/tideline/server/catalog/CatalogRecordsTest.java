@@ -6,12 +6,16 @@ import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.manager.AccessDelta;
 import io.tideline.manager.CatalogDelta;
+import io.tideline.manager.ErasureDelta;
 import io.tideline.manager.IssuerDelta;
 import io.tideline.proto.internal.v1.AccessRecord;
 import io.tideline.proto.internal.v1.AccountRecord;
 import io.tideline.proto.internal.v1.ClusterNodes;
+import io.tideline.proto.internal.v1.Erasure;
+import io.tideline.proto.internal.v1.ErasureSettings;
 import io.tideline.proto.internal.v1.IssuerRecord;
 import io.tideline.proto.internal.v1.NextIds;
+import io.tideline.proto.internal.v1.OpenErasure;
 import io.tideline.proto.internal.v1.PartitionRecord;
 import io.tideline.proto.internal.v1.RevocationRecord;
 import io.tideline.proto.internal.v1.StoreRecord;
@@ -43,6 +47,7 @@ final class CatalogRecordsTest {
             List.of(),
             AccessRecord.getDefaultInstance(),
             List.of(issuer));
+    Erasure erasure = Erasure.newBuilder().setTimeMs(260).build();
     WriteBatch out = new WriteBatch().clear(new LogPosition(1, 1));
 
     CatalogStateMachine.write(
@@ -54,7 +59,12 @@ final class CatalogRecordsTest {
             NextIds.getDefaultInstance(),
             Set.of("node-1"),
             ClusterNodes.getDefaultInstance(),
-            access),
+            access,
+            new ErasureDelta(
+                List.of(erasure),
+                List.of(OpenErasure.newBuilder().setErasure(erasure).build()),
+                List.of(),
+                ErasureSettings.getDefaultInstance())),
         out);
 
     assertThat(
@@ -69,6 +79,9 @@ final class CatalogRecordsTest {
             "3:06" + "61", // the account
             "3:10" + "69", // the issuer
             "3:11" + "692f75", // the revocation
-            "3:07"); // whether access is enforced
+            "3:07", // whether access is enforced
+            "3:22" + "0000000000000104" + "9ae16a3b2f90404f", // the erasure in the list
+            "3:21" + "0000000000000104", // the same, while it is open
+            "3:20"); // the salt
   }
 }

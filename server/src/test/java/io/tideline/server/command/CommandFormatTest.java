@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.UnknownFieldSet;
 import io.tideline.lsm.testing.Seeds;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import java.io.IOException;
@@ -51,7 +52,8 @@ final class CommandFormatTest {
                           .setReplicas(3)
                           .setDedupWindowMs(86_400_000)
                           .build(),
-                      258)),
+                      258,
+                      ClusterVersion.V0_2)),
               new Command.ChangeCatalog(new byte[] {1, 2, 3}),
               new Command.ReplaceEntry(
                   text("a"), 3, 0x0102030405060708L, 1, text("v"), null, false, new byte[0]),
@@ -282,7 +284,7 @@ final class CommandFormatTest {
   }
 
   private static Command randomCommand(Random random) {
-    return switch (random.nextInt(17)) {
+    return switch (random.nextInt(18)) {
       case 0 ->
           new Command.Append(
               bytes(random, 40),
@@ -312,7 +314,8 @@ final class CommandFormatTest {
                       .setTtlMs(random.nextLong(Long.MAX_VALUE))
                       .setDedupWindowMs(random.nextLong(1, Long.MAX_VALUE))
                       .build(),
-                  random.nextInt(2) * random.nextLong(Long.MAX_VALUE)));
+                  random.nextInt(2) * random.nextLong(Long.MAX_VALUE),
+                  ClusterVersion.values()[random.nextInt(ClusterVersion.values().length)]));
       case 7 ->
           new Command.ReplaceEntry(
               bytes(random, 40),
@@ -339,6 +342,11 @@ final class CommandFormatTest {
               List.of(bytes(random, 40), bytes(random, 40)), random.nextLong(1, Long.MAX_VALUE));
       case 14 -> new Command.Seal(random.nextLong(1, Long.MAX_VALUE));
       case 15 -> new Command.Unseal(random.nextLong(1, Long.MAX_VALUE));
+      case 16 ->
+          new Command.Erase(
+              random.nextLong(1, Long.MAX_VALUE),
+              bytes(random, 16),
+              List.of(text("a"), text("bc")));
       default -> new Command.ChangeCatalog(bytes(random, 300));
     };
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.lsm.LogPosition;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import java.io.IOException;
@@ -28,7 +29,8 @@ final class RecordFormatsTest {
                   .setTtlMs(10)
                   .setDedupWindowMs(20)
                   .build(),
-              2),
+              2,
+              ClusterVersion.V0_2),
           30,
           40,
           50,
@@ -184,7 +186,7 @@ final class RecordFormatsTest {
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> DedupRecord.decode(newer(DEDUP.encode())))
         .isInstanceOf(FormatException.class);
-    assertThatThrownBy(() -> PartitionState.decode(newer(STATE.encode())))
+    assertThatThrownBy(() -> PartitionState.decode(newer(newer(STATE.encode()))))
         .isInstanceOf(FormatException.class);
     assertThatThrownBy(() -> MetaRecord.decode(newer(META.encode())))
         .hasMessageContaining("format 2");

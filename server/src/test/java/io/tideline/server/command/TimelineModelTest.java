@@ -360,8 +360,10 @@ final class TimelineModelTest {
           }
         }
         case Command.AdvanceTime advance -> assertThat(result).isEqualTo(new CommandResult.Done());
+        case Command.RaiseIdFloor raise -> throw new AssertionError(raise);
         case Command.Flush flush -> throw new AssertionError(flush);
         case Command.Split split -> throw new AssertionError(split);
+        case Command.Erase erase -> throw new AssertionError(erase);
         case Command.Seal seal -> throw new AssertionError(seal);
         case Command.Unseal unseal -> throw new AssertionError(unseal);
         case Command.ChangeCatalog change -> throw new AssertionError(change);

@@ -9,6 +9,7 @@ import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.CommitCursorsRequest;
 import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.CreateTokenRequest;
+import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.ListNodesRequest;
 import io.tideline.proto.v1.Meta;
 import io.tideline.proto.v1.SearchMessagesRequest;
@@ -26,6 +27,7 @@ final class Contract {
               AppendRequest.getDescriptor(),
               Meta.getDescriptor(),
               CommitCursorsRequest.getDescriptor(),
+              EraseRequest.getDescriptor(),
               SearchMessagesRequest.getDescriptor(),
               CreateTokenRequest.getDescriptor(),
               ListNodesRequest.getDescriptor())

@@ -104,12 +104,15 @@ final class SameAsGrpcTest {
       Trim {$S,$T,"throughSequenceId":1}
       DeleteMeta {$S,$T}
       DeleteTimeline {$S,$T}
+      Erase {$S,"timelines":[$I]}
       GetNodeStatus {}
       ListNodes {}
       ListPartitions {$S,"allNodes":true}
       DrainNode {"nodeId":"<GetNodeStatus.node_id>","undo":true}
       RemoveNode {"nodeId":"gone"}
       SetBalance {"enabled":true}
+      FinalizeUpgrade {}
+      ReloadConfig {}
       PlanCluster {}
       FlushPartitions {"partitionId":<CreateStore.partitions.0.partition_id>}
       SplitPartition {"partitionId":<CreateStore.partitions.0.partition_id>,"splitPoint":$I}
@@ -117,7 +120,10 @@ final class SameAsGrpcTest {
       CreateStore {"name":$O,"identifierSchema":[{"name":"c","type":"IDENTIFIER_TYPE_STRING"}],"options":{"sequenceMode":"SEQUENCE_MODE_MANUAL"},"initialPartitions":{"splitPoints":[$I]}}
       Put {"store":$O,$T,"sequenceId":-7,"message":$M}
       MergePartitions {"leftPartitionId":<CreateStore.partitions.0.partition_id>,"rightPartitionId":<CreateStore.partitions.1.partition_id>}
+      EstimateRemoval {"name":$O,"options":{"retentionMaxEntries":1}}
       DropStore {"name":$O}
+      RecoverStore {"name":$O}
+      PurgeStore {"name":$N}
       DescribeCaller {}
       CreateAccount {"name":$N,"kind":"ACCOUNT_KIND_PERSON","grants":[{"stores":"im_*","rights":["RIGHT_READ","RIGHT_EDIT"]}],"limits":{"tails":0}}
       AlterAccount {"name":$N,"grant":[{"rights":["RIGHT_MONITOR"]}],"limits":{"bytesPerSecond":1099511627776}}
@@ -134,10 +140,10 @@ final class SameAsGrpcTest {
       DropIssuer {"name":$N}
       """;
 
-  /** Methods that cannot succeed here, and why. Only their refusals are compared. */
+  /** Methods whose replies cannot be compared here, and why. Only their refusals are compared. */
   private static final Map<String, String> ONLY_REFUSED =
       Map.of(
-          "RecoverStore", "is not implemented",
+          "CompactStore", "its reply tells how far it has come at that moment",
           "TransferLeader", "needs a second replica",
           "MoveReplica", "needs a second node",
           "CancelMove", "needs a move");

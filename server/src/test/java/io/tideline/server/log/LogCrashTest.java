@@ -97,6 +97,9 @@ class LogCrashTest {
     try (GroupLog log = LogFixture.open(disk)) {
       for (int i = 0; i < steps; i++) {
         model.step(log, random, GROUPS);
+        if (random.nextInt(20) == 0) {
+          var _ = log.reclaim(); // The next operations are written between its steps.
+        }
         if (random.nextInt(4) == 0) {
           crashes.add(cut(disk, model, random));
         }

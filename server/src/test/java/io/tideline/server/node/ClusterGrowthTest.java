@@ -11,6 +11,7 @@ import io.tideline.lsm.EngineState;
 import io.tideline.lsm.KeyRange;
 import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.fs.RealFileSystem;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.JoinRequest;
 import io.tideline.proto.internal.v1.JoinResponse;
 import io.tideline.proto.v1.AdminServiceGrpc;
@@ -440,8 +441,8 @@ final class ClusterGrowthTest {
       cluster.stop(1);
       Files.move(directory.resolve("n2").resolve("log"), directory.resolve("lost"));
       TestNode alone = cluster.beginStart(1, Recovery.ACCEPT_LOSS).get(15, TimeUnit.SECONDS);
-      assertThat(alone.append("old", "a", "four")).isEqualTo(4);
-      assertThat(alone.append("new", "a", "one")).isEqualTo(1);
+      assertThat(alone.append("old", "a", "four")).isGreaterThan(1_000_000_000_000_000L);
+      assertThat(alone.append("new", "a", "one")).isGreaterThan(1_000_000_000_000_000L);
     }
   }
 
@@ -617,6 +618,7 @@ final class ClusterGrowthTest {
     JoinResponse told = call.ask(asked, ClusterBook.request("", other, DataDirectory.newDataId()));
     return JoinRequest.newBuilder()
         .setServing(true)
+        .setSupportedVersion(ClusterVersion.NEWEST.number())
         .setClusterId(told.getClusterId())
         .setNode(told.getNodesList().getLast())
         .build();

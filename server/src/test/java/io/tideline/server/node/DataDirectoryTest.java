@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.lsm.fs.RealFileSystem;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.node.NodeIdentity.NodeDisk;
 import java.nio.charset.StandardCharsets;
@@ -28,7 +29,8 @@ final class DataDirectoryTest {
           List.of(),
           1,
           List.of(),
-          List.of());
+          List.of(),
+          ClusterVersion.V0_2);
 
   @TempDir private Path directory;
 
@@ -133,10 +135,10 @@ final class DataDirectoryTest {
 
   @Test
   void dataOfAnotherFormatIsRefused() throws Exception {
-    Files.writeString(directory.resolve("IDENTITY"), "tideline-data 2\nwhatever\n");
+    Files.writeString(directory.resolve("IDENTITY"), "tideline-data 3\nwhatever\n");
     assertThatThrownBy(() -> open(directory, "node-1", Optional.empty()))
         .isInstanceOf(StartException.class)
-        .hasMessageContaining("format version 2")
+        .hasMessageContaining("format version 3")
         .hasMessageContaining("start the program that wrote it, or set node.data_directory");
   }
 

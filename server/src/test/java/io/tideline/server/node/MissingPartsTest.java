@@ -163,12 +163,7 @@ final class MissingPartsTest {
       assertThat(node.scanned("chat", "a")).isEqualTo(1);
       // Whatever was not flushed at all has its store's options.
       assertThat(node.append("chat", "p", "next")).isPositive();
-      long next = node.append("chat", "a", "next");
-      if (mode == SequenceMode.SEQUENCE_MODE_DENSE) {
-        assertThat(next).isEqualTo(2);
-      } else {
-        assertThat(next).isGreaterThan(given);
-      }
+      assertThat(node.append("chat", "a", "next")).isGreaterThan(given);
     }
     delete(log);
     Files.move(directory.resolve("log-of-then"), log);
@@ -189,7 +184,7 @@ final class MissingPartsTest {
     TidelineServer.start(TestNode.config(data), Recovery.ACCEPT_LOSS).close();
     assertThat(data.resolve("set-aside-1").resolve("log")).exists();
     // The last stop has flushed all of it.
-    readAndGoOn(data);
+    readAndGoOnAboveLostIds(data);
   }
 
   /** The copy has the catalog's term, so only the store's partitions show that it is old. */
@@ -205,7 +200,7 @@ final class MissingPartsTest {
     Files.move(elsewhere, log);
     TidelineServer.start(TestNode.config(data), Recovery.ACCEPT_LOSS).close();
     assertThat(data.resolve("set-aside-1").resolve("log")).exists();
-    readAndGoOn(data);
+    readAndGoOnAboveLostIds(data);
   }
 
   /** The catalog has not forgotten the partition yet, so it is opened. */
@@ -227,7 +222,7 @@ final class MissingPartsTest {
     assertThatThrownBy(() -> TestNode.start(data).close())
         .hasMessageContainingAll("its configuration", "--data " + data, "--accept-loss");
     TidelineServer.start(TestNode.config(data), Recovery.ACCEPT_LOSS).close();
-    readAndGoOn(data);
+    readAndGoOnAboveLostIds(data);
   }
 
   @Test
@@ -376,6 +371,13 @@ final class MissingPartsTest {
     try (TestNode node = TestNode.start(data)) {
       assertThat(node.scanned("chat", "a")).isEqualTo(ENTRIES);
       assertThat(node.append("chat", "a", "next")).isEqualTo(ENTRIES + 1);
+    }
+  }
+
+  private static void readAndGoOnAboveLostIds(Path data) throws Exception {
+    try (TestNode node = TestNode.start(data)) {
+      assertThat(node.scanned("chat", "a")).isEqualTo(ENTRIES);
+      assertThat(node.append("chat", "a", "next")).isGreaterThan(1_000_000_000_000_000L);
     }
   }
 

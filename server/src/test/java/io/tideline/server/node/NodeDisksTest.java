@@ -41,6 +41,9 @@ final class NodeDisksTest {
   private static final Duration LONG = Duration.ofSeconds(30);
   private static final long RESERVE_BYTES = 1L << 30;
 
+  /** After a lost log, DENSE ids continue above the time in microseconds. */
+  private static final long ID_FLOOR_MIN = 1_000_000_000_000_000L;
+
   @TempDir Path directory;
   private Path data;
   private Path hdd;
@@ -384,7 +387,7 @@ final class NodeDisksTest {
     Path away = directory.resolve("away");
     Files.move(hdd, away);
     TidelineServer.start(config(""), Recovery.ACCEPT_LOSS).close();
-    assertLibraryIsNotServed("");
+    assertThat(appendWithoutLibrary("")).isEqualTo(1);
     Files.move(away, hdd);
     try (TestNode node = start("hdd=" + hdd)) {
       assertThat(node.append("library", "a", "two")).isEqualTo(2);
@@ -430,7 +433,7 @@ final class NodeDisksTest {
                 InstantSource.system(), MonotonicClock.SYSTEM, new RealFileSystem()),
             Recovery.ACCEPT_LOSS)) {
       assertThat(node.scanned("library", "a")).isEqualTo(1);
-      assertThat(node.append("library", "a", "two")).isEqualTo(2);
+      assertThat(node.append("library", "a", "two")).isGreaterThan(ID_FLOOR_MIN);
     }
   }
 
@@ -453,12 +456,14 @@ final class NodeDisksTest {
     assertLibraryIsServedAfterTheLoss();
   }
 
-  private void assertLibraryIsNotServed(String disks) throws Exception {
+  /** Returns the id of an append to the other store. */
+  private long appendWithoutLibrary(String disks) throws Exception {
     try (TestNode node = start(disks)) {
-      assertThat(node.append("inbox", "b", "one")).isEqualTo(1);
+      long id = node.append("inbox", "b", "one");
       assertThatThrownBy(() -> node.append("library", "a", "again"))
           .isInstanceOf(StatusRuntimeException.class)
           .hasMessageContaining("cannot be opened");
+      return id;
     }
   }
 
@@ -471,7 +476,7 @@ final class NodeDisksTest {
     TidelineServer.start(config(""), Recovery.ACCEPT_LOSS).close();
     Files.move(data.resolve("log"), directory.resolve("log"));
     TidelineServer.start(config(""), Recovery.ACCEPT_LOSS).close();
-    assertLibraryIsNotServed("");
+    assertThat(appendWithoutLibrary("")).isGreaterThan(ID_FLOOR_MIN);
     Files.move(away, hdd);
     assertThatThrownBy(() -> start("hdd=" + hdd).close())
         .isInstanceOf(StartException.class)

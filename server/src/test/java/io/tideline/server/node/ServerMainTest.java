@@ -87,6 +87,31 @@ final class ServerMainTest {
         .contains("memory: heap up to", "off-heap up to", "ready: gRPC 127.0.0.1:", "stopped");
   }
 
+  @Test
+  void hangupReloadsTheFileAndAMistakeLeavesTheNodeRunning() throws Exception {
+    Path data = directory.resolve("data");
+    Path file = Files.writeString(directory.resolve("node.yaml"), "logging.level: warn");
+    List<String> arguments = new ArrayList<>(List.of(node(data)));
+    arguments.addAll(List.of("--config", file.toString()));
+    Process process = start(arguments.toArray(String[]::new));
+    await().atMost(PATIENCE).until(() -> Files.exists(data.resolve(ReadyFile.NAME)));
+
+    Files.writeString(file, "logging.level: info\npartition.split_bytes: large");
+    hangUp(process, "nothing changed: " + file + " line 2: partition.split_bytes");
+    assertThat(output()).doesNotContain("Z INFO");
+
+    Files.writeString(file, "logging.level: info\nengine.compression: none");
+    hangUp(process, "engine.compression stays \"lz4\"; \"none\" needs a restart");
+    assertThat(output()).contains("logging.level was \"warn\" and is now \"info\"");
+    assertThat(process.isAlive()).isTrue();
+  }
+
+  private void hangUp(Process process, String awaited) throws Exception {
+    assertThat(exitCode(new ProcessBuilder("sh", "-c", "kill -HUP " + process.pid()).start()))
+        .isZero();
+    await().atMost(PATIENCE).untilAsserted(() -> assertThat(output()).contains(awaited));
+  }
+
   private static String[] node(Path data) {
     return new String[] {
       "--data", data.toString(),
@@ -103,7 +128,8 @@ final class ServerMainTest {
   }
 
   private Process start(Class<?> main, String... args) throws IOException {
-    List<String> command = new ArrayList<>();
+    // A build under nohup would pass on that SIGHUP is ignored.
+    List<String> command = new ArrayList<>(List.of("env", "--default-signal=HUP"));
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(
         List.of(

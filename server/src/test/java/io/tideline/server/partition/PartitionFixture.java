@@ -113,7 +113,7 @@ public final class PartitionFixture implements AutoCloseable {
                 timer,
                 answers,
                 1L << 30,
-                0,
+                () -> 0,
                 ReadSettings.DEFAULTS,
                 ChangeListener.NONE,
                 fatal::add,

@@ -353,6 +353,7 @@ final class JRaftGroupsTest {
             PARTITION,
             ending,
             index -> null,
+            log.group(PARTITION),
             new LogCut(log, log.group(PARTITION)),
             new UnstoredEntries(0).join(() -> 0));
     List<Status> ended = new ArrayList<>();

@@ -29,7 +29,7 @@ class PartitionLoadTest {
 
   private static final long MAX = 10_000;
 
-  private final PartitionLoad load = new PartitionLoad(1, new TimelineLimits(1, 0, () -> 0));
+  private final PartitionLoad load = new PartitionLoad(1, new TimelineLimits(1, () -> 0, () -> 0));
   private long now = 1_000;
 
   @Test

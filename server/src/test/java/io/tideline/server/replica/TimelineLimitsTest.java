@@ -24,7 +24,7 @@ class TimelineLimitsTest {
   private static final long MAX = 1_000;
 
   private long now = 5_000;
-  private final TimelineLimits limits = new TimelineLimits(7, MAX, () -> now);
+  private final TimelineLimits limits = new TimelineLimits(7, () -> MAX, () -> now);
   private final PartitionLoad load = new PartitionLoad(7, limits);
 
   /** Callers that keep asking, as the client does: they wait as long as they are told. */

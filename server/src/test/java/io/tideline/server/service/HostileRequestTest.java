@@ -16,7 +16,6 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
-import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.grpc.reflection.v1.ServerReflectionRequest;
 import io.grpc.stub.ClientCalls;
@@ -24,16 +23,19 @@ import io.tideline.proto.internal.v1.NewsServiceGrpc;
 import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.AppendRequest;
+import io.tideline.proto.v1.BackupServiceGrpc;
 import io.tideline.proto.v1.BatchAppendItem;
 import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.DeleteRequest;
+import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.ErrorDetail;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.ListMetaRequest;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.PutMetaRequest;
+import io.tideline.proto.v1.RestoreServiceGrpc;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.SequenceMode;
@@ -47,15 +49,12 @@ import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Limits;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -332,27 +331,27 @@ final class HostileRequestTest {
   }
 
   @Test
-  void everyMethodOfTheContractAnswersAnEmptyRequestInItsWords() throws IOException {
+  void everyMethodOfTheContractAnswersAnEmptyRequestInItsWords() {
     for (ServiceDescriptor service :
         List.of(
             StoreServiceGrpc.getServiceDescriptor(),
             TimelineServiceGrpc.getServiceDescriptor(),
             MetaServiceGrpc.getServiceDescriptor(),
             CursorServiceGrpc.getServiceDescriptor(),
+            ErasureServiceGrpc.getServiceDescriptor(),
             SearchServiceGrpc.getServiceDescriptor(),
+            RestoreServiceGrpc.getServiceDescriptor(),
             AccessServiceGrpc.getServiceDescriptor(),
+            BackupServiceGrpc.getServiceDescriptor(),
             AdminServiceGrpc.getServiceDescriptor())) {
       for (MethodDescriptor<?, ?> method : service.getMethods()) {
-        boolean isUnbuilt = false;
         try {
           call(method, new byte[0]);
         } catch (StatusRuntimeException e) {
-          isUnbuilt = e.getStatus().getCode() == Status.Code.UNIMPLEMENTED;
           assertThat(Refusals.detail(e).getReason())
               .as(method.getFullMethodName())
               .isIn(
                   ErrorReason.ERROR_REASON_REQUIRED,
-                  ErrorReason.ERROR_REASON_NOT_IMPLEMENTED,
                   // EnforceAccess of an open node.
                   ErrorReason.ERROR_REASON_FEATURE_NOT_ACTIVE,
                   // Cursors of a reader without a name.
@@ -360,37 +359,8 @@ final class HostileRequestTest {
                   // A transfer of the catalog's leader, which a node on its own keeps.
                   ErrorReason.ERROR_REASON_OUT_OF_RANGE);
         }
-        assertThat(comment(method).startsWith("// Not implemented"))
-            .as("whether the proto says that %s is not implemented", method.getFullMethodName())
-            .isEqualTo(isUnbuilt);
       }
     }
-  }
-
-  /** The comment above a method in its proto file. */
-  private static String comment(MethodDescriptor<?, ?> method) throws IOException {
-    var schema =
-        (ProtoMethodDescriptorSupplier) Objects.requireNonNull(method.getSchemaDescriptor());
-    String source =
-        Files.readString(Path.of("../proto/src/main/proto", schema.getFileDescriptor().getName()));
-    List<String> above =
-        source
-            .substring(0, source.indexOf("  rpc " + method.getBareMethodName() + "("))
-            .lines()
-            .map(String::strip)
-            .toList();
-    return String.join(
-        "\n",
-        above.reversed().stream().takeWhile(line -> line.startsWith("//")).toList().reversed());
-  }
-
-  @Test
-  void unbuiltMethodsSayNotImplemented() {
-    MethodDescriptor<?, ?> method = StoreServiceGrpc.getRecoverStoreMethod();
-    ErrorDetail detail =
-        Refusals.assertRefused(
-            ErrorReason.ERROR_REASON_NOT_IMPLEMENTED, () -> call(method, new byte[0]));
-    assertThat(detail.getValue()).isEqualTo(method.getFullMethodName());
   }
 
   @Tag("slow")

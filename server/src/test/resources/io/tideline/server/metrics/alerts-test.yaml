@@ -279,6 +279,96 @@ tests:
         eval_time: 15m
         exp_samples: [{labels: '{alertname="TidelineAuthFailures", instance="ill"}', value: 1}]
 
+  - name: BackupOverdue, a backup that ends a little late is none
+    interval: 1m
+    input_series:
+      - series: tideline_backup_overdue{job="tideline", instance="ill"}
+        values: 0 1x9
+      - series: tideline_backup_overdue{job="tideline", instance="well"}
+        values: 0 1x3 0x5
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 5m30s
+      - expr: *fired
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="TidelineBackupOverdue", instance="ill"}', value: 1}]
+
+  - name: BackupFailing, a target that is away for 20 minutes is none
+    interval: 1m
+    input_series:
+      - series: tideline_backup_failing{job="tideline", instance="ill"}
+        values: 1x40
+      - series: tideline_backup_failing{job="tideline", instance="well"}
+        values: 1x20 0x20
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 29m30s
+      - expr: *fired
+        eval_time: 40m
+        exp_samples: [{labels: '{alertname="TidelineBackupFailing", instance="ill"}', value: 1}]
+
+  - name: ArchiveLag, the interval of the archive is none
+    interval: 1m
+    input_series:
+      - series: tideline_archive_lag_seconds{job="tideline", instance="ill"}
+        values: 60+60x15
+      - series: tideline_archive_lag_seconds{job="tideline", instance="well"}
+        values: 60x5 600 60x9
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 9m30s
+      - expr: *fired
+        eval_time: 15m
+        exp_samples: [{labels: '{alertname="TidelineArchiveLag", instance="ill"}', value: 1}]
+
+  - name: ArchiveGap, one that a backup has closed is none
+    interval: 1m
+    input_series:
+      - series: tideline_archive_gap_open{job="tideline", instance="ill"}
+        values: 1x10
+      - series: tideline_archive_gap_open{job="tideline", instance="well"}
+        values: 1x3 0x7
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 4m30s
+      - expr: *fired
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="TidelineArchiveGap", instance="ill"}', value: 1}]
+
+  - name: ReclaimOverdue, a node that catches up after its start is none
+    interval: 1m
+    input_series:
+      - series: tideline_reclaim_overdue{job="tideline", instance="ill"}
+        values: 1x40
+      - series: tideline_reclaim_overdue{job="tideline", instance="well"}
+        values: 1x20 0x20
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 29m30s
+      - expr: *fired
+        eval_time: 40m
+        exp_samples: [{labels: '{alertname="TidelineReclaimOverdue", instance="ill"}', value: 1}]
+
+  - name: NoBackup, a daily cron job and a weekly schedule are none
+    interval: 5m
+    input_series:
+      - series: tideline_backup_last_success_timestamp_seconds{job="tideline-ill", instance="ill"}
+        values: 0x340
+      - series: tideline_backup_scheduled{job="tideline-ill", instance="ill"}
+        values: 0x340
+      - series: tideline_backup_last_success_timestamp_seconds{job="tideline-cron", instance="well"}
+        values: 0x300 90000x40
+      - series: tideline_backup_last_success_timestamp_seconds{job="tideline-weekly", instance="well"}
+        values: 0x340
+      - series: tideline_backup_scheduled{job="tideline-weekly", instance="well"}
+        values: 1x340
+    promql_expr_test:
+      - expr: &firing group by (alertname, job) (ALERTS{alertstate="firing", alertname!="TidelineNotScraped"})
+        eval_time: 26h55m
+      - expr: *firing
+        eval_time: 28h
+        exp_samples: [{labels: '{alertname="TidelineNoBackup", job="tideline-ill"}', value: 1}]
+
   - name: NotScraped, a job of another name
     interval: 1m
     input_series:

@@ -8,6 +8,7 @@ import io.tideline.lab.bench.engine.EngineBenchCommand;
 import io.tideline.lab.bench.fanout.FanOutBenchCommand;
 import io.tideline.lab.bench.idle.IdleBenchCommand;
 import io.tideline.lab.bench.peers.PeersBenchCommand;
+import io.tideline.lab.bench.replication.BackupBenchCommand;
 import io.tideline.lab.bench.replication.CatchUpBenchCommand;
 import io.tideline.lab.bench.replication.CreateBenchCommand;
 import io.tideline.lab.bench.replication.FailoverBenchCommand;
@@ -62,6 +63,7 @@ public final class LabMain {
         .addSubcommand(new HotTimelineBenchCommand(context))
         .addSubcommand(new CatchUpBenchCommand(context))
         .addSubcommand(new RestartBenchCommand(context))
+        .addSubcommand(new BackupBenchCommand(context))
         .addSubcommand(new EchoNode());
   }
 }

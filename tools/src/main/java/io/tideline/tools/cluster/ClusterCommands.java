@@ -3,8 +3,10 @@ package io.tideline.tools.cluster;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.ClusterPlan;
+import io.tideline.client.ClusterVersions;
 import io.tideline.client.NodeInfo;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Humans;
@@ -12,6 +14,7 @@ import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.OutputOptions;
 import io.tideline.tools.cli.ToolContext;
+import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.data.ConnectionOptions;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -82,13 +85,24 @@ public final class ClusterCommands {
       Output output = outputOptions.output(context);
       List<NodeInfo> nodes;
       List<PartitionView> partitions;
+      ClusterVersions versions;
       try (TidelineClient client = connection.connect()) {
         nodes = client.admin().nodes();
+        versions = client.admin().versions();
         partitions = PartitionView.of(client.admin().replicas(""));
+      } catch (TidelineException refused) {
+        if (!LostMajority.isAwaited(refused)) {
+          throw refused;
+        }
+        throw new ToolException(
+            ExitCode.UNAVAILABLE,
+            String.valueOf(refused.getMessage()),
+            "Start the nodes that are down. " + LostMajority.ADVICE + ".",
+            refused);
       }
       List<Diagnosis.Problem> problems = Diagnosis.of(nodes, partitions, lagMax);
       Diagnosis.State state = Diagnosis.state(problems);
-      report(output, state, nodes, partitions, problems);
+      report(output, state, nodes, versions, partitions, problems);
       return ExitCode.okIf(state == Diagnosis.State.HEALTHY);
     }
 
@@ -96,6 +110,7 @@ public final class ClusterCommands {
         Output output,
         Diagnosis.State state,
         List<NodeInfo> nodes,
+        ClusterVersions versions,
         List<PartitionView> partitions,
         List<Diagnosis.Problem> problems) {
       long alive = nodes.stream().filter(NodeInfo::alive).count();
@@ -122,6 +137,8 @@ public final class ClusterCommands {
         lines.add("- " + problem.what());
         lines.add("  " + problem.advice());
       }
+      json.put("finalize_due", versions.isFinalizeDue());
+      UpgradeCommands.nextStep(versions).ifPresent(lines::add);
       if (connection.isPlainText() && nodes.stream().anyMatch(Diagnosis::isOnNetwork)) {
         json.put("open_to_network", true);
         lines.add(

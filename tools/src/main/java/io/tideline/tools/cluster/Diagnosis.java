@@ -2,6 +2,7 @@ package io.tideline.tools.cluster;
 
 import io.tideline.client.NodeInfo;
 import io.tideline.client.PartitionStatus;
+import io.tideline.server.host.ReplicaHost;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -46,15 +47,39 @@ final class Diagnosis {
             .collect(Collectors.toSet());
     for (NodeInfo node : nodes) {
       for (String warning : node.warnings()) {
-        problems.add(
-            new Problem(
-                State.DEGRADED,
-                "node " + node.nodeId() + ": " + warning,
-                "if it lasts, look at that node's log"));
+        problems.add(warned(node, warning));
       }
     }
     partitions.forEach(partition -> judge(partition, down, lagMax, problems));
     return problems;
+  }
+
+  /**
+   * Why a node should not be stopped now: trouble of any partition, and other nodes that could not
+   * take its writes.
+   *
+   * @param lagMax log entries a follower may be behind
+   */
+  static List<Problem> againstStopping(
+      String nodeId, List<NodeInfo> nodes, List<PartitionView> partitions, long lagMax) {
+    List<Problem> problems = new ArrayList<>(of(nodes, partitions, lagMax));
+    for (NodeInfo node : nodes) {
+      boolean isStopped = node.nodeId().equals(nodeId);
+      if (isStopped) {
+        problems.remove(down(node));
+      }
+      node.warnings().stream()
+          .filter(warning -> isStopped || !warning.startsWith(ReplicaHost.REFUSES_WRITES))
+          .forEach(warning -> problems.remove(warned(node, warning)));
+    }
+    return problems;
+  }
+
+  private static Problem warned(NodeInfo node, String warning) {
+    return new Problem(
+        State.DEGRADED,
+        "node " + node.nodeId() + ": " + warning,
+        "if it lasts, look at that node's log");
   }
 
   /** The state of a cluster with these problems. */
@@ -192,12 +217,14 @@ final class Diagnosis {
   }
 
   private static Problem noLeader(PartitionView view, String name) {
-    return new Problem(
-        State.UNAVAILABLE,
-        name + " has no leader",
+    String advice =
         view.silent().isEmpty()
             ? "an election takes seconds; if it lasts, look at the nodes' logs"
             : "an election takes seconds; if it lasts, start the nodes that are down: "
-                + String.join(", ", view.silent()));
+                + String.join(", ", view.silent());
+    return new Problem(
+        State.UNAVAILABLE,
+        name + " has no leader",
+        view.lacksMajority() ? advice + ". " + LostMajority.ADVICE : advice);
   }
 }

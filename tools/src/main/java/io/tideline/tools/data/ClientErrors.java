@@ -86,7 +86,13 @@ public final class ClientErrors {
       case TOKEN_NOT_FOUND -> "See which tokens there are: 'tideline token list'.";
       case RATE_LIMITED ->
           "Try again, with a longer --timeout; 'tideline account list' shows the limits.";
-      case FEATURE_NOT_ACTIVE -> "'tideline access check' shows the mode of each node.";
+      case FEATURE_NOT_ACTIVE ->
+          refused.field().equals("enforce")
+              ? "'tideline access check' shows the mode of each node."
+              : "'tideline cluster status' shows the version of each node.";
+      case ERASURE_BLOCKED ->
+          "'tideline cluster health' warns until it is complete. A node that is gone for good must be removed.";
+      case BACKUP_FAILED -> "Earlier backups are untouched; see docs/operating/backups.md.";
       case INVALID_TOKEN -> "Repeat the command that gave the token, with nothing else changed.";
       case DISK_FULL -> "Free space on the node's disk; it accepts writes again by itself.";
       case NOT_IMPLEMENTED ->

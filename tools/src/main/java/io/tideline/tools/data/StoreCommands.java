@@ -3,6 +3,7 @@ package io.tideline.tools.data;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.IdentifierField;
+import io.tideline.client.RemovalEstimate;
 import io.tideline.client.SequenceMode;
 import io.tideline.client.StorageType;
 import io.tideline.client.StoreAlteration;
@@ -12,6 +13,7 @@ import io.tideline.client.StoreOptions;
 import io.tideline.client.StoreSettings;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Json;
@@ -40,7 +42,7 @@ public final class StoreCommands {
   /** The group itself. */
   @Command(
       name = "store",
-      description = "Create, list, describe, alter and drop stores; manage their indexes.",
+      description = "Create, list, describe, alter, drop and recover stores; manage their indexes.",
       footer = {
         "",
         "A store holds timelines of one kind: all inboxes, or all conversations. Timelines need no",
@@ -345,6 +347,7 @@ public final class StoreCommands {
       footer = {
         "",
         "A lower --ttl, --retain-entries or --retain-bytes deletes entries for good, and needs --yes.",
+        "Without --yes the command says about how many would go.",
         "",
         "Examples:",
         "  tideline store alter inbox --ttl 7d --yes",
@@ -368,7 +371,7 @@ public final class StoreCommands {
       StoreAlteration alteration = alteration();
       try (TidelineClient client = target.connect()) {
         if (!yes && options.namesALimit()) {
-          requireNoLoss(client.stores().describe(target.store()).store().options());
+          requireNoLoss(client, alteration);
         }
         StoreInfo altered = client.stores().alter(target.store(), alteration);
         target.output(context).record(StoreJson.DETAIL_COLUMNS, StoreJson.write(altered));
@@ -376,16 +379,32 @@ public final class StoreCommands {
       return ExitCode.OK;
     }
 
-    private void requireNoLoss(StoreOptions present) {
-      if (options.keepsLessThan(present)) {
+    private void requireNoLoss(TidelineClient client, StoreAlteration alteration) {
+      if (options.keepsLessThan(client.stores().describe(target.store()).store().options())) {
         throw target.wrong(
-            "store %s would keep less than now%s, and the rest is deleted for good: this needs --yes"
+            "store %s would keep less than now%s. %s. Entries are deleted for good: this needs --yes"
                 .formatted(
                     target.store(),
                     options.ttl == null
                         ? ""
-                        : " (the TTL would be " + Humans.duration(options.ttl) + ")"));
+                        : " (the TTL would be " + Humans.duration(options.ttl) + ")",
+                    loss(client, alteration)));
       }
+    }
+
+    private String loss(TidelineClient client, StoreAlteration alteration) {
+      RemovalEstimate estimate;
+      try {
+        estimate = client.stores().estimateRemoval(target.store(), alteration);
+      } catch (TidelineException e) {
+        return "It is not known how much would go (" + e.getMessage() + ")";
+      }
+      return "About %s of its %s entries would go (%s of %s)"
+          .formatted(
+              Humans.count(estimate.removedEntries()),
+              Humans.count(estimate.entries()),
+              Humans.size(estimate.removedBytes()),
+              Humans.size(estimate.bytes()));
     }
 
     private StoreAlteration alteration() {
@@ -402,7 +421,7 @@ public final class StoreCommands {
   /** Drops a store. */
   @Command(
       name = "drop",
-      description = "Drop a store for good: it disappears at once, its data after a grace period.",
+      description = "Drop a store: it disappears at once, and can be recovered for a grace period.",
       footer = {
         "",
         "Examples:",
@@ -432,7 +451,7 @@ public final class StoreCommands {
             .done(
                 "Dropped store "
                     + target.store()
-                    + "; its data is deleted after "
+                    + "; 'tideline store recover' brings it back until "
                     + Humans.time(until.toEpochMilli())
                     + ".",
                 Json.object()

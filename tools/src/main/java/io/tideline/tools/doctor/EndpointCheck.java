@@ -7,6 +7,7 @@ import io.tideline.client.TidelineClientBuilder;
 import io.tideline.client.TidelineException;
 import io.tideline.server.host.ReplicaHost;
 import io.tideline.tools.cli.Humans;
+import io.tideline.tools.cluster.LostMajority;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -29,6 +30,12 @@ record EndpointCheck(
     Function<String, TidelineClientBuilder> clients)
     implements Check {
   private static final Duration PATIENCE = Duration.ofSeconds(2);
+
+  /** The node waits for silent nodes first. */
+  private static final Duration LISTING_PATIENCE = Duration.ofSeconds(5);
+
+  private static final String NO_MAJORITY =
+      "If it lasts, start the nodes that are down. " + LostMajority.ADVICE + ".";
 
   @Override
   public String name() {
@@ -53,9 +60,16 @@ record EndpointCheck(
                   + status.partitionCount()
                   + " partitions"));
       unsound(status).ifPresent(findings::add);
-      findings.addAll(warnings(client.admin(), status.nodeId()));
+      findings.addAll(warnings(client.withDeadline(LISTING_PATIENCE).admin(), status.nodeId()));
       return findings;
     } catch (TidelineException silent) {
+      if (LostMajority.isAwaited(silent)) {
+        return List.of(
+            Finding.warn(
+                name(),
+                "the node at " + endpoint + " is starting, and waits for a majority",
+                NO_MAJORITY));
+      }
       String message = "no node answers at " + endpoint + " (" + silent.code() + ")";
       return List.of(
           required
@@ -90,11 +104,20 @@ record EndpointCheck(
   /** Asked by itself: a node that cannot tell them has answered all the same. */
   private List<Finding> warnings(AdminClient admin, String nodeId) {
     try {
-      return admin.nodes().stream()
+      List<Finding> findings = new ArrayList<>();
+      admin.nodes().stream()
           .filter(node -> node.nodeId().equals(nodeId))
           .flatMap(node -> node.warnings().stream())
-          .map(warning -> warned(nodeId, warning))
-          .toList();
+          .forEach(warning -> findings.add(warned(nodeId, warning)));
+      long groups = LostMajority.groups(admin.replicas(""));
+      if (groups > 0) {
+        findings.add(
+            Finding.fail(
+                name(),
+                groups + " partitions have no majority, counting the catalog",
+                NO_MAJORITY));
+      }
+      return findings;
     } catch (TidelineException silent) {
       return List.of(
           Finding.warn(

@@ -12,7 +12,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
@@ -66,6 +68,9 @@ public final class LocalCluster implements AutoCloseable {
   /** Whether each node is to join the others if it has no data. */
   private final boolean[] joins;
 
+  /** Of the nodes that run another program than {@link #launch}. */
+  private final Map<Integer, JavaLaunch> installed = new HashMap<>();
+
   /** The folder of {@code tideline certs}; null for open nodes. */
   private @Nullable Path certificates;
 
@@ -102,6 +107,16 @@ public final class LocalCluster implements AutoCloseable {
    */
   public void useCertificates(Path folder) {
     certificates = folder;
+  }
+
+  /** How nodes are started, unless another program is installed on them. */
+  public JavaLaunch launch() {
+    return launch;
+  }
+
+  /** Has a node run this program from its next start on. */
+  public void install(int node, JavaLaunch program) {
+    installed.put(node, program);
   }
 
   private TidelineClientBuilder client() {
@@ -220,15 +235,16 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   private JavaLaunch launchOf(int node) {
+    JavaLaunch program = installed.getOrDefault(node, launch);
     List<String> prefix = hosts.prefixes().get(node);
     if (prefix.isEmpty()) {
-      return launch;
+      return program;
     }
     List<String> options = new ArrayList<>(prefix.subList(1, prefix.size()));
-    options.add(launch.java().toString());
-    options.addAll(launch.jvmOptions());
+    options.add(program.java().toString());
+    options.addAll(program.jvmOptions());
     return new JavaLaunch(
-        Path.of(prefix.getFirst()), options, launch.classPath(), launch.mainClass());
+        Path.of(prefix.getFirst()), options, program.classPath(), program.mainClass());
   }
 
   /** Starts all nodes at once; returns once each answers, with how long the last one took. */

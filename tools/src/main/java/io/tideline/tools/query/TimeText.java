@@ -3,6 +3,7 @@ package io.tideline.tools.query;
 import io.tideline.tools.cli.Humans;
 import java.time.DateTimeException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
@@ -12,7 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Times in queries. Each stands for as long a period as it is exact: a date for its whole day. */
-final class TimeText {
+public final class TimeText {
   private static final Pattern TIME =
       Pattern.compile(
           "(\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d(?<seconds>:\\d\\d(?<fraction>\\.\\d{1,3})?)?)"
@@ -22,6 +23,11 @@ final class TimeText {
   record Period(long startMillis, long endMillis) {}
 
   private TimeText() {}
+
+  /** The moment at which a time begins; otherwise as {@link #parse}. */
+  public static Instant start(String text, ZonedDateTime now) {
+    return Instant.ofEpochMilli(parse(text, now).startMillis());
+  }
 
   /**
    * Reads a time.

@@ -10,6 +10,7 @@ import io.tideline.client.ScanSpec;
 import io.tideline.client.SequenceMode;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TimelineHead;
 import io.tideline.client.TimelineKey;
 import io.tideline.tools.chat.ChatMessage;
 import io.tideline.tools.chat.MalformedLineException;
@@ -23,6 +24,7 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** One export: pages through conversations, checks their ids and writes their messages. */
 final class ExportJob {
@@ -130,6 +132,7 @@ final class ExportJob {
     TimelineKey timeline = new TimelineKey(store, Identifier.of(conversation));
     long expected = mode == SequenceMode.MANUAL ? MANUAL_ID_MIN : 1;
     boolean isTrimmed = false;
+    TimelineHead restored = null;
     Coverage coverage;
     do {
       Page page =
@@ -141,6 +144,9 @@ final class ExportJob {
             "store " + store + " has no conversation '" + conversation + "'",
             "See which there are: 'tideline timeline list " + store + "'.");
       }
+      if (restored == null && coverage.epoch() > 0) {
+        restored = client.head(timeline);
+      }
       if (coverage.isTrimmed()) {
         // In a MANUAL store entries expire anywhere, so that each page may say so.
         expected = Math.max(expected, coverage.firstRetainedSequenceId());
@@ -149,7 +155,7 @@ final class ExportJob {
       for (Entry entry : page.entries()) {
         requireAbove(conversation, expected - 1, entry.sequenceId());
         write(conversation, entry, out);
-        countDeleted(expected, entry.sequenceId());
+        countDeleted(entry.sequenceId() - expected, restored);
         expected = entry.sequenceId() + 1;
       }
       double ofThis =
@@ -158,16 +164,20 @@ final class ExportJob {
               : 1;
       progress.update(messages, (done + ofThis) / all);
     } while (coverage.hasMore());
-    countDeleted(expected, coverage.lastSequenceId() + 1);
+    countDeleted(coverage.lastSequenceId() + 1 - expected, restored);
     if (isTrimmed) {
       trimmed.add("'" + conversation + "'");
     }
   }
 
-  /** The ids {@code [from, to)} have no entries. Only a DENSE store has given them all. */
-  private void countDeleted(long from, long to) {
+  /**
+   * Consecutive ids have no entries. Only a DENSE store has given them.
+   *
+   * @param restored the head of a timeline that may have skipped ids
+   */
+  private void countDeleted(long ids, @Nullable TimelineHead restored) {
     if (mode == SequenceMode.DENSE) {
-      deleted += to - from;
+      deleted += restored == null ? ids : GivenIds.among(ids, restored);
     }
   }
 

@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe.
  */
 final class StoredConversation {
+  /** An epoch from here on is the time of a restore, a recovery or an erasure, not a count. */
+  private static final long EPOCH_AS_TIME_MIN = 1_000_000_000_000L;
+
   private final Fingerprints messages = new Fingerprints();
 
   /** Those of the messages that an import may have written since the horizon. */
@@ -67,7 +70,9 @@ final class StoredConversation {
     long laterMillis = head.lastAppendTime().toEpochMilli();
     long missing = 0;
     for (Entry entry : newestFirst) {
-      missing += Math.max(0, nextId - entry.sequenceId()) + (entry.recalled() ? 1 : 0);
+      missing +=
+          GivenIds.among(Math.max(0, nextId - entry.sequenceId()), head)
+              + (entry.recalled() ? 1 : 0);
       nextId = entry.sequenceId() - 1;
       ChatMessage chat = chatOf(name, entry);
       if (chat == null) {
@@ -96,9 +101,10 @@ final class StoredConversation {
       laterMillis = chat.timeMillis();
       missing = 0;
     }
-    removedCount += missing + nextId;
+    removedCount += missing + GivenIds.among(nextId, head);
     if (newestMillis >= 0) {
-      add(new Gap(0, laterMillis, missing + (epoch == 0 ? nextId : 0)));
+      boolean wasDeleted = epoch > 0 && epoch < EPOCH_AS_TIME_MIN;
+      add(new Gap(0, laterMillis, missing + (wasDeleted ? 0 : GivenIds.among(nextId, head))));
     }
   }
 
@@ -167,7 +173,7 @@ final class StoredConversation {
     return newestMillis;
   }
 
-  /** How often the whole timeline was deleted. */
+  /** Rises when the whole timeline is deleted or restored. */
   long epoch() {
     return epoch;
   }

@@ -80,7 +80,8 @@ final class PeerLink {
     }
   }
 
-  static final PingRequest PING = PingRequest.newBuilder().setSendTimestamp(0).build();
+  static final PingRequest PING =
+      PingRequest.newBuilder().setSendTimestamp(SignsOfLife.TAKES_SIGNS).build();
 
   /** Between the answer to a ping and the next ping. */
   static final long PING_PAUSE_MILLIS = 1_000;

@@ -8,7 +8,10 @@ import com.alipay.remoting.exception.RemotingException;
 import com.alipay.remoting.rpc.RpcClient;
 import com.alipay.remoting.rpc.RpcServer;
 import com.alipay.remoting.rpc.protocol.SyncUserProcessor;
+import com.alipay.sofa.jraft.rpc.RpcContext;
+import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
+import com.alipay.sofa.jraft.rpc.impl.PingRequestProcessor;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -16,13 +19,15 @@ import io.netty.channel.ChannelPromise;
 import io.tideline.server.clock.MonotonicClock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 
 /**
  * Tells the sender of a long message that its bytes are arriving. The sender cannot see that: its
  * ping waits behind the message, and buffers on the way may hold megabytes.
  *
  * <p>A sign is a ping that wants no answer. It is sent only while bytes arrive and nothing is
- * answered, so never on a fast link.
+ * answered, so never on a fast link. It goes only to callers whose own pings say that they take it,
+ * because a node of 0.2.0 logs an error for each.
  *
  * <p>Threading: one for each accepted connection, confined to its network thread.
  */
@@ -30,6 +35,12 @@ public final class SignsOfLife extends ChannelDuplexHandler {
 
   /** A tenth of {@link PeerLink#PING_TIMEOUT_MILLIS}. */
   private static final long PAUSE_MILLIS = 500;
+
+  /** In place of a ping's time, which nobody reads: the caller takes signs. */
+  static final long TAKES_SIGNS = -1;
+
+  /** The attribute of such a caller's connection. */
+  private static final String WANTED = "takesSignsOfLife";
 
   private static final long NEVER = Long.MAX_VALUE;
 
@@ -69,6 +80,19 @@ public final class SignsOfLife extends ChannelDuplexHandler {
         });
   }
 
+  /** Answers pings, and notes which callers take signs. */
+  public static RpcProcessor<PingRequest> pings(Executor threads) {
+    return new PingRequestProcessor(threads) {
+      @Override
+      public void handleRequest(RpcContext context, PingRequest ping) {
+        if (ping.getSendTimestamp() == TAKES_SIGNS) {
+          context.getConnection().setAttribute(WANTED, true);
+        }
+        super.handleRequest(context, ping);
+      }
+    };
+  }
+
   /** Has a client take them. They need no handling: a link counts all bytes that it receives. */
   static void acceptAt(RpcClient client) {
     client.registerUserProcessor(
@@ -96,7 +120,10 @@ public final class SignsOfLife extends ChannelDuplexHandler {
     silentSinceMillis = Math.min(silentSinceMillis, now);
     pipeline.fireChannelRead(bytes);
     if (hasAnswered && silentSinceMillis <= now - PAUSE_MILLIS && server.isStarted()) {
-      server.oneway(pipeline.channel().attr(Connection.CONNECTION).get(), PeerLink.PING);
+      Connection caller = pipeline.channel().attr(Connection.CONNECTION).get();
+      if (caller.getAttribute(WANTED) != null) {
+        server.oneway(caller, PeerLink.PING);
+      }
     }
   }
 

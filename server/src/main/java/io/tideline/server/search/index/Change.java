@@ -32,7 +32,9 @@ record Change(
     REMOVE,
     TRIM,
     /** All messages of the timeline. */
-    REMOVE_TIMELINE
+    REMOVE_TIMELINE,
+    /** All documents of the timelines that begin with these bytes. */
+    ERASE
   }
 
   /**
@@ -60,7 +62,8 @@ record Change(
       case DELETE -> Action.REMOVE;
       case DELETE_TIMELINE -> Action.REMOVE_TIMELINE;
       case TRIM -> Action.TRIM;
-      case PUT_RECORD, DELETE_RECORD -> null;
+      case ERASE -> Action.ERASE;
+      case RAISE_EPOCH, PUT_RECORD, DELETE_RECORD -> null;
     };
   }
 
@@ -68,7 +71,8 @@ record Change(
     return switch (batch.type(i)) {
       case PUT_RECORD -> batch.tag(i) == RecordTables.META ? Action.REPLACE : null;
       case DELETE_RECORD -> batch.tag(i) == RecordTables.META ? Action.REMOVE : null;
-      case APPEND, PUT, DELETE, TRIM, DELETE_TIMELINE -> null;
+      case ERASE -> Action.ERASE;
+      case APPEND, PUT, DELETE, TRIM, DELETE_TIMELINE, RAISE_EPOCH -> null;
     };
   }
 

@@ -87,7 +87,7 @@ final class IndexBuild {
                 && (change.sequenceId() < nextId
                     || change.action() == Change.Action.TRIM
                     || change.action() == Change.Action.REMOVE_TIMELINE));
-    if (isBehind) {
+    if (isBehind || change.action() == Change.Action.ERASE) {
       index.apply(change);
     }
     left += 1 + (change.value().length / ROW_BYTES); // The scan must be faster than the writers.

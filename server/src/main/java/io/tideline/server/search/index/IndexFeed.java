@@ -79,6 +79,12 @@ final class IndexFeed {
         changedAt.set(place(change.timeline()), at);
       }
     }
+    if (batch.erasures() > 0) {
+      // Nobody knows which timelines begin with a prefix.
+      for (int place = 0; place < PLACES; place++) {
+        changedAt.set(place, at);
+      }
+    }
     if (!found.isEmpty()) {
       lastChangedAt = at;
       node.awaitRoom(this);

@@ -3,6 +3,7 @@ package io.tideline.server.search.index;
 import io.tideline.lsm.Engine;
 import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexSchema;
+import io.tideline.server.identifier.IdentifierCodec;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -66,7 +67,8 @@ final class OpenIndex implements AutoCloseable {
   /**
    * What the indexes of one kind and replica have in common.
    *
-   * @param troubled called when {@link #failure} is set, by any thread
+   * @param troubled called when {@link #failure} is set or {@link #mergeDeletions} may go on, by
+   *     any thread
    */
   record Setting(IndexKind kind, Engine engine, NodeIndexes node, Runnable troubled) {}
 
@@ -77,6 +79,7 @@ final class OpenIndex implements AutoCloseable {
   private final Analyzer analyzer;
   private final Trims trims = new Trims();
   private final PooledMerges merges;
+  private final IndexMergePolicy policy;
   private final NRTCachingDirectory files;
   private final IndexWriter writer;
   private final AtomicBoolean verifying = new AtomicBoolean();
@@ -104,6 +107,7 @@ final class OpenIndex implements AutoCloseable {
         new Documents(
             setting.kind(), base.schema(), () -> node.count(NodeIndexes.Event.DIRTY_VALUE));
     this.analyzer = documents.newAnalyzer();
+    this.policy = new IndexMergePolicy(() -> node.roomBytes(directory), setting.troubled());
     this.merges = new PooledMerges(node, this::failed);
     this.files =
         new NRTCachingDirectory(IndexFiles.open(directory), CACHED_MEBIBYTES, CACHED_MEBIBYTES) {
@@ -137,7 +141,7 @@ final class OpenIndex implements AutoCloseable {
             .setCommitOnClose(false)
             .setIndexSort(Fields.order(setting.kind()))
             .setRAMBufferSizeMB(BUFFER_MEBIBYTES)
-            .setMergePolicy(new IndexMergePolicy(() -> setting.node().roomBytes(directory)))
+            .setMergePolicy(policy)
             .setMergeScheduler(merges)
             .setMaxFullFlushMergeWaitMillis(0);
     return setting.kind() == IndexKind.INDEX_KIND_META
@@ -199,6 +203,7 @@ final class OpenIndex implements AutoCloseable {
       case REMOVE -> writer.deleteDocuments(key(change));
       case TRIM -> trim(change);
       case REMOVE_TIMELINE -> writer.deleteDocuments(Documents.timeline(change.timeline()));
+      case ERASE -> erase(change.timeline());
     }
   }
 
@@ -227,6 +232,18 @@ final class OpenIndex implements AutoCloseable {
       deleteTrimmed();
       writer.flush(); // Or the writer would keep them, without counting their bytes.
     }
+  }
+
+  private void erase(byte[] prefix) throws IOException {
+    deleteTrimmed(); // Ids below the trim marks may be used again from here on.
+    byte[] end = IdentifierCodec.prefixEnd(prefix);
+    writer.deleteDocuments(
+        new TermRangeQuery(
+            Fields.TIMELINE,
+            new BytesRef(prefix),
+            end == null ? null : new BytesRef(end),
+            true,
+            false));
   }
 
   private void deleteTrimmed() throws IOException {
@@ -258,6 +275,24 @@ final class OpenIndex implements AutoCloseable {
     writer.setLiveCommitData(commit.encode().entrySet());
     writer.commit();
     setting.node().count(NodeIndexes.Event.COMMIT);
+  }
+
+  /**
+   * Begins a merge of older segments that have deleted documents, unless one is under way.
+   *
+   * @return whether one is under way now
+   */
+  boolean mergeDeletions(long belowSegment) throws IOException {
+    if (!policy.isExpunging()) {
+      policy.expungeBelow(belowSegment);
+      writer.forceMergeDeletes(false);
+    }
+    return policy.isExpunging();
+  }
+
+  /** Written by {@link #mergeDeletions} since it was opened. */
+  long bytesExpunging() {
+    return policy.bytesExpunging();
   }
 
   boolean hasUncommitted() {

@@ -2,6 +2,7 @@ package io.tideline.server.search.index;
 
 import io.tideline.lsm.Engine;
 import io.tideline.lsm.ReadView;
+import io.tideline.lsm.Reclaimed;
 import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexSchema;
@@ -58,6 +59,7 @@ final class PartitionIndex {
   private final IndexHome home;
   private final Rebuilds rebuilds;
   private final Chores chores;
+  private final Expunging expunging;
   private final Consumer<PartitionIndex> dropped;
 
   /** Null if the index is to be dropped. */
@@ -76,6 +78,7 @@ final class PartitionIndex {
   // Guarded by this.
   private final List<Waiter> newWaiters = new ArrayList<>();
   private final List<CompletableFuture<Void>> newGates = new ArrayList<>();
+  private final List<CompletableFuture<Reclaimed>> newExpunges = new ArrayList<>();
   private boolean isScheduled;
   private boolean isDue;
   private boolean closed;
@@ -108,6 +111,7 @@ final class PartitionIndex {
     this.setting = new OpenIndex.Setting(kind, engine, node, this::schedule);
     this.rebuilds = new Rebuilds(partitionId, setting, home);
     this.chores = new Chores(setting);
+    this.expunging = new Expunging(home);
     this.dropped = dropped;
     this.taken = from;
     this.searchedAtMillis = node.nowMillis() - node.budget().idleMillis();
@@ -208,6 +212,15 @@ final class PartitionIndex {
     return gate;
   }
 
+  /** As {@link PartitionIndexes#expunge}. */
+  CompletableFuture<Reclaimed> expunge() {
+    CompletableFuture<Reclaimed> done = new CompletableFuture<>();
+    if (!request(newExpunges, done)) {
+      done.completeExceptionally(IndexUnavailableException.closed());
+    }
+    return done;
+  }
+
   /** Returns false if it is closed. */
   private synchronized <T> boolean request(List<T> requests, T request) {
     if (!closed) {
@@ -255,6 +268,7 @@ final class PartitionIndex {
       rebuilds.close();
       closeServing();
       takeRequests().forEach(gate -> gate.complete(null));
+      expunging.fail(IndexUnavailableException.closed());
       refuse(IndexUnavailableException.closed());
       publish();
       node.builds().turnEnded(this, true, false);
@@ -306,6 +320,8 @@ final class PartitionIndex {
   private synchronized List<CompletableFuture<Void>> takeRequests() {
     waiters.addAll(newWaiters);
     newWaiters.clear();
+    expunging.add(newExpunges);
+    newExpunges.clear();
     List<CompletableFuture<Void>> gates = List.copyOf(newGates);
     newGates.clear();
     return gates;
@@ -344,7 +360,23 @@ final class PartitionIndex {
     if (commits && home.stored() != null) {
       home.commit(opened());
     }
+    if (expunging.isWanted()) {
+      goOnExpunging();
+    }
     tidy();
+  }
+
+  /** A build may have deleted documents too, so it has to end first. */
+  private void goOnExpunging() throws IOException {
+    if (isBuilding()) {
+      return;
+    }
+    if (home.stored() == null) {
+      home.clear();
+      expunging.nothingStored();
+    } else {
+      expunging.advance(opened(), engine.appliedState().expireBeforeMillis());
+    }
   }
 
   private void drop() throws IOException {
@@ -503,7 +535,7 @@ final class PartitionIndex {
     }
     OpenIndex index = serving;
     long idleSince = node.nowMillis() - node.budget().idleMillis();
-    if (index == null || searchedAtMillis > idleSince) {
+    if (index == null || searchedAtMillis > idleSince || expunging.isWanted()) {
       return;
     }
     index.releaseReader();

@@ -7,6 +7,7 @@ import io.tideline.lsm.Follower;
 import io.tideline.lsm.KeyRange;
 import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.ReadView;
+import io.tideline.lsm.Reclaimed;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexKind;
@@ -197,6 +198,20 @@ public final class PartitionIndexes implements Follower {
       return CompletableFuture.failedFuture(IndexUnavailableException.closed());
     }
     return index.get().view(fields, rows, timelines);
+  }
+
+  /**
+   * Takes the documents off the disk that views no longer show. Waits for a build, for searches
+   * under way, and for room.
+   *
+   * @return completes on an indexer's thread; fails if an index is closed or dropped meanwhile
+   */
+  public CompletableFuture<Reclaimed> expunge() {
+    CompletableFuture<Reclaimed> all = CompletableFuture.completedFuture(Reclaimed.NOTHING);
+    for (PartitionIndex index : indexes) {
+      all = all.thenCombine(index.expunge(), Reclaimed::plus);
+    }
+    return all;
   }
 
   /** Size of their files. */

@@ -1,6 +1,7 @@
 package io.tideline.server.service.admin;
 
 import io.tideline.manager.CatalogImage;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.NodePlace;
 import io.tideline.manager.balance.Emptying;
 import io.tideline.proto.internal.v1.ClusterNode;
@@ -23,6 +24,7 @@ import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerAdmin;
 import io.tideline.server.controller.Controller;
+import io.tideline.server.partition.DroppedBytes;
 import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -57,6 +59,7 @@ public final class NodeCalls {
   private final Supplier<List<String>> warnings;
   private final ClusterNodes cluster;
   private final BalanceCalls balance;
+  private final DroppedBytes dropped;
 
   public NodeCalls(
       Catalog catalog,
@@ -79,11 +82,14 @@ public final class NodeCalls {
     this.warnings = warnings;
     this.cluster = cluster;
     this.balance = balance;
+    this.dropped = new DroppedBytes(localReplicas.disks());
   }
 
   public Reply listNodes(ListNodesRequest request, CallContext context)
       throws InterruptedException {
-    ListNodesResponse.Builder reply = ListNodesResponse.newBuilder();
+    ListNodesResponse.Builder reply =
+        ListNodesResponse.newBuilder()
+            .setClusterVersion(catalog.image().activeVersion().toString());
     if (request.getSelfOnly()) {
       return Reply.of(reply.addNodes(thisNode()).build());
     }
@@ -130,6 +136,8 @@ public final class NodeCalls {
         .setRaftAddress(address.raftAddress())
         .setHttpAddress(address.httpAddress())
         .setAlive(true)
+        .setSupportedClusterVersion(ClusterVersion.NEWEST.toString())
+        .setDroppedBytes(dropped.bytes(catalog.image()))
         .addAllWarnings(warnings.get())
         .build();
   }

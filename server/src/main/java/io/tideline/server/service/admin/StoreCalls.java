@@ -45,7 +45,7 @@ import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.PartitionFailures;
 import io.tideline.server.service.routing.StoreProtos;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.validate.Foldings;
+import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.StoreValidator;
 import java.util.List;
 import java.util.Map;
@@ -78,6 +78,7 @@ public final class StoreCalls {
   private final Stores stores;
   private final StoreProtos protos;
   private final ClusterNodes cluster;
+  private final StoredSchemas schemas;
 
   public StoreCalls(
       Catalog catalog,
@@ -92,12 +93,13 @@ public final class StoreCalls {
     this.stores = stores;
     this.protos = protos;
     this.cluster = cluster;
+    this.schemas = new StoredSchemas(new VersionGate(catalog, stores));
   }
 
   public Reply create(CreateStoreRequest request, CallContext context) throws Exception {
     StoreValidator.validate(request);
     StoreOptions options =
-        Foldings.stored(settled(request.getOptions()), StoreOptions.getDefaultInstance());
+        schemas.of(settled(request.getOptions()), StoreOptions.getDefaultInstance());
     StoreValidator.validateReplicasFit(options.getReplicas(), catalog.placeable().size());
     requireDisks(options.getReplicas(), options.getStorageType());
     CreateStore.Builder create =
@@ -160,7 +162,7 @@ public final class StoreCalls {
   public Reply alter(AlterStoreRequest request, CallContext context) throws Exception {
     StoreValidator.validate(request);
     StoreOptions indexes = presentIndexes(request);
-    StoreOptions options = Foldings.stored(settled(named(request)), indexes);
+    StoreOptions options = schemas.of(settled(named(request)), indexes);
     boolean isCountNew = request.getUpdateFieldsList().contains("replicas");
     boolean isTypeNew = request.getUpdateFieldsList().contains("storage_type");
     if (isCountNew) {
@@ -184,11 +186,11 @@ public final class StoreCalls {
             .addAllUpdateFields(request.getUpdateFieldsList());
     if (request.hasExpectedMessageIndex()) {
       alter.setExpectedMessageIndex(
-          Foldings.stored(request.getExpectedMessageIndex(), indexes.getMessageIndex()));
+          schemas.of(request.getExpectedMessageIndex(), indexes.getMessageIndex()));
     }
     if (request.hasExpectedMetaIndex()) {
       alter.setExpectedMetaIndex(
-          Foldings.stored(request.getExpectedMetaIndex(), indexes.getMetaIndex()));
+          schemas.of(request.getExpectedMetaIndex(), indexes.getMetaIndex()));
     }
     StoreDescriptor store = change(controller.alterStore(alter.build()), request, context);
     return Reply.of(AlterStoreResponse.newBuilder().setStore(StoreProtos.store(store)).build());
@@ -276,7 +278,7 @@ public final class StoreCalls {
     Changed changed = context.awaitApplied(future).result();
     CatalogOutcome outcome = changed.outcome();
     return switch (outcome.getOutcomeCase()) {
-      case DONE, DRAINED, NODES, ACCESS -> changed;
+      case DONE, DRAINED, NODES, ACCESS, ERASURE_ID -> changed;
       case STORE_EXISTS -> throw exists(outcome.getStoreExists()).toException();
       case STORE_NOT_FOUND ->
           throw Stores.notFound(outcome.getStoreNotFound()).withField("name").toException();
@@ -343,7 +345,7 @@ public final class StoreCalls {
             dropped
                 ? "a dropped store still holds the name \""
                     + exists.getName()
-                    + "\"; use another name, or wait until its data is deleted (store.drop_grace_ms)"
+                    + "\"; recover it (`tideline store recover`), or free the name (`tideline store purge`)"
                 : "there is a store \"" + exists.getName() + "\" already; use it, or another name")
         .withStore(exists.getName())
         .withField("name")

@@ -164,7 +164,10 @@ public final class PageReader {
   }
 
   private Coverage coverage(boolean hasMore) throws IOException {
-    return of(facts, status(isTrimmed(hasMore), hasMore), next(hasMore), hasMore);
+    Coverage coverage = of(facts, status(isTrimmed(hasMore), hasMore), next(hasMore), hasMore);
+    boolean isRewound =
+        page.direction() == Direction.FORWARD && page.low() > 1 && facts.hasLost(page.low() - 1);
+    return isRewound ? coverage.toBuilder().setRewound(true).build() : coverage;
   }
 
   public static CoverageStatus status(boolean trimmed, boolean hasMore) {

@@ -7,7 +7,9 @@ import io.tideline.lsm.TimelineHead;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.command.IdFloor;
 import io.tideline.server.command.InsertCount;
+import io.tideline.server.command.SkippedIds;
 import io.tideline.server.command.TrimTime;
 import java.io.IOException;
 import java.util.Optional;
@@ -68,7 +70,7 @@ public record TimelineFacts(
         view.firstRetainedSequenceId(timeline).orElse(head.lastSequenceId() + 1),
         head.trimmedThrough(),
         expireBefore,
-        expireBefore > store.createTimeMillis(),
+        expireBefore > store.oldestEntryTimeMillis(),
         head,
         view,
         timeline);
@@ -78,9 +80,18 @@ public record TimelineFacts(
     return head != null;
   }
 
-  /** How often the timeline was deleted. */
+  /** Rises when the timeline is deleted, and when its partition may have lost writes. */
   long epoch() {
-    return head == null ? 0 : head.epoch();
+    return IdFloor.of(view).epoch(head == null ? 0 : head.epoch());
+  }
+
+  /** Whether a reader who has this id has it from a write that was lost. */
+  boolean hasLost(long sequenceId) throws IOException {
+    if (mode == SequenceMode.SEQUENCE_MODE_MANUAL || sequenceId >= lastSequenceId) {
+      return false;
+    }
+    // A reader can stand just before the next entry without ever having seen that id.
+    return SkippedIds.from(sequenceId, view, timeline).ceiling(sequenceId) - 1 > sequenceId;
   }
 
   /** Whether anything is readable. */
@@ -97,6 +108,10 @@ public record TimelineFacts(
       return from < to && from <= lastSequenceId;
     }
     long start = mode == SequenceMode.SEQUENCE_MODE_MANUAL ? from : Math.max(from, 1);
+    if (start >= Math.min(to, firstRetained)) {
+      return false;
+    }
+    start = SkippedIds.from(start, view, timeline).ceiling(start);
     if (start >= Math.min(to, firstRetained)) {
       return false;
     }
@@ -136,7 +151,7 @@ public record TimelineFacts(
 
   io.tideline.proto.v1.TimelineHead toProto(TimelineId id) throws IOException {
     io.tideline.proto.v1.TimelineHead.Builder proto =
-        io.tideline.proto.v1.TimelineHead.newBuilder().setTimeline(id);
+        io.tideline.proto.v1.TimelineHead.newBuilder().setTimeline(id).setEpoch(epoch());
     if (head == null) {
       return proto.build();
     }
@@ -150,7 +165,6 @@ public record TimelineFacts(
         .setLastSequenceId(lastSequenceId)
         .setFirstRetainedSequenceId(firstRetained)
         .setAppendedCount(head.appendedCount() + inserted)
-        .setEpoch(head.epoch())
         .setLastAppendTimeMs(head.lastAppendMillis())
         .build();
   }

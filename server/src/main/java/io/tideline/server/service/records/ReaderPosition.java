@@ -10,6 +10,7 @@ import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.Unread;
 import io.tideline.server.command.CursorRecord;
 import io.tideline.server.command.RecordTables;
+import io.tideline.server.command.SkippedIds;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.read.Saturated;
 import io.tideline.server.service.read.StoredEntry;
@@ -76,7 +77,8 @@ record ReaderPosition(
       while (rows.next()) {
         long id = rows.sequenceId();
         if (tally.isFull()) {
-          return tally.cappedAt(id, Saturated.minus(last, id - 1));
+          long skipped = SkippedIds.from(id, view, timeline).countAbove(id);
+          return tally.cappedAt(id, Saturated.minus(last, id - 1) - skipped);
         }
         pace.work((long) ROW_BYTES + rows.valueSize());
         boolean isChange = rows.kind() == StoredEntry.KIND_CHANGE;

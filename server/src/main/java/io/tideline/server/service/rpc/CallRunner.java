@@ -49,6 +49,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,7 +94,7 @@ public final class CallRunner {
 
   private final CallMemory memory;
   private final RpcMetrics metrics;
-  private final long waitMillisMax;
+  private final LongSupplier waitMillisMax;
   private final long untakenBytesMax;
   private final MonotonicClock monotonic;
 
@@ -116,7 +117,7 @@ public final class CallRunner {
   public CallRunner(
       CallMemory memory,
       RpcMetrics metrics,
-      long waitMillisMax,
+      LongSupplier waitMillisMax,
       long networkBytes,
       MonotonicClock monotonic) {
     this.monotonic = monotonic;
@@ -286,7 +287,7 @@ public final class CallRunner {
       this.context =
           new CallContext(
               Context.current().getDeadline(),
-              waitMillisMax,
+              waitMillisMax.getAsLong(),
               memory,
               permit,
               forwarded,
@@ -709,7 +710,7 @@ public final class CallRunner {
 
     private CallContext newContext(@Nullable Deadline deadline) {
       return new CallContext(
-          deadline, waitMillisMax, memory, permit, forwarded, PeerCalls.NO_LIMIT);
+          deadline, waitMillisMax.getAsLong(), memory, permit, forwarded, PeerCalls.NO_LIMIT);
     }
   }
 }

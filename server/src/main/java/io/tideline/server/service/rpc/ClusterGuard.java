@@ -2,6 +2,7 @@ package io.tideline.server.service.rpc;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_WRONG_CLUSTER;
 
+import com.google.common.primitives.Longs;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -15,6 +16,7 @@ import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.Texts;
 import java.util.Objects;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,13 +24,20 @@ import org.jspecify.annotations.Nullable;
  * pass from one cluster to another, and both may have a store of the same name. Who does not say
  * which cluster it means is told which one this is. A member's call for another node of this
  * cluster is refused, too.
+ *
+ * <p>So is a caller who knows of a later unsafe recovery than this node, which may be fenced.
  */
 public final class ClusterGuard implements ServerInterceptor {
 
   private final String clusterId;
   private final String nodeId;
+  private final LongSupplier generation;
 
-  public ClusterGuard(Members members) {
+  /**
+   * @param generation of the last unsafe recovery that this node knows of; 0 if there was none
+   */
+  public ClusterGuard(Members members, LongSupplier generation) {
+    this.generation = generation;
     this.clusterId = members.clusterId();
     this.nodeId = members.self().nodeId();
   }
@@ -37,14 +46,19 @@ public final class ClusterGuard implements ServerInterceptor {
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     @Nullable String meant = headers.get(PeerCalls.CLUSTER_ID);
-    if (meant == null) {
-      return next.startCall(new Introducing<>(call), headers);
-    }
-    if (meant.equals(clusterId)) {
+    if (meant == null || meant.equals(clusterId)) {
       @Nullable String recipient = headers.get(PeerCalls.RECIPIENT);
-      return recipient == null || recipient.equals(nodeId)
-          ? next.startCall(call, headers)
-          : refuse(call, forAnotherNode(recipient));
+      if (meant != null && recipient != null && !recipient.equals(nodeId)) {
+        return refuse(call, forAnotherNode(recipient));
+      }
+      long own = generation.getAsLong();
+      @Nullable String told = headers.get(PeerCalls.GENERATION);
+      @Nullable Long known = told == null ? Long.valueOf(0) : Longs.tryParse(told);
+      if (known == null || known > own) {
+        return refuse(call, ofAnotherGeneration(String.valueOf(told), own));
+      }
+      return next.startCall(
+          meant == null || known < own ? new Introducing<>(call, own) : call, headers);
     }
     return refuse(
         call,
@@ -60,6 +74,15 @@ public final class ClusterGuard implements ServerInterceptor {
                     + " the client's or the nodes' settings")
             .withField("tideline-cluster-id")
             .withValue(clusterId));
+  }
+
+  private Failure ofAnotherGeneration(String told, long own) {
+    return Failure.of(
+            ERROR_REASON_WRONG_CLUSTER,
+            "the call is for generation %s of the cluster, but node %s has generation %d; nothing was done. It may run on a disk that an unsafe recovery has fenced: use another node"
+                .formatted(Texts.shorten(told, Limits.ERROR_VALUE_CHARS_MAX), nodeId, own))
+        .withField(PeerCalls.GENERATION.name())
+        .withValue(Long.toString(own));
   }
 
   /** With the reason on which members go on to another node, and know that nothing was done. */
@@ -86,13 +109,19 @@ public final class ClusterGuard implements ServerInterceptor {
 
   private final class Introducing<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
-    Introducing(ServerCall<Q, R> call) {
+    private final long ownGeneration;
+
+    Introducing(ServerCall<Q, R> call, long ownGeneration) {
       super(call);
+      this.ownGeneration = ownGeneration;
     }
 
     @Override
     public void sendHeaders(Metadata headers) {
       headers.put(PeerCalls.CLUSTER_ID, clusterId);
+      if (ownGeneration > 0) {
+        headers.put(PeerCalls.GENERATION, Long.toString(ownGeneration));
+      }
       super.sendHeaders(headers);
     }
   }

@@ -98,7 +98,7 @@ public final class ServiceTable {
     return this;
   }
 
-  <Q extends Message> ServiceTable onStream(
+  public <Q extends Message> ServiceTable onStream(
       MethodDescriptor<Q, ?> method, StreamHandler<Q> handler) {
     return onStream(
         method,

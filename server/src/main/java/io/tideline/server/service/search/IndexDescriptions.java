@@ -53,6 +53,14 @@ public final class IndexDescriptions {
   public Reply describe(DescribeIndexesRequest request, CallContext context) throws Exception {
     StoreValidator.validateName(FieldPath.of("store"), request.getStore());
     StoreDescriptor store = stores.requireCurrent(request.getStore(), context);
+    return Reply.of(
+        DescribeIndexesResponse.newBuilder().addAllReplicas(replicasOf(store, context)).build(),
+        context);
+  }
+
+  /** Each index of each replica, as its node tells. */
+  public List<IndexReplica> replicasOf(StoreDescriptor store, CallContext context)
+      throws Exception {
     List<Place> places = new ArrayList<>();
     for (PartitionDescriptor partition : store.partitions()) {
       for (IndexKind kind : PartitionIndexes.KINDS) {
@@ -65,12 +73,11 @@ public final class IndexDescriptions {
     }
     Map<String, String> silent = new HashMap<>();
     Map<Place, IndexReplica> told = ask(store, places, silent, context);
-    DescribeIndexesResponse.Builder reply = DescribeIndexesResponse.newBuilder();
-    for (Place place : places) {
-      IndexReplica replica = told.get(place);
-      reply.addReplicas(replica != null ? replica : unreachable(place, silent));
-    }
-    return Reply.of(reply.build(), context);
+    return places.stream()
+        .map(
+            place ->
+                Objects.requireNonNullElseGet(told.get(place), () -> unreachable(place, silent)))
+        .toList();
   }
 
   /**

@@ -4,7 +4,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Context;
 import io.tideline.manager.StoreDescriptor;
-import io.tideline.proto.SearchBoxes;
 import io.tideline.proto.internal.v1.PartitionResult;
 import io.tideline.proto.internal.v1.PartitionSearch;
 import io.tideline.proto.internal.v1.SortValue;
@@ -156,9 +155,7 @@ public final class ScatterSearch {
             .setStore(store.name())
             .setOptionsRevision(store.optionsRevision())
             .setPartitionId(share.partition().partitionId())
-            .setPlan(
-                search.plan().toBuilder()
-                    .setQuery(SearchBoxes.withFallback(search.plan().getQuery())))
+            .setPlan(search.plan())
             .addAllBefore(before);
     share.timelines().forEach(one -> request.addTimelines(UnsafeByteOperations.unsafeWrap(one)));
     return request.build();

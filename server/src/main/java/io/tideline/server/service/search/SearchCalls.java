@@ -9,6 +9,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 
 import com.google.protobuf.ByteString;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.GroupsPlan;
 import io.tideline.proto.internal.v1.HitsPlan;
@@ -17,6 +18,7 @@ import io.tideline.proto.internal.v1.PartitionResult;
 import io.tideline.proto.internal.v1.SearchPlan;
 import io.tideline.proto.internal.v1.SortValue;
 import io.tideline.proto.v1.AggregateRequest;
+import io.tideline.proto.v1.BoolQuery;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexSchema;
@@ -47,6 +49,7 @@ import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.Texts;
 import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.FilterValidator;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.IndexSchemas;
@@ -55,6 +58,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * SearchService: checks a search, finds its scope, and has {@link ScatterSearch} ask partitions.
@@ -90,9 +94,11 @@ public final class SearchCalls {
   }
 
   private final Stores stores;
+  private final VersionGate gate;
   private final ScatterSearch.Ways ways;
 
-  public SearchCalls(Stores stores, ScatterSearch.Ways ways) {
+  public SearchCalls(Stores stores, VersionGate gate, ScatterSearch.Ways ways) {
+    this.gate = gate;
     this.stores = stores;
     this.ways = ways;
   }
@@ -181,6 +187,11 @@ public final class SearchCalls {
 
   private Reply answer(Asked asked, Search search, CallContext context) throws Exception {
     context.mayTakeLong();
+    if (hasSearchBox(asked.query()) || hasSearchBox(asked.scope().getMeta().getQuery())) {
+      context.permit().requireStore(asked.store());
+      // A replica of 0.2.0 would take it for a query that matches everything.
+      gate.require(ClusterVersion.V0_3, "a search_box query");
+    }
     boolean isCurrent = false;
     while (true) {
       long left = context.millisLeft();
@@ -203,6 +214,17 @@ public final class SearchCalls {
         return reply;
       }
     }
+  }
+
+  private static boolean hasSearchBox(Query query) {
+    if (!query.hasBool()) {
+      return query.hasSearchBox();
+    }
+    BoolQuery bool = query.getBool();
+    return Stream.of(
+            bool.getMustList(), bool.getFilterList(), bool.getMustNotList(), bool.getShouldList())
+        .flatMap(List::stream)
+        .anyMatch(SearchCalls::hasSearchBox);
   }
 
   private static boolean isOfSchema(ErrorReason reason) {

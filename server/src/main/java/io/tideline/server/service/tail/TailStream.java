@@ -392,7 +392,8 @@ public final class TailStream implements TimelineWatchers.Watcher {
     boolean isLeftOut = coverage.getHasMore() && coverage.getNextSequenceId() - 1 == after[place];
     boolean tellsOfLoss =
         coverage.getStatus() == CoverageStatus.COVERAGE_STATUS_TRIMMED && !isLeftOut;
-    if (result.getEntriesCount() > 0 || tellsOfLoss) {
+    boolean isErased = existing.get(place) && !coverage.getTimelineExists();
+    if (result.getEntriesCount() > 0 || tellsOfLoss || isErased) {
       out.requireRoom(result.getSerializedSize());
       send(
           TailResponse.newBuilder()

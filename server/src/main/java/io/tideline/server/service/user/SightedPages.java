@@ -123,7 +123,9 @@ final class SightedPages {
       return whole;
     }
     long last = sight.last(whole.getLastSequenceId());
-    boolean isDense = store.options().getSequenceMode() == SequenceMode.SEQUENCE_MODE_DENSE;
+    boolean isDense =
+        store.options().getSequenceMode() == SequenceMode.SEQUENCE_MODE_DENSE
+            && whole.getAppendedCount() == whole.getLastSequenceId();
     TimelineHead.Builder head =
         whole.toBuilder()
             .setLastSequenceId(last)

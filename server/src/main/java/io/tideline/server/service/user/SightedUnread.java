@@ -38,7 +38,8 @@ record SightedUnread(SightedPages pages, SequenceMode mode, int timelines) {
       for (Entry entry : page.getEntriesList()) {
         long id = entry.getSequenceId();
         if (tally.isFull()) {
-          return tally.cappedAt(id, sight.count(id - 1, last));
+          // Ids that were skipped after a restore are no entries.
+          return tally.cappedAt(id, Math.min(sight.count(id - 1, last), whole.getCount()));
         }
         tally.add(id, entry.getKind() == EntryKind.ENTRY_KIND_CHANGE, entry.getRecalled(), 0);
       }

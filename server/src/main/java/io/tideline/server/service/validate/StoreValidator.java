@@ -10,9 +10,11 @@ import io.tideline.manager.Media;
 import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.DropStoreRequest;
+import io.tideline.proto.v1.EstimateRemovalRequest;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.IndexSchema;
+import io.tideline.proto.v1.RecoverStoreRequest;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StorageType;
 import io.tideline.proto.v1.StoreOptions;
@@ -60,6 +62,19 @@ public final class StoreValidator {
   public static void validate(DropStoreRequest request) {
     validateName(FieldPath.of("name"), request.getName());
     validateRequestId(request.getRequestId());
+  }
+
+  public static void validate(RecoverStoreRequest request) {
+    validateName(FieldPath.of("name"), request.getName());
+    validateRequestId(request.getRequestId());
+  }
+
+  public static void validate(EstimateRemovalRequest request) {
+    validateName(FieldPath.of("name"), request.getName());
+    validateOptions(
+        FieldPath.of("options"),
+        request.getOptions(),
+        Set.of("ttl_ms", "retention_max_entries", "retention_max_bytes"));
   }
 
   public static void validate(CreateStoreRequest request) {
@@ -249,7 +264,7 @@ public final class StoreValidator {
         "0 sets no limit; more entries can be kept in DENSE stores only");
   }
 
-  private static void validateReplicas(FieldPath path, int replicas) {
+  static void validateReplicas(FieldPath path, int replicas) {
     if (replicas != 0 && replicas != 1 && replicas != 3 && replicas != 5) {
       throw Check.refuse(
           ERROR_REASON_OUT_OF_RANGE,

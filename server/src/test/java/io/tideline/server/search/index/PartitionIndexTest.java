@@ -360,7 +360,7 @@ final class PartitionIndexTest {
   @Test
   void aLargeMergeIsNotBegunWithoutRoomAndASmallOneIs() throws Exception {
     AtomicLong roomBytes = new AtomicLong();
-    IndexMergePolicy policy = new IndexMergePolicy(roomBytes::get);
+    IndexMergePolicy policy = new IndexMergePolicy(roomBytes::get, () -> {});
     IndexWriterConfig config =
         new IndexWriterConfig()
             .setMergePolicy(policy)

@@ -100,7 +100,7 @@ final class CallThreadsTest {
         new CallRunner(
             new CallMemory(64 << 20, MonotonicClock.SYSTEM),
             new RpcMetrics(new SimpleMeterRegistry()),
-            1_000,
+            () -> 1_000,
             NETWORK_BYTES,
             MonotonicClock.SYSTEM);
     NettyServerBuilder builder =

@@ -42,7 +42,7 @@ final class StreamResetsTest {
       new CallRunner(
           new CallMemory(64 << 20, MonotonicClock.SYSTEM),
           new RpcMetrics(new SimpleMeterRegistry()),
-          1_000,
+          () -> 1_000,
           64 << 20,
           MonotonicClock.SYSTEM);
   private final CompletableFuture<Outbound> opened = new CompletableFuture<>();

@@ -47,7 +47,7 @@ final class WithheldRequestsTest {
       new CallRunner(
           new CallMemory(64 << 20, MonotonicClock.SYSTEM),
           new RpcMetrics(new SimpleMeterRegistry()),
-          1_000,
+          () -> 1_000,
           64 << 20,
           MonotonicClock.SYSTEM);
 

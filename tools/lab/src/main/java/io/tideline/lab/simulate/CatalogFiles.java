@@ -9,6 +9,7 @@ import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.manager.AccessDelta;
 import io.tideline.manager.CatalogDelta;
 import io.tideline.manager.CatalogImage;
+import io.tideline.manager.ErasureDelta;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.NextIds;
 import io.tideline.proto.internal.v1.PartitionRecord;
@@ -110,7 +111,8 @@ record CatalogFiles(long bytes, long snapshotMillis, long startMillis) {
                 .build(),
         other == null ? null : other.drained(),
         other == null ? null : other.nodes(),
-        AccessDelta.NONE);
+        AccessDelta.NONE,
+        ErasureDelta.NONE);
   }
 
   private static void apply(Engine engine, WriteBatch batch)

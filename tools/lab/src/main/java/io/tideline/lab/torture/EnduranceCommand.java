@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.lab.LabCommand;
 import io.tideline.lab.bench.Shell;
 import io.tideline.lab.bench.WorkDirectory;
+import io.tideline.server.node.Signals;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;

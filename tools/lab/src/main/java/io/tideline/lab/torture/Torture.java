@@ -28,6 +28,9 @@ final class Torture {
 
   private static final Duration FINAL_DEADLINE = Duration.ofSeconds(120);
 
+  /** The progress that is shown while only an errand keeps the run going. */
+  private static final double ALMOST_DONE = 0.99;
+
   /**
    * What came of a run.
    *
@@ -84,6 +87,43 @@ final class Torture {
     void at(long acknowledged, double fraction);
   }
 
+  /** Work of an operator, a step between each two faults. The run goes on until it is done. */
+  interface Errand {
+    Errand NONE =
+        new Errand() {
+          @Override
+          public boolean goesOn() {
+            return false;
+          }
+
+          @Override
+          public void step() {
+            throw new IllegalStateException("there is nothing to do");
+          }
+
+          @Override
+          public List<String> finish() {
+            return List.of();
+          }
+
+          @Override
+          public List<Long> partitions() {
+            return List.of();
+          }
+        };
+
+    boolean goesOn();
+
+    /** Returns when all nodes serve again. */
+    void step() throws IOException, InterruptedException;
+
+    /** Ends its writes; returns what went wrong, for people. */
+    List<String> finish() throws IOException, InterruptedException;
+
+    /** Ids of the partitions that it has written to. Every node has them, and all must agree. */
+    List<Long> partitions();
+  }
+
   /** Of each partition, where copies are to move to other nodes; else each node has one. */
   static final int COPIES = 3;
 
@@ -124,7 +164,11 @@ final class Torture {
    * @param endEarly once it is open no further fault begins
    */
   Result run(
-      List<Fault> faults, Consumer<String> diary, OnProgress progress, CountDownLatch endEarly)
+      List<Fault> faults,
+      Errand errand,
+      Consumer<String> diary,
+      OnProgress progress,
+      CountDownLatch endEarly)
       throws IOException, InterruptedException {
     boolean canMove =
         cluster.size() > COPIES
@@ -158,7 +202,11 @@ final class Torture {
             new Reshaping(partitionChanges, anyTimeline, changes, canMove, seed, nanoClock)) {
       workload.start(pace.crowd(), seed);
       long passed = 0;
-      while ((passed < length.toNanos() || reshaping.goesOn()) && endEarly.getCount() > 0) {
+      while ((passed < length.toNanos() || reshaping.goesOn() || errand.goesOn())
+          && endEarly.getCount() > 0) {
+        if (errand.goesOn()) {
+          errand.step();
+        }
         if (faults.isEmpty()) {
           Thread.sleep(Math.clamp((length.toNanos() - passed) / 1_000_000, 1, 1_000));
         } else {
@@ -168,7 +216,9 @@ final class Torture {
         passed = nanoClock.getAsLong() - begun;
         progress.at(
             history.acknowledged(),
-            Math.min((double) passed / length.toNanos(), reshaping.fractionDone()));
+            Math.min(
+                (double) passed / length.toNanos(),
+                Math.min(reshaping.fractionDone(), errand.goesOn() ? ALMOST_DONE : 1)));
       }
       diary.accept("all is healed; the writers finish");
       reshaping.stop();
@@ -177,11 +227,12 @@ final class Torture {
     }
     List<String> wrongAnswers = new ArrayList<>(partitionChanges.findings());
     wrongAnswers.addAll(large.findings());
+    wrongAnswers.addAll(errand.finish());
     int doneInAll = done.values().stream().mapToInt(Integer::intValue).sum();
     if (doneInAll < changes) {
       wrongAnswers.add("after " + doneInAll + " changes partitions could not be changed any more");
     }
-    return judge(calls, nemesis, done, wrongAnswers, diary);
+    return judge(calls, nemesis, done, wrongAnswers, errand.partitions(), diary);
   }
 
   private void createStore(int copies) {
@@ -216,6 +267,7 @@ final class Torture {
       Nemesis nemesis,
       Map<Reshaping.Change, Integer> done,
       List<String> wrongAnswers,
+      List<Long> errandPartitions,
       Consumer<String> diary)
       throws IOException, InterruptedException {
     diary.accept("reading everything on every node");
@@ -238,6 +290,7 @@ final class Torture {
     ReplicaComparison hashes = new ReplicaComparison(this::endpoints, nanoClock);
     List<Long> all = new ArrayList<>(List.of(0L));
     partitions().forEach(partition -> all.add(partition.partitionId()));
+    all.addAll(errandPartitions);
     for (long partition : all) {
       String difference = hashes.difference(partition);
       if (!difference.isEmpty()) {

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -43,6 +44,8 @@ import picocli.CommandLine.Option;
       "miss its own writes or go back, what was trimmed stays gone, and all replicas must be",
       "equal. A search must find once what was acknowledged before it, and nothing that was not",
       "written; in the end every index must have exactly the rows.",
+      "With --upgrade-from, the nodes begin with that release. Between the faults they are upgraded",
+      "one by one, one goes back, and the cluster is finalized, while that release's client works too.",
       "Exit code 0 says that all this held.",
       "",
       "Examples:",
@@ -129,6 +132,12 @@ public final class TortureCommand extends LabCommand {
   private boolean leaseReads;
 
   @Option(
+      names = "--upgrade-from",
+      paramLabel = "DIR",
+      description = "The unpacked tar of the previous release, for a rolling upgrade of 3 nodes.")
+  private @Nullable Path earlierRelease;
+
+  @Option(
       names = "--directory",
       paramLabel = "DIR",
       description =
@@ -146,6 +155,16 @@ public final class TortureCommand extends LabCommand {
     requireInRange("--changes", changes, 0, CHANGES_MAX);
     Output output = output();
     List<Fault> faults = faults(output);
+    if (earlierRelease != null) {
+      require(
+          RollingUpgrade.toolsJar(earlierRelease).isPresent(),
+          "--upgrade-from "
+              + earlierRelease
+              + " has no lib/tideline-tools-*.jar; name an unpacked release");
+      require(
+          nodes == Torture.COPIES && !faults.contains(Fault.CLOCK),
+          "--upgrade-from needs --nodes 3, and does not go with the fault clock");
+    }
     Path given = directory == null ? null : WorkDirectory.unused(directory);
     Network network = Network.readyFor(faults, nodes, output::note);
     if (!network.canCut() && faults.removeIf(Fault::needsNamespaces)) {
@@ -195,21 +214,34 @@ public final class TortureCommand extends LabCommand {
   private Torture.Result run(TortureCluster cluster, List<Fault> faults)
       throws IOException, InterruptedException {
     try (Progress progress = new Progress(context, "torture", "appends")) {
-      cluster.startAll();
-      return new Torture(
-              cluster,
-              Duration.ofSeconds(seconds),
-              seed,
-              leaseReads,
-              changes,
-              Pace.FULL,
-              context.nanoClock())
-          .run(
-              faults,
-              line -> progress.interject(() -> context.err().println(line)),
-              progress::update,
-              new CountDownLatch(1));
+      Consumer<String> diary = line -> progress.interject(() -> context.err().println(line));
+      if (earlierRelease == null) {
+        return run(cluster, faults, Torture.Errand.NONE, diary, progress);
+      }
+      Path jar = RollingUpgrade.toolsJar(earlierRelease).orElseThrow();
+      try (RollingUpgrade upgrade = new RollingUpgrade(cluster, jar, diary)) {
+        return run(cluster, faults, upgrade, diary, progress);
+      }
     }
+  }
+
+  private Torture.Result run(
+      TortureCluster cluster,
+      List<Fault> faults,
+      Torture.Errand errand,
+      Consumer<String> diary,
+      Progress progress)
+      throws IOException, InterruptedException {
+    cluster.startAll();
+    return new Torture(
+            cluster,
+            Duration.ofSeconds(seconds),
+            seed,
+            leaseReads,
+            changes,
+            Pace.FULL,
+            context.nanoClock())
+        .run(faults, errand, diary, progress::update, new CountDownLatch(1));
   }
 
   private List<Fault> faults(Output output) {

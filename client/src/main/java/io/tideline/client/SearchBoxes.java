@@ -1,4 +1,4 @@
-package io.tideline.proto;
+package io.tideline.client;
 
 import com.google.protobuf.UnknownFieldSet;
 import io.tideline.proto.v1.BoolQuery;
@@ -11,7 +11,7 @@ import java.util.List;
  * Search boxes on their way to a node. A node of version 0.2.0 discards the field {@code
  * search_box}, and takes the query that is left for one that matches everything.
  */
-public final class SearchBoxes {
+final class SearchBoxes {
 
   private SearchBoxes() {}
 
@@ -19,7 +19,7 @@ public final class SearchBoxes {
    * The query for sending, with a {@code match} of the same text before each search box. Of the
    * fields of a oneof, a reader keeps the last one that it knows.
    */
-  public static Query withFallback(Query query) {
+  static Query withFallback(Query query) {
     if (query.hasBool()) {
       BoolQuery bool = query.getBool();
       BoolQuery.Builder parts =

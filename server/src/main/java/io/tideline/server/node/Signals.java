@@ -1,4 +1,4 @@
-package io.tideline.lab.torture;
+package io.tideline.server.node;
 
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandleProxies;
@@ -6,15 +6,15 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 
 /**
- * Takes signals from the JVM. A shutdown hook would come too late: other hooks kill the nodes
- * meanwhile. The JDK's class for this is called by reflection, for the compiler warns of it.
+ * Takes signals from the JVM. The JDK's class for this is called by reflection, for the compiler
+ * warns of it.
  */
-final class Signals {
+public final class Signals {
 
   private Signals() {}
 
   /** From now on each of these signals runs {@code action} and does not end the process. */
-  static void handle(Runnable action, String... names) {
+  public static void handle(Runnable action, String... names) {
     try {
       Class<?> signal = Class.forName("sun.misc.Signal");
       Class<?> handler = Class.forName("sun.misc.SignalHandler");

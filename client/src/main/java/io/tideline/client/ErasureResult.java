@@ -1,0 +1,19 @@
+package io.tideline.client;
+
+import java.util.List;
+
+/**
+ * An erasure that is complete on all nodes.
+ *
+ * @param backupTargets those whose restores leave the timelines out from now on. Any other target
+ *     learns of the erasure with the next backup to it
+ * @param relatedStores stores that may hold the same timelines because of a restore. Nothing was
+ *     erased in them
+ */
+public record ErasureResult(List<String> backupTargets, List<String> relatedStores) {
+
+  public ErasureResult {
+    backupTargets = List.copyOf(backupTargets);
+    relatedStores = List.copyOf(relatedStores);
+  }
+}

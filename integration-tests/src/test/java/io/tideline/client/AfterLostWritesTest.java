@@ -1,0 +1,156 @@
+package io.tideline.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
+import io.tideline.proto.internal.v1.WriteRequest;
+import io.tideline.server.command.Command;
+import io.tideline.server.command.CommandBatch;
+import io.tideline.server.command.CommandFormat;
+import io.tideline.server.node.TestNode;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** What readers and devices see of a store whose ids have skipped ahead, as after a restore. */
+@Tag("slow")
+final class AfterLostWritesTest {
+
+  private static final TimelineKey ROOM = TimelineKey.of("conversations", "room");
+  private static final TimelineKey INBOX = TimelineKey.of("inbox", "ana");
+
+  private static final InboxSyncSpec SPEC =
+      InboxSyncSpec.builder(INBOX, ROOM.store())
+          .reference(
+              entry ->
+                  entry.message().getLong("seq").stream()
+                      .mapToObj(id -> InboxReference.copyOf(ROOM.identifier(), id))
+                      .findFirst())
+          .conversations(() -> Map.of(ROOM.identifier(), Membership.all()))
+          .limit(3)
+          .build();
+
+  @TempDir private Path directory;
+  private TestNode node;
+  private TidelineClient client;
+
+  private void start(SequenceMode mode) throws Exception {
+    node = TestNode.start(directory);
+    client = TidelineClient.connect(node.server().info().address().grpcAddress());
+    for (TimelineKey key : List.of(ROOM, INBOX)) {
+      StoreSpec.Builder spec = StoreSpec.builder(key.store()).sequenceMode(mode);
+      spec.identifierField("id", IdentifierType.STRING).ttl(Duration.ofDays(1));
+      var _ = client.stores().create(spec.build());
+    }
+  }
+
+  @AfterEach
+  void stop() {
+    client.close();
+    node.close();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"DENSE", "MONOTONIC"})
+  void aDeviceWithLostEntriesIsToldAndReadsAgain(SequenceMode mode) throws Exception {
+    start(mode);
+    send("a", "b");
+    long inbox = client.head(INBOX).lastSequenceId();
+    long room = client.head(ROOM).lastSequenceId();
+    loseWrites(ROOM);
+    send("c", "d", "e", "f");
+
+    assertThat(pull(InboxState.of(inbox, Map.of(ROOM.identifier(), room))))
+        .containsExactly("c", "d", "e", "f");
+    assertThat(pull(InboxState.of(inbox, Map.of(ROOM.identifier(), room + 20))))
+        .containsExactly("restarted conversations", "a", "b", "c", "d", "e", "f");
+    assertThat(pull(InboxState.ofNewDevice())).containsExactly("a", "b", "c", "d", "e", "f");
+
+    inbox = client.head(INBOX).lastSequenceId();
+    loseWrites(INBOX);
+    send("g");
+    assertThat(pull(InboxState.of(inbox + 20, Map.of(ROOM.identifier(), room + 20))))
+        .containsExactly(
+            "restarted inbox", "restarted conversations", "a", "b", "c", "d", "e", "f", "g");
+  }
+
+  @Test
+  void skippedIdsAreNeitherUnreadNorMissed() throws Exception {
+    start(SequenceMode.DENSE);
+    AppendItem item = AppendItem.of(ROOM, Message.of("text", "x"));
+    for (int i = 0; i < 2; i++) {
+      client.appendAll(Collections.nCopies(600, item)).forEach(AppendOutcome::orThrow);
+    }
+    long epoch = client.head(ROOM).epoch();
+    loseWrites(ROOM);
+    assertThat(client.head(ROOM).epoch()).isGreaterThan(epoch);
+    client.appendAll(Collections.nCopies(20, item)).forEach(AppendOutcome::orThrow);
+
+    assertThat(unread()).isEqualTo(1_220);
+    var _ = client.cursors().commit(ROOM, "ana", 1_200);
+    assertThat(unread()).isEqualTo(20);
+
+    TimelineKey young = TimelineKey.of(ROOM.store(), "young");
+    assertThat(client.append(young, item.message()).sequenceId()).isGreaterThan(1_000_000);
+    Coverage coverage = client.scanPage(ScanSpec.builder(young).from(1).build()).coverage();
+    assertThat(coverage.status()).isEqualTo(CoverageStatus.COMPLETE);
+    assertThat(coverage.rewound()).isFalse();
+  }
+
+  private long unread() {
+    List<Identifier> rooms = List.of(ROOM.identifier());
+    return client.cursors().unread(ROOM.store(), "ana", rooms).getFirst().orThrow().count();
+  }
+
+  private void loseWrites(TimelineKey in) {
+    Command raise = new Command.RaiseIdFloor(System.currentTimeMillis());
+    WriteRequest request =
+        WriteRequest.newBuilder()
+            .setPartitionId(
+                client.stores().describe(in.store()).partitions().getFirst().partitionId())
+            .setCommands(
+                ByteString.copyFrom(CommandFormat.encode(new CommandBatch(0, List.of(raise)))))
+            .setInternal(true)
+            .build();
+    assertThat(ReplicaServiceGrpc.newBlockingStub(node.channel()).write(request).hasApplied())
+        .isTrue();
+  }
+
+  private void send(String... texts) {
+    for (String text : texts) {
+      Message message = Message.of("text", text);
+      long id = client.append(ROOM, message).sequenceId();
+      var _ = client.append(INBOX, message.toBuilder().put("seq", id).build());
+    }
+  }
+
+  private List<String> pull(InboxState state) {
+    InboxSync sync = client.inboxSync(SPEC, state);
+    List<String> told = new ArrayList<>();
+    InboxBatch batch;
+    do {
+      batch = sync.pull();
+      for (InboxEvent event : batch.events()) {
+        switch (event) {
+          case InboxEvent.Delivered one ->
+              told.add(one.entry().message().getString("text").orElseThrow());
+          case InboxEvent.Restarted one -> told.add("restarted " + one.timeline().store());
+          case InboxEvent.FellBack _, InboxEvent.Back _ -> {}
+          default -> told.add(event.toString());
+        }
+      }
+      assertThat(told).hasSizeLessThan(100);
+    } while (batch.hasMore());
+    return told;
+  }
+}

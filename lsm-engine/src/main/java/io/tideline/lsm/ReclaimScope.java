@@ -1,0 +1,9 @@
+package io.tideline.lsm;
+
+/** Which removed data {@link Engine#reclaim} takes off the disk. The wider one comes last. */
+public enum ReclaimScope {
+  /** What lies outside the bounds of virtual tables. Finding it reads no table. */
+  OUT_OF_BOUNDS,
+  /** That, and trimmed, replaced, deleted and expired rows and records. */
+  ALL
+}

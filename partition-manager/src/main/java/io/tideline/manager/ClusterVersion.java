@@ -1,0 +1,55 @@
+package io.tideline.manager;
+
+/**
+ * Which commands and formats the nodes of a cluster may write. A program supports every version up
+ * to its {@link #NEWEST}, and writes only what the cluster's active version allows. So nodes of the
+ * previous release can run beside it, and can open its data directory.
+ */
+public enum ClusterVersion {
+
+  /** What release 0.2.0 writes. It knows nothing of versions, so its number is that of no field. */
+  V0_2(0, "0.2"),
+
+  V0_3(1, "0.3");
+
+  /** The newest that this program supports. */
+  public static final ClusterVersion NEWEST = V0_3;
+
+  private final int number;
+  private final String text;
+
+  ClusterVersion(int number, String text) {
+    this.number = number;
+    this.text = text;
+  }
+
+  /**
+   * @throws IllegalArgumentException if the number is of a newer program
+   */
+  public static ClusterVersion of(int number) {
+    for (ClusterVersion version : values()) {
+      if (version.number == number) {
+        return version;
+      }
+    }
+    throw new IllegalArgumentException(
+        "cluster version number %d is unknown, this program supports up to %d (%s); start the program that wrote it"
+            .formatted(number, NEWEST.number, NEWEST));
+  }
+
+  /** On disk and between nodes; rises with each version, never renumbered. */
+  public int number() {
+    return number;
+  }
+
+  /** Whether all that {@code other} allows is allowed by this one. */
+  public boolean isAtLeast(ClusterVersion other) {
+    return number >= other.number;
+  }
+
+  /** As operators see it, for example "0.3". */
+  @Override
+  public String toString() {
+    return text;
+  }
+}

@@ -1,0 +1,155 @@
+package io.tideline.manager;
+
+import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.BeginErasure;
+import io.tideline.proto.internal.v1.CatalogOutcome;
+import io.tideline.proto.internal.v1.EndErasures;
+import io.tideline.proto.internal.v1.EndedErasure;
+import io.tideline.proto.internal.v1.Erasure;
+import io.tideline.proto.internal.v1.ErasureChange;
+import io.tideline.proto.internal.v1.ErasureSettings;
+import io.tideline.proto.internal.v1.OpenErasure;
+import io.tideline.proto.internal.v1.StoreState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Erasures begin, reach the logs of their partitions, and end. */
+final class ErasureChanges {
+
+  /** Completed erasures whose request ids are remembered: callers ask again within seconds. */
+  private static final int ENDED_MAX = 256;
+
+  private final CatalogEdit edit;
+  private final ErasureImage erasures;
+
+  ErasureChanges(CatalogEdit edit) {
+    this.edit = edit;
+    this.erasures = edit.erasures();
+  }
+
+  CatalogOutcome apply(ErasureChange change, long timeMillis) {
+    return switch (change.getChangeCase()) {
+      case BEGIN -> begin(change.getBegin(), timeMillis);
+      case APPLIED -> applied(change.getApplied());
+      case END -> end(change.getEnd());
+      case INHERIT -> {
+        List<Erasure> inherited = change.getInherit().getErasuresList();
+        edit.changeErasures(new ErasureDelta(inherited, List.of(), List.of(), null));
+        yield done(0);
+      }
+      case CHANGE_NOT_SET -> throw new IllegalArgumentException("the change of erasures is empty");
+    };
+  }
+
+  private CatalogOutcome begin(BeginErasure begin, long timeMillis) {
+    Optional<Long> repeated = find(begin.getStoreId(), begin.getRequestId());
+    if (repeated.isPresent()) {
+      return done(repeated.get());
+    }
+    Optional<StoreDescriptor> store =
+        edit.store(begin.getStoreId()).filter(known -> known.state() == StoreState.LIVE);
+    if (store.isEmpty()) {
+      return Outcomes.storeNotFound("store " + begin.getStoreId());
+    }
+    if (erasures.open().size() >= ErasureImage.OPEN_MAX) {
+      return Outcomes.invalid("erasures", ErasureImage.OPEN_MAX + " are not complete");
+    }
+    ErasureSettings before = erasures.settings();
+    ByteString salt = before.getSalt().isEmpty() ? begin.getSalt() : before.getSalt();
+    // Restores take an erasure from before a store's creation for one of a namesake.
+    long notBefore = Math.max(before.getLastTimeMs() + 1, store.get().createTimeMillis());
+    long id = Math.max(timeMillis, notBefore);
+    Erasure erasure =
+        Erasure.newBuilder()
+            .setTimeMs(id)
+            .addAllStores(names(store.get()))
+            .setSalt(salt)
+            .addAllHashes(
+                begin.getKeysList().stream()
+                    .map(key -> ErasureHash.of(salt, key.toByteArray()))
+                    .toList())
+            .build();
+    OpenErasure open =
+        OpenErasure.newBuilder()
+            .setErasure(erasure)
+            .setStoreId(begin.getStoreId())
+            .setRequestId(begin.getRequestId())
+            .addAllKeys(begin.getIsRestored() ? List.of() : begin.getKeysList())
+            .setIsListed(!begin.getIsRestored())
+            .build();
+    edit.changeErasures(
+        new ErasureDelta(
+            open.getIsListed() ? List.of(erasure) : List.of(),
+            List.of(open),
+            List.of(),
+            before.toBuilder().setSalt(salt).setLastTimeMs(id).build()));
+    return done(id);
+  }
+
+  private Optional<Long> find(long storeId, String requestId) {
+    if (requestId.isEmpty()) {
+      return Optional.empty();
+    }
+    return Stream.concat(
+            erasures.open().stream().map(ErasureChanges::ended),
+            erasures.settings().getEndedList().stream())
+        .filter(known -> known.getStoreId() == storeId && known.getRequestId().equals(requestId))
+        .map(EndedErasure::getErasureId)
+        .findFirst();
+  }
+
+  /**
+   * A store that has outlived its origin stands for it, also under another name. An erasure in a
+   * mere copy must not cost the origin anything at its next restore.
+   */
+  private List<String> names(StoreDescriptor store) {
+    Stream<String> outlived =
+        store.facts().getRestore().getRestoredFromList().stream()
+            .filter(name -> edit.store(name).filter(s -> s.state() == StoreState.LIVE).isEmpty());
+    return Stream.concat(Stream.of(store.name()), outlived).distinct().toList();
+  }
+
+  private CatalogOutcome applied(long erasureId) {
+    erasures
+        .find(erasureId)
+        .filter(open -> open.getKeysCount() > 0)
+        .map(open -> open.toBuilder().clearKeys().build())
+        .ifPresent(
+            open ->
+                edit.changeErasures(new ErasureDelta(List.of(), List.of(open), List.of(), null)));
+    return done(erasureId);
+  }
+
+  private CatalogOutcome end(EndErasures end) {
+    List<OpenErasure> open =
+        end.getErasureIdsList().stream().flatMap(id -> erasures.find(id).stream()).toList();
+    if (!open.isEmpty()) {
+      List<EndedErasure> ended = new ArrayList<>(erasures.settings().getEndedList());
+      open.stream().map(ErasureChanges::ended).forEach(ended::add);
+      ErasureSettings settings =
+          erasures.settings().toBuilder()
+              .clearEnded()
+              .addAllEnded(ended.subList(Math.max(0, ended.size() - ENDED_MAX), ended.size()))
+              .clearBackupTargets()
+              .addAllBackupTargets(end.getBackupTargetsList())
+              .build();
+      List<Long> ids = open.stream().map(ErasureImage::idOf).toList();
+      edit.changeErasures(new ErasureDelta(List.of(), List.of(), ids, settings));
+    }
+    return done(0);
+  }
+
+  private static EndedErasure ended(OpenErasure open) {
+    return EndedErasure.newBuilder()
+        .setErasureId(ErasureImage.idOf(open))
+        .setStoreId(open.getStoreId())
+        .setRequestId(open.getRequestId())
+        .build();
+  }
+
+  private static CatalogOutcome done(long erasureId) {
+    return CatalogOutcome.newBuilder().setErasureId(erasureId).build();
+  }
+}

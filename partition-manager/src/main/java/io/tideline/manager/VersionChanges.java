@@ -1,0 +1,40 @@
+package io.tideline.manager;
+
+import io.tideline.proto.internal.v1.ActivateVersion;
+import io.tideline.proto.internal.v1.CatalogOutcome;
+import io.tideline.proto.internal.v1.ClusterNode;
+
+/** The cluster's active version rises. */
+final class VersionChanges {
+
+  private final CatalogEdit edit;
+
+  VersionChanges(CatalogEdit edit) {
+    this.edit = edit;
+  }
+
+  /**
+   * Each store gets the version as a new revision of its options. So it reaches the log of each
+   * partition as options do, and a node that has not heard of it cannot take it back.
+   */
+  CatalogOutcome activate(ActivateVersion activate) {
+    int version = ClusterVersion.of(activate.getVersion()).number();
+    if (edit.nodes().getActiveVersion() >= version) {
+      return Outcomes.nodes(edit.nodes());
+    }
+    for (ClusterNode node : edit.nodes().getNodesList()) {
+      if (!activate.getNodesList().contains(node.getNodeId())) {
+        return Outcomes.invalid("nodes", node.getNodeId() + " has joined meanwhile; try again");
+      }
+    }
+    edit.setNodes(edit.nodes().toBuilder().setActiveVersion(version).build());
+    for (StoreDescriptor store : edit.stores()) {
+      edit.put(
+          store.with(
+              store.facts().toBuilder()
+                  .setClusterVersion(version)
+                  .setOptionsRevision(store.optionsRevision() + 1)));
+    }
+    return Outcomes.nodes(edit.nodes());
+  }
+}

@@ -1,0 +1,107 @@
+package io.tideline.manager;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.BeginErasure;
+import io.tideline.proto.internal.v1.CatalogChange;
+import io.tideline.proto.internal.v1.ClusterNodes;
+import io.tideline.proto.internal.v1.EndErasures;
+import io.tideline.proto.internal.v1.Erasure;
+import io.tideline.proto.internal.v1.ErasureChange;
+import io.tideline.proto.internal.v1.RestoreRecord;
+import io.tideline.proto.internal.v1.StoreRecord;
+import io.tideline.proto.internal.v1.StoreState;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class ErasureChangesTest {
+
+  private static final ByteString KEY = ByteString.fromHex("026100");
+
+  private CatalogImage image =
+      CatalogImage.of(
+          List.of(
+              store(1, "mail", StoreState.LIVE),
+              store(2, "gone", StoreState.DROPPED),
+              store(3, "copy", StoreState.LIVE, "mail"),
+              store(4, "heir", StoreState.LIVE, "gone")),
+          5,
+          1,
+          Set.of(),
+          ClusterNodes.getDefaultInstance());
+
+  private static StoreDescriptor store(long id, String name, StoreState state, String... origins) {
+    return StoreDescriptor.of(
+        StoreRecord.newBuilder()
+            .setStoreId(id)
+            .setName(name)
+            .setState(state)
+            .setRestore(RestoreRecord.newBuilder().addAllRestoredFrom(List.of(origins)))
+            .build());
+  }
+
+  private CatalogTransition apply(ErasureChange.Builder change) {
+    CatalogTransition transition =
+        image.apply(CatalogChange.newBuilder().setErasure(change).build(), 100);
+    image = transition.image();
+    return transition;
+  }
+
+  private CatalogTransition begin(long storeId, String requestId, String salt) {
+    return apply(
+        ErasureChange.newBuilder()
+            .setBegin(
+                BeginErasure.newBuilder()
+                    .setStoreId(storeId)
+                    .addKeys(KEY)
+                    .setRequestId(requestId)
+                    .setSalt(ByteString.copyFromUtf8(salt))));
+  }
+
+  private static Erasure listed(CatalogTransition begun) {
+    return begun.delta().erasures().listed().getFirst();
+  }
+
+  @Test
+  void theIdentifierIsKeptOnlyUntilThePartitionsHaveTheErasure() {
+    long id = begin(1, "a", "salt").outcome().getErasureId();
+    assertThat(image.erasures().find(id).orElseThrow().getKeysList()).containsExactly(KEY);
+
+    apply(ErasureChange.newBuilder().setApplied(id));
+
+    assertThat(image.erasures().find(id).orElseThrow().getKeysList()).isEmpty();
+    assertThat(apply(ErasureChange.newBuilder().setApplied(id)).delta().isEmpty()).isTrue();
+  }
+
+  @Test
+  void aRepeatedRequestFindsItsErasureAlsoAfterTheEnd() {
+    long id = begin(1, "a", "salt").outcome().getErasureId();
+    assertThat(begin(1, "a", "other").outcome().getErasureId()).isEqualTo(id);
+
+    apply(ErasureChange.newBuilder().setEnd(EndErasures.newBuilder().addErasureIds(id)));
+
+    assertThat(begin(1, "a", "other").outcome().getErasureId()).isEqualTo(id);
+    assertThat(image.erasures().open()).isEmpty();
+    Erasure next = listed(begin(1, "b", "other"));
+    assertThat(next.getTimeMs()).isEqualTo(id + 1);
+    assertThat(next.getSalt().toStringUtf8()).isEqualTo("salt");
+  }
+
+  @Test
+  void anErasureInACopyHoldsForItsOriginOnlyIfThatIsGone() {
+    assertThat(listed(begin(3, "", "salt")).getStoresList()).containsExactly("copy");
+    assertThat(listed(begin(4, "", "salt")).getStoresList()).containsExactly("heir", "gone");
+    assertThat(begin(2, "", "salt").outcome().hasStoreNotFound()).isTrue();
+  }
+
+  /** Catalogs and backup targets have these bytes. */
+  @Test
+  void bytesOfAListedErasure() {
+    assertThat(HexFormat.of().formatHex(listed(begin(1, "", "salt")).toByteArray()))
+        .isEqualTo(
+            "0864" + "12046d61696c" + "1a0473616c74" + "2210" + "85394cb5a36f3533e26a76216997ea1f");
+  }
+}

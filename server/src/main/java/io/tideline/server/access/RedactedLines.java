@@ -1,0 +1,146 @@
+package io.tideline.server.access;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
+import io.tideline.proto.v1.IdentifierField;
+import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.identifier.IdentifierCodec;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Gives lines of the audit log without erased identifiers: an empty array takes their place among
+ * the timelines, and the word "erased" in a request. All other lines come back unchanged.
+ */
+final class RedactedLines implements UnaryOperator<String> {
+
+  /** The fields of a {@link TimelineId} in a request, such as a split point. */
+  private static final Pattern IDENTIFIER =
+      Pattern.compile("(?:fields \\{ \\w+_value: (?:-?\\d+|\"(?:[^\"\\\\]++|\\\\.)*+\") \\} )+");
+
+  private final String store;
+  private final List<IdentifierField> schema;
+  private final Predicate<byte[]> isErased;
+
+  RedactedLines(String store, List<IdentifierField> schema, Predicate<byte[]> isErased) {
+    this.store = store;
+    this.schema = schema;
+    this.isErased = isErased;
+  }
+
+  @Override
+  public String apply(String line) {
+    boolean mayName =
+        line.contains("fields { ")
+            || (line.contains("\"timelines\":") && line.contains('"' + store + '"'));
+    if (!mayName) {
+      return line;
+    }
+    StringWriter text = new StringWriter();
+    boolean isChanged = false;
+    try (JsonParser in = AuditLine.JSON.createParser(line);
+        JsonGenerator out = AuditLine.JSON.createGenerator(text)) {
+      boolean isOfStore = false;
+      in.nextToken();
+      out.writeStartObject();
+      while (in.nextToken() == JsonToken.FIELD_NAME) {
+        String name = in.currentName();
+        out.writeFieldName(name);
+        in.nextToken();
+        switch (name) {
+          case "request" -> {
+            String request = withoutErased(in.getText());
+            isChanged |= !request.equals(in.getText());
+            out.writeString(request);
+          }
+          case "stores" -> {
+            List<String> stores = texts(in);
+            isOfStore = stores.contains(store);
+            write(stores, out);
+          }
+          case "timelines" -> {
+            out.writeStartArray();
+            while (in.nextToken() == JsonToken.START_ARRAY) {
+              List<String> fields = texts(in);
+              boolean goes = isOfStore && isErased(typed(fields));
+              isChanged |= goes;
+              write(goes ? List.of() : fields, out);
+            }
+            out.writeEndArray();
+          }
+          default -> out.copyCurrentStructure(in);
+        }
+      }
+    } catch (IOException halfALine) {
+      // A crash has cut it. What could be read of it is in the text, which closing has completed.
+      return isChanged ? text.toString() : line;
+    }
+    return isChanged ? text.toString() : line;
+  }
+
+  private static List<String> texts(JsonParser in) throws IOException {
+    List<String> texts = new ArrayList<>();
+    while (in.nextToken() == JsonToken.VALUE_STRING) {
+      texts.add(in.getText());
+    }
+    return texts;
+  }
+
+  private static void write(List<String> texts, JsonGenerator out) throws IOException {
+    out.writeArray(texts.toArray(String[]::new), 0, texts.size());
+  }
+
+  /** The leading fields that fit the schema: a line also has identifiers that were refused. */
+  private List<IdentifierValue> typed(List<String> fields) {
+    List<IdentifierValue> values = new ArrayList<>();
+    for (int i = 0; i < Math.min(fields.size(), schema.size()); i++) {
+      IdentifierValue.Builder value = IdentifierValue.newBuilder();
+      try {
+        values.add(
+            switch (schema.get(i).getType()) {
+              case IDENTIFIER_TYPE_INT64 ->
+                  value.setInt64Value(Long.parseLong(fields.get(i))).build();
+              case IDENTIFIER_TYPE_BYTES ->
+                  value
+                      .setBytesValue(ByteString.copyFrom(HexFormat.of().parseHex(fields.get(i))))
+                      .build();
+              default -> value.setStringValue(fields.get(i)).build();
+            });
+      } catch (IllegalArgumentException ofAnotherType) {
+        break;
+      }
+    }
+    return values;
+  }
+
+  /** Of any store: a request to split a partition does not name it. */
+  private String withoutErased(String request) {
+    return IDENTIFIER
+        .matcher(request)
+        .replaceAll(
+            found -> isErased(found.group()) ? "erased " : Matcher.quoteReplacement(found.group()));
+  }
+
+  private boolean isErased(String fields) {
+    try {
+      return isErased(TextFormat.parse(fields, TimelineId.class).getFieldsList());
+    } catch (TextFormat.ParseException | IllegalArgumentException noIdentifier) {
+      return false;
+    }
+  }
+
+  private boolean isErased(List<IdentifierValue> fields) {
+    return isErased.test(IdentifierCodec.encodePrefix(fields));
+  }
+}

@@ -1,0 +1,128 @@
+package io.tideline.server.backup.archive;
+
+import io.tideline.proto.internal.v1.HoldLogRequest;
+import io.tideline.proto.internal.v1.HoldLogResponse;
+import io.tideline.server.cluster.ClusterLogs;
+import io.tideline.server.cluster.Member;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A hold on the log of every node. It has its own thread, so a target that hangs does not end it.
+ *
+ * <p>Threading: safe for many threads.
+ */
+final class LogHold {
+
+  /** Each renewal also tells how much was written, and whether an erasure waits. */
+  private static final long RENEW_MILLIS = 1_000;
+
+  /** Long enough for another node to take over the archive, or for this one to restart. */
+  private static final long LEASE_MILLIS = 5 * 60_000;
+
+  /** So much new log on one node is worth copying. */
+  private static final long DUE_BYTES = 8 << 20;
+
+  private static final Logger LOG = LoggerFactory.getLogger(LogHold.class);
+
+  /** What the nodes had answered at one moment, by node id. */
+  record Marks(Map<String, HoldLogResponse> byNode) {
+
+    /** Whether a node waited for the holder. */
+    boolean isUrgent() {
+      return byNode.values().stream().anyMatch(HoldLogResponse::getUrgent);
+    }
+  }
+
+  private final ClusterLogs logs;
+  private final String holder;
+  private final Map<String, HoldLogResponse> answers = new ConcurrentHashMap<>();
+  private final Map<String, Long> firstSegments = new ConcurrentHashMap<>();
+  private final ScheduledExecutorService timer =
+      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("log-hold").factory());
+
+  private LogHold(ClusterLogs logs, String holder) {
+    this.logs = logs;
+    this.holder = holder;
+  }
+
+  /** Returns when every node that answers holds its log. */
+  static LogHold take(ClusterLogs logs, String holder) {
+    LogHold hold = new LogHold(logs, holder);
+    hold.tellAll(LEASE_MILLIS).join();
+    var _ =
+        hold.timer.scheduleWithFixedDelay(
+            hold::renew, RENEW_MILLIS, RENEW_MILLIS, TimeUnit.MILLISECONDS);
+    return hold;
+  }
+
+  Marks marks() {
+    return new Marks(Map.copyOf(answers));
+  }
+
+  /** Whether a node waits for the holder, or has written much since these marks. */
+  boolean isCopyDue(Marks since) {
+    return answers.entrySet().stream()
+        .anyMatch(
+            now -> {
+              HoldLogResponse before =
+                  since.byNode().getOrDefault(now.getKey(), HoldLogResponse.getDefaultInstance());
+              // A node that has restarted counts from 0.
+              long bytes = Math.abs(now.getValue().getWrittenBytes() - before.getWrittenBytes());
+              return now.getValue().getUrgent() || bytes >= DUE_BYTES;
+            });
+  }
+
+  /** Lets go of what was committed before these marks were taken. */
+  void moveTo(Marks copied) {
+    copied.byNode().forEach((node, mark) -> firstSegments.put(node, mark.getNewestSegment()));
+    renew();
+  }
+
+  /** Stops renewing. The hold stays for a successor of the same name, until its lease ends. */
+  void leave() {
+    timer.close();
+  }
+
+  /** Ends the hold on every node that answers. */
+  void release() {
+    leave();
+    tellAll(0).join();
+  }
+
+  private void renew() {
+    var _ = tellAll(LEASE_MILLIS);
+  }
+
+  private CompletableFuture<Void> tellAll(long leaseMillis) {
+    return CompletableFuture.allOf(
+        logs.members().all().stream()
+            .map(member -> tell(member, leaseMillis))
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  private CompletableFuture<Void> tell(Member member, long leaseMillis) {
+    String node = member.nodeId();
+    HoldLogRequest request =
+        HoldLogRequest.newBuilder()
+            .setHolder(holder)
+            .setLeaseMs(leaseMillis)
+            .setFirstSegment(firstSegments.getOrDefault(node, 0L))
+            .build();
+    return logs.hold(member, request)
+        .thenAccept(answer -> answers.put(node, answer))
+        .exceptionally(
+            error -> {
+              // What that node drops meanwhile is missed by the reader, unless another one has it.
+              LOG.debug("{} does not hold its log for {}", node, holder, error);
+              answers.computeIfPresent(node, (_, old) -> old.toBuilder().clearUrgent().build());
+              return null;
+            });
+  }
+}

@@ -1,0 +1,159 @@
+package io.tideline.server.backup.create;
+
+import io.grpc.BindableService;
+import io.grpc.stub.StreamObserver;
+import io.tideline.manager.ClusterVersion;
+import io.tideline.proto.internal.v1.BackupNodeServiceGrpc;
+import io.tideline.proto.internal.v1.HasTargetRequest;
+import io.tideline.proto.internal.v1.HasTargetResponse;
+import io.tideline.server.catalog.Catalog;
+import io.tideline.server.cluster.Member;
+import io.tideline.server.cluster.Members;
+import io.tideline.server.cluster.PeerCalls;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Chooses the node that runs the schedule and the archive: the first one by id that has a target
+ * and reaches a majority. The choice is stable, so a folder stays on one machine while it runs.
+ *
+ * <p>Each node decides for itself. So two may be on duty for some seconds, which the repository
+ * tolerates.
+ *
+ * <p>Threading: {@link #look} by one thread; all else by any.
+ */
+public final class BackupDuty {
+
+  /** Looks without an answer after which a node counts as gone, and a majority as lost. */
+  private static final int MISSES_MAX = 5;
+
+  private static final long ANSWER_MILLIS = 2_000;
+
+  private static final Logger LOG = LoggerFactory.getLogger(BackupDuty.class);
+
+  private final Catalog catalog;
+  private final Members members;
+  private final PeerCalls calls;
+  private final BooleanSupplier hasTarget;
+
+  /** For each node before this one, the looks since it last said that it has a target. */
+  private final Map<String, Integer> misses = new ConcurrentHashMap<>();
+
+  private int looksWithoutMajority = MISSES_MAX;
+
+  /** Whether this node has a target and reaches a majority. */
+  private volatile boolean isAble;
+
+  private volatile boolean isOnDuty;
+
+  public BackupDuty(Catalog catalog, Members members, PeerCalls calls, BooleanSupplier hasTarget) {
+    this.catalog = catalog;
+    this.members = members;
+    this.calls = calls;
+    this.hasTarget = hasTarget;
+  }
+
+  public boolean isOnDuty() {
+    return isOnDuty;
+  }
+
+  /** Whether the cluster's version allows backups. */
+  boolean isActive() {
+    return catalog.image().activeVersion().isAtLeast(ClusterVersion.V0_3);
+  }
+
+  /** What other nodes call. */
+  public BindableService service() {
+    return new BackupNodeServiceGrpc.BackupNodeServiceImplBase() {
+      @Override
+      public void hasTarget(HasTargetRequest request, StreamObserver<HasTargetResponse> answer) {
+        answer.onNext(HasTargetResponse.newBuilder().setHasTarget(isAble).build());
+        answer.onCompleted();
+      }
+    };
+  }
+
+  /** Decides anew. Blocks for seconds if nodes are silent. */
+  void look() throws InterruptedException {
+    isAble = hasTarget.getAsBoolean() && isActive() && reachesMajority();
+    boolean was = isOnDuty;
+    isOnDuty = isAble && isFirst();
+    if (isOnDuty != was) {
+      LOG.info("this node {} the backup schedule and the archive", isOnDuty ? "runs" : "leaves");
+    }
+  }
+
+  private boolean reachesMajority() throws InterruptedException {
+    boolean isCurrent = answer(catalog.current()).orElse(false);
+    looksWithoutMajority = isCurrent ? 0 : Math.min(MISSES_MAX, looksWithoutMajority + 1);
+    return looksWithoutMajority < MISSES_MAX;
+  }
+
+  /** A node that says no counts as a miss too: it may have just started. */
+  private boolean isFirst() throws InterruptedException {
+    Map<String, CompletableFuture<Boolean>> asked = new LinkedHashMap<>();
+    members.all().stream()
+        .takeWhile(member -> !member.equals(members.self()))
+        .forEach(member -> asked.put(member.nodeId(), ask(member)));
+    misses.keySet().retainAll(asked.keySet());
+    for (Map.Entry<String, CompletableFuture<Boolean>> one : asked.entrySet()) {
+      if (answer(one.getValue()).orElse(false)) {
+        misses.put(one.getKey(), 0);
+      } else {
+        misses.merge(one.getKey(), 1, (before, _) -> Math.min(MISSES_MAX, before + 1));
+      }
+    }
+    return misses.values().stream().allMatch(count -> count == MISSES_MAX);
+  }
+
+  /** The first other node that has a target, for a caller who has asked the wrong one. */
+  public Optional<Member> otherWithTarget() throws InterruptedException {
+    Map<Member, CompletableFuture<Boolean>> asked = new LinkedHashMap<>();
+    members.others().forEach(member -> asked.put(member, ask(member)));
+    for (Map.Entry<Member, CompletableFuture<Boolean>> one : asked.entrySet()) {
+      if (answer(one.getValue()).orElse(false)) {
+        return Optional.of(one.getKey());
+      }
+    }
+    return Optional.empty();
+  }
+
+  private CompletableFuture<Boolean> ask(Member member) {
+    return calls
+        .call(
+            member,
+            BackupNodeServiceGrpc.getHasTargetMethod(),
+            new byte[0],
+            ANSWER_MILLIS,
+            PeerCalls.NO_LIMIT)
+        .thenCompose(
+            reply -> {
+              try {
+                return CompletableFuture.completedFuture(
+                    HasTargetResponse.parseFrom(reply).getHasTarget());
+              } catch (IOException e) {
+                return CompletableFuture.failedFuture(e);
+              }
+            });
+  }
+
+  private static Optional<Boolean> answer(CompletableFuture<Boolean> asked)
+      throws InterruptedException {
+    try {
+      return Optional.of(asked.get(ANSWER_MILLIS, TimeUnit.MILLISECONDS));
+    } catch (ExecutionException | TimeoutException silence) {
+      LOG.debug("no answer for the choice of the backup node", silence);
+      return Optional.empty();
+    }
+  }
+}

@@ -1,0 +1,352 @@
+package io.tideline.server.backup.create;
+
+import io.tideline.manager.CatalogImage;
+import io.tideline.manager.PartitionDescriptor;
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.BackupManifest;
+import io.tideline.proto.internal.v1.PartitionBackup;
+import io.tideline.proto.internal.v1.PartitionLineage;
+import io.tideline.proto.internal.v1.SnapshotFile;
+import io.tideline.proto.internal.v1.StoreState;
+import io.tideline.server.backup.archive.LogCopier;
+import io.tideline.server.backup.repository.ErasureCopies;
+import io.tideline.server.backup.repository.Lease;
+import io.tideline.server.backup.repository.Repository;
+import io.tideline.server.backup.storage.TargetException;
+import io.tideline.server.clock.Timeout;
+import io.tideline.server.cluster.Member;
+import io.tideline.server.transfer.OfferedSnapshot;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes one backup. It takes a snapshot of each partition, a few at a time, and sends the tables
+ * that the target lacks. The backup's time is when the last one is done. A {@link LogCopier} adds
+ * the log from each snapshot up to that time, and the manifest is written last.
+ *
+ * <p>The cluster changes meanwhile, so the job works in rounds, each on the newest catalog:
+ *
+ * <ul>
+ *   <li>A partition that is split or merged after its snapshot needs nothing: the log leads on.
+ *   <li>One that is gone before its snapshot leaves keys uncovered, and the next round takes its
+ *       successors.
+ *   <li>If a successor overlaps a snapshot that was taken, as after a merge, its store starts over.
+ *       So does a store whose log could not be had. That is cheap, since its tables are there.
+ *   <li>A store that is dropped is left out.
+ * </ul>
+ *
+ * <p>Threading: {@link #run} is called once. Interrupting it cancels the backup.
+ */
+final class BackupJob {
+
+  /** Half of the snapshots that a node offers at once, which leaves room for repairs and moves. */
+  private static final int PARTITIONS_AT_ONCE = 4;
+
+  /**
+   * The flush may start a compaction. A replica that is copied whole waits for it, or the next
+   * backup would send the same rows again.
+   */
+  private static final long SETTLE_MILLIS = 10_000;
+
+  /** The replica of the last backup gets this part of the patience before others are asked. */
+  private static final int LOYALTY_SHARE = 3;
+
+  private static final long RETRY_MILLIS = 200;
+
+  /** How often the log may turn out to be incomplete. */
+  private static final int LOG_LOSSES_MAX = 5;
+
+  /** The catalog's place among store ids, and its partition id. */
+  private static final long CATALOG = 0;
+
+  private static final Logger LOG = LoggerFactory.getLogger(BackupJob.class);
+
+  private final Cluster cluster;
+  private final long patienceMillis;
+  private final LogCopier log;
+  private final TableUploads uploads;
+  private final ReplicaChoice choice;
+  private final BackupProgress progress;
+
+  /**
+   * The stores to copy, by id. A snapshot without files is still being sent, or has failed. Guarded
+   * by this while workers run.
+   */
+  private final Map<Long, KeyCover> stores = new TreeMap<>();
+
+  private BackupJob(
+      Cluster cluster,
+      long patienceMillis,
+      LogCopier log,
+      TableUploads uploads,
+      ReplicaChoice choice,
+      BackupProgress progress) {
+    this.cluster = cluster;
+    this.patienceMillis = patienceMillis;
+    this.log = log;
+    this.uploads = uploads;
+    this.choice = choice;
+    this.progress = progress;
+  }
+
+  /** Returns the manifest once the backup is visible. */
+  static BackupManifest run(
+      Cluster cluster,
+      Repository repository,
+      long patienceMillis,
+      Throttle throttle,
+      BackupProgress progress)
+      throws IOException, InterruptedException {
+    try (Lease lease = repository.lease(Lease.Purpose.BACKUP, cluster.monotonic())) {
+      long startedMillis = cluster.clock().millis();
+      requireCurrentCatalog(cluster, patienceMillis);
+      ReplicaChoice choice =
+          new ReplicaChoice(
+              cluster.members().self(),
+              Backups.newestIn(repository).orElse(BackupManifest.getDefaultInstance()));
+      TableUploads uploads = new TableUploads(repository.tables(), throttle, progress);
+      BackupManifest manifest;
+      try (LogCopier log =
+          LogCopier.start(cluster.logs(), cluster.catalog(), repository, cluster.clock())) {
+        manifest =
+            new BackupJob(cluster, patienceMillis, log, uploads, choice, progress)
+                .copy()
+                .setStartedMs(startedMillis)
+                .build();
+      }
+      ErasureCopies.copy(cluster.catalog().erasures(), repository);
+      repository.putBackup(manifest, lease);
+      return manifest;
+    }
+  }
+
+  private static void requireCurrentCatalog(Cluster cluster, long patienceMillis)
+      throws BackupException, InterruptedException {
+    Timeout patience = cluster.monotonic().after(patienceMillis, TimeUnit.MILLISECONDS);
+    try {
+      while (!cluster.catalog().current().get()) {
+        if (patience.isExpired()) {
+          throw new BackupException(
+              "this node reaches no majority of the catalog; see `tideline cluster health`");
+        }
+        TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+      }
+    } catch (ExecutionException e) {
+      throw new IllegalStateException("a defect while reading the catalog", e.getCause());
+    }
+  }
+
+  private BackupManifest.Builder copy() throws IOException, InterruptedException {
+    // First, so that the log tells of every store that is created later.
+    stores.put(CATALOG, new KeyCover());
+    copyTables();
+    requireCurrentCatalog(cluster, patienceMillis);
+    cluster.catalog().list(false).forEach(store -> stores.put(store.storeId(), new KeyCover()));
+    for (int losses = 0; ; losses++) {
+      copyTables();
+      long timeMillis = cluster.clock().millis();
+      LogCopier.Copied copied = log.finish(timeMillis);
+      if (copied.lostStoreIds().isEmpty()) {
+        return manifest(timeMillis, copied);
+      }
+      if (losses == LOG_LOSSES_MAX) {
+        throw new BackupException(
+            "the log could not be copied in "
+                + (losses + 1)
+                + " attempts"
+                + copied.losses().entrySet().stream()
+                    .map(loss -> "; " + name(loss.getKey()) + ": " + loss.getValue())
+                    .collect(Collectors.joining())
+                + ". Check `tideline cluster health` and the speed of the target");
+      }
+      requireCurrentCatalog(cluster, patienceMillis);
+      copied.lostStoreIds().forEach(this::startOver);
+    }
+  }
+
+  /** Returns when snapshots cover all keys of all stores. */
+  private void copyTables() throws IOException, InterruptedException {
+    for (List<PartitionLineage> round = plan(); !round.isEmpty(); round = plan()) {
+      Workers.forEach("backup-partition", PARTITIONS_AT_ONCE, round, this::copyPatiently);
+    }
+  }
+
+  /** The partitions that the next round copies. */
+  private List<PartitionLineage> plan() {
+    CatalogImage image = cluster.catalog().image();
+    List<PartitionLineage> round = new ArrayList<>();
+    for (long storeId : List.copyOf(stores.keySet())) {
+      List<PartitionLineage> partitions = partitionsOf(image, storeId);
+      KeyCover cover = stores.getOrDefault(storeId, new KeyCover());
+      List<PartitionLineage> missing = partitions.stream().filter(p -> !cover.covers(p)).toList();
+      if (partitions.isEmpty()) {
+        leaveOut(storeId);
+      } else if (missing.stream().anyMatch(partition -> overlapsAnother(cover, partition))) {
+        startOver(storeId);
+        round.addAll(partitions);
+      } else {
+        round.addAll(missing);
+      }
+    }
+    round.forEach(partition -> progress.expect(partition.getPartitionId(), guessBytes(partition)));
+    return round;
+  }
+
+  /** None unless the store is live. */
+  private static List<PartitionLineage> partitionsOf(CatalogImage image, long storeId) {
+    return storeId == CATALOG
+        ? List.of(LogCopier.CATALOG)
+        : live(image, storeId).stream()
+            .flatMap(store -> store.partitions().stream())
+            .map(LogCopier::lineageOf)
+            .toList();
+  }
+
+  private static Optional<StoreDescriptor> live(CatalogImage image, long storeId) {
+    return image.find(storeId).filter(store -> store.state() == StoreState.LIVE);
+  }
+
+  private static boolean overlapsAnother(KeyCover cover, PartitionLineage partition) {
+    return cover.overlapping(partition).stream()
+        .anyMatch(other -> other.getLineage().getPartitionId() != partition.getPartitionId());
+  }
+
+  private long guessBytes(PartitionLineage partition) {
+    return cluster
+        .localReplicas()
+        .partition(partition.getPartitionId())
+        .map(replica -> replica.status().stats().tableBytes())
+        .orElse(BackupProgress.UNKNOWN);
+  }
+
+  private void leaveOut(long storeId) {
+    log.forget(storeId);
+    KeyCover cover = stores.remove(storeId);
+    if (cover != null) {
+      cover.snapshots().forEach(gone -> progress.forget(gone.getLineage().getPartitionId()));
+    }
+  }
+
+  private void startOver(long storeId) {
+    LOG.info("the backup takes new snapshots of {}", name(storeId));
+    leaveOut(storeId);
+    stores.put(storeId, new KeyCover());
+  }
+
+  /** Tries the partition's replicas until one is copied, or the partition is no longer in use. */
+  private void copyPatiently(PartitionLineage partition) throws IOException, InterruptedException {
+    Map<String, String> obstacles = new TreeMap<>();
+    long failingSinceMillis = 0;
+    for (List<Member> holders = holders(partition); !holders.isEmpty(); ) {
+      long now = cluster.monotonic().millis();
+      long failingMillis = obstacles.isEmpty() ? 0 : now - failingSinceMillis;
+      List<Member> asked = choice.order(partition, holders);
+      if (choice.wasCopied(partition, asked.getFirst())
+          && failingMillis < patienceMillis / LOYALTY_SHARE) {
+        asked = asked.subList(0, 1);
+      }
+      for (Member holder : asked) {
+        try {
+          copy(partition, holder);
+          return;
+        } catch (TargetException e) {
+          throw e;
+        } catch (IOException e) {
+          LOG.debug("partition {} is not copied from {}", partition.getPartitionId(), holder, e);
+          failingSinceMillis =
+              obstacles.isEmpty() ? cluster.monotonic().millis() : failingSinceMillis;
+          obstacles.put(holder.nodeId(), String.valueOf(e.getMessage()));
+        }
+      }
+      TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+      holders = holders(partition);
+      if (!holders.isEmpty() && failingMillis >= patienceMillis) {
+        throw noReplica(partition, obstacles);
+      }
+    }
+    progress.forget(partition.getPartitionId());
+  }
+
+  /** None if the partition is no longer in use. */
+  private List<Member> holders(PartitionLineage partition) throws BackupException {
+    if (partition.getStoreId() == CATALOG) {
+      return cluster.members().all();
+    }
+    Optional<PartitionDescriptor> inUse =
+        live(cluster.catalog().image(), partition.getStoreId())
+            .flatMap(store -> store.partition(partition.getPartitionId()));
+    List<Member> holders = inUse.map(p -> cluster.members().of(p.replicas())).orElse(List.of());
+    if (inUse.isPresent() && holders.isEmpty()) {
+      throw noReplica(partition, Map.of());
+    }
+    return holders;
+  }
+
+  private void copy(PartitionLineage partition, Member holder)
+      throws IOException, InterruptedException {
+    long id = partition.getPartitionId();
+    long settleMillis = choice.wasCopied(partition, holder) ? 0 : SETTLE_MILLIS;
+    try (OfferedSnapshot snapshot = cluster.snapshots().take(holder, id, settleMillis)) {
+      PartitionBackup begun =
+          PartitionBackup.newBuilder()
+              .setLineage(partition)
+              .setNodeId(holder.nodeId())
+              .setIndex(snapshot.state().position().index())
+              .setTerm(snapshot.state().position().term())
+              .setTimeMs(snapshot.state().timeMillis())
+              .build();
+      log.follow(partition, begun.getIndex(), begun.getTerm());
+      note(begun);
+      List<SnapshotFile> files = uploads.upload(id, snapshot);
+      note(begun.toBuilder().addAllFiles(files).build());
+    }
+  }
+
+  private synchronized void note(PartitionBackup snapshot) {
+    stores.computeIfAbsent(snapshot.getLineage().getStoreId(), _ -> new KeyCover()).put(snapshot);
+  }
+
+  private BackupException noReplica(PartitionLineage partition, Map<String, String> obstacles) {
+    return new BackupException(
+        "no replica of "
+            + (partition.getStoreId() == CATALOG
+                ? ""
+                : "partition " + partition.getPartitionId() + " of ")
+            + name(partition.getStoreId())
+            + " can be copied"
+            + obstacles.entrySet().stream()
+                .map(obstacle -> "; " + obstacle.getKey() + ": " + obstacle.getValue())
+                .collect(Collectors.joining())
+            + ". See `tideline cluster health`");
+  }
+
+  private String name(long storeId) {
+    return storeId == CATALOG
+        ? "the catalog"
+        : "store "
+            + cluster.catalog().find(storeId).map(StoreDescriptor::name).orElse("" + storeId);
+  }
+
+  private BackupManifest.Builder manifest(long timeMillis, LogCopier.Copied copied) {
+    progress.sent(copied.storedBytes());
+    BackupManifest.Builder manifest =
+        BackupManifest.newBuilder()
+            .setId(Repository.backupId(timeMillis))
+            .setClusterId(cluster.members().clusterId())
+            .setClusterVersion(cluster.catalog().image().activeVersion().toString())
+            .setTimeMs(timeMillis)
+            .setSentBytes(progress.sentBytes());
+    stores.values().forEach(cover -> manifest.addAllPartitions(cover.snapshots()));
+    copied.addTo(manifest);
+    return manifest;
+  }
+}

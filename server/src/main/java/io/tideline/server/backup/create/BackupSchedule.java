@@ -1,0 +1,253 @@
+package io.tideline.server.backup.create;
+
+import io.tideline.proto.internal.v1.BackupManifest;
+import io.tideline.proto.v1.CreateBackupResponse;
+import io.tideline.server.backup.repository.Prune;
+import io.tideline.server.backup.repository.Repository;
+import io.tideline.server.clock.Timeout;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes backups when they are due, and prunes old ones, while this node is on duty. What is due
+ * follows from the newest backup at the target. So the schedule stores nothing, survives restarts
+ * and changes of duty, and notices backups that have vanished.
+ *
+ * <p>Threading: works on two threads of its own; its methods are for any.
+ */
+public final class BackupSchedule {
+
+  private static final long LOOK_MILLIS = 1_000;
+
+  /** How often the target is asked for its newest backup while none is due. */
+  private static final long CHECK_MILLIS = TimeUnit.MINUTES.toMillis(10);
+
+  /** The pause after a failure doubles from the first to the second. */
+  private static final long PAUSE_MILLIS_MIN = 2_000;
+
+  private static final long PAUSE_MILLIS_MAX = TimeUnit.MINUTES.toMillis(10);
+
+  private static final long STOP_SECONDS = 10;
+
+  private static final Logger LOG = LoggerFactory.getLogger(BackupSchedule.class);
+
+  /**
+   * What the schedule knows, for metrics and health.
+   *
+   * @param newestMillis the time of the newest backup at the target; 0 if none is known
+   * @param failure why the last attempt failed; empty if it did not
+   */
+  record Status(long newestMillis, boolean isOverdue, String failure) {}
+
+  /**
+   * The last look at the target.
+   *
+   * @param clusterMillis the cluster's last backup then; another one may be at this target
+   */
+  private record Checked(String target, long clusterMillis, Timeout validity) {}
+
+  private final Cluster cluster;
+  private final Backups backups;
+  private final BackupDuty duty;
+  private final Supplier<BackupSettings> settings;
+  private final AtomicBoolean isWanted = new AtomicBoolean();
+  private final ScheduledExecutorService threads =
+      Executors.newScheduledThreadPool(
+          2, Thread.ofPlatform().daemon().name("backup-schedule").factory());
+
+  private volatile long newestMillis;
+  private volatile String failure = "";
+
+  // Confined to the task that makes backups.
+  private @Nullable Checked checked;
+  private boolean isPruneDue;
+  private long pauseMillis;
+  private @Nullable Timeout pause;
+  private @Nullable BackupSettings failedWith;
+
+  public BackupSchedule(
+      Cluster cluster, Backups backups, BackupDuty duty, Supplier<BackupSettings> settings) {
+    this.cluster = cluster;
+    this.backups = backups;
+    this.duty = duty;
+    this.settings = settings;
+  }
+
+  /** Call it once the node serves. */
+  public void start() {
+    for (Step step : List.<Step>of(duty::look, this::look)) {
+      var _ =
+          threads.scheduleWithFixedDelay(() -> run(step), 0, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private interface Step {
+    void run() throws InterruptedException;
+  }
+
+  private static void run(Step step) {
+    try {
+      step.run();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (RuntimeException e) {
+      LOG.error("a defect in the backup schedule", e);
+    }
+  }
+
+  /** Has a backup made soon, even if none is due. Returns at once. */
+  public void backupWanted() {
+    isWanted.set(true);
+  }
+
+  Status status() {
+    if (!duty.isOnDuty()) {
+      return new Status(0, false, "");
+    }
+    long newest = newestMillis;
+    Timetable timetable = settings.get().timetable();
+    return new Status(
+        newest,
+        timetable.isOn()
+            && newest > 0
+            && cluster.clock().millis() > timetable.deadlineAfter(newest),
+        failure);
+  }
+
+  private void look() throws InterruptedException {
+    BackupSettings now = settings.get();
+    if (!duty.isOnDuty() || now.target().isEmpty()) {
+      checked = null;
+      newestMillis = 0;
+      isWanted.set(false);
+      succeeded();
+      return;
+    }
+    if (pause != null && !pause.isExpired() && now.equals(failedWith)) {
+      return;
+    }
+    try {
+      work(now, now.target().get());
+      succeeded();
+    } catch (CancellationException e) {
+      LOG.debug("the scheduled backup was cancelled", e);
+    } catch (IOException e) {
+      failed(now, String.valueOf(e.getMessage()));
+    } catch (RuntimeException e) {
+      failed(now, e.toString());
+      throw e;
+    }
+  }
+
+  private void work(BackupSettings now, String target) throws IOException, InterruptedException {
+    if (!now.timetable().isOn() && !isWanted.get()) {
+      return;
+    }
+    if (isDue(now) || !isChecked(target)) {
+      check(target);
+    }
+    if (isDue(now) || isWanted.get()) {
+      make(target);
+      isPruneDue = true;
+    }
+    if (isPruneDue) {
+      prune(now, target);
+      isPruneDue = false;
+    }
+  }
+
+  private boolean isDue(BackupSettings now) {
+    return now.timetable().isOn()
+        && (newestMillis == 0
+            || cluster.clock().millis() >= now.timetable().nextAfter(newestMillis));
+  }
+
+  private boolean isChecked(String target) {
+    return checked != null
+        && checked.target().equals(target)
+        && checked.clusterMillis() == backups.lastMillis()
+        && !checked.validity().isExpired();
+  }
+
+  private void check(String target) throws IOException {
+    long clusterMillis = backups.lastMillis();
+    checked = null;
+    try (Repository repository = backups.open(target)) {
+      newestMillis = Backups.newestIn(repository).map(BackupManifest::getTimeMs).orElse(0L);
+    } catch (IOException e) {
+      // After a restart only the catalog can tell how old the last backup is.
+      newestMillis = newestMillis == 0 ? clusterMillis : newestMillis;
+      throw e;
+    }
+    checked =
+        new Checked(
+            target, clusterMillis, cluster.monotonic().after(CHECK_MILLIS, TimeUnit.MILLISECONDS));
+  }
+
+  private void make(String target) throws IOException, InterruptedException {
+    RunningBackup backup = backups.start(target);
+    try {
+      CreateBackupResponse report;
+      do {
+        report = backup.await(LOOK_MILLIS);
+      } while (!report.hasBackup());
+      newestMillis = report.getBackup().getTimeMs();
+      // Whoever still wants one after this backup asks again.
+      isWanted.set(false);
+      failure = "";
+    } finally {
+      backup.cancel();
+    }
+  }
+
+  private void prune(BackupSettings now, String target) throws IOException {
+    long since = now.keepMillis() == 0 ? 0 : newestMillis - now.keepMillis();
+    try (Repository repository = backups.open(target)) {
+      Prune.Result pruned =
+          Prune.run(
+              repository,
+              Prune.Choice.keeping(now.keepCount(), since),
+              false,
+              cluster.monotonic(),
+              (_, _) -> {});
+      LOG.info(
+          "pruned {} backups and {} bytes in {}{}",
+          pruned.deleted().size(),
+          pruned.sweptBytes(),
+          target,
+          pruned.whyNotSwept().isEmpty() ? "" : "; nothing was swept: " + pruned.whyNotSwept());
+    } catch (IOException e) {
+      throw new IOException("old backups cannot be pruned: " + e.getMessage(), e);
+    }
+  }
+
+  private void succeeded() {
+    failure = "";
+    pause = null;
+    pauseMillis = 0;
+  }
+
+  private void failed(BackupSettings with, String why) {
+    failure = why;
+    failedWith = with;
+    pauseMillis = Math.clamp(2 * pauseMillis, PAUSE_MILLIS_MIN, PAUSE_MILLIS_MAX);
+    pause = cluster.monotonic().after(pauseMillis, TimeUnit.MILLISECONDS);
+    LOG.warn("the backup schedule tries again in {} s: {}", pauseMillis / 1_000, why);
+  }
+
+  public void close() throws InterruptedException {
+    threads.shutdownNow();
+    if (!threads.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {
+      LOG.warn("the backup schedule does not end; its target may hang");
+    }
+  }
+}

@@ -1,0 +1,203 @@
+package io.tideline.server.backup.create;
+
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.BackupManifest;
+import io.tideline.proto.v1.CreatedBackup;
+import io.tideline.server.backup.repository.Repository;
+import io.tideline.server.backup.storage.TargetException;
+import io.tideline.server.backup.storage.TargetName;
+import io.tideline.server.metrics.NodeMetrics;
+import io.tideline.server.replica.WriteOutcome;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The backups that one node makes, one after the other.
+ *
+ * <p>Threading: safe for many threads. Lifetime: {@link #close} cancels them.
+ */
+public final class Backups {
+
+  /** More than this are a cron job that has outrun its backups. */
+  private static final int WAITING_MAX = 2;
+
+  /** A target that hangs must not keep the node from stopping. */
+  private static final long STOP_SECONDS = 10;
+
+  private static final Logger LOG = LoggerFactory.getLogger(Backups.class);
+
+  private final Cluster cluster;
+  private final Supplier<BackupSettings> settings;
+  private final ThreadPoolExecutor turns =
+      new ThreadPoolExecutor(
+          1,
+          1,
+          0,
+          TimeUnit.SECONDS,
+          new ArrayBlockingQueue<>(WAITING_MAX),
+          Thread.ofPlatform().daemon().name("backup").factory());
+  private final LongAdder failures = new LongAdder();
+  private final LongAdder sentBytes = new LongAdder();
+
+  public Backups(Cluster cluster, Supplier<BackupSettings> settings) {
+    this.cluster = cluster;
+    this.settings = settings;
+  }
+
+  /** This node's {@code backup.target}. */
+  public Optional<String> ownTarget() {
+    return settings.get().target();
+  }
+
+  /**
+   * Begins a backup, after those that were started before.
+   *
+   * @param target an absolute folder or an S3 URL
+   * @throws IOException if the target is among the node's own files, or too many backups wait
+   */
+  public RunningBackup start(String target) throws IOException {
+    requireOutsideData(target);
+    BackupProgress progress = new BackupProgress(sentBytes::add);
+    FutureTask<CreatedBackup> task = new FutureTask<>(() -> make(target, progress));
+    turns.getQueue().removeIf(waiting -> ((Future<?>) waiting).isCancelled());
+    try {
+      turns.execute(task);
+    } catch (RejectedExecutionException e) {
+      throw new BackupException(
+          turns.isShutdown()
+              ? "the node is stopping"
+              : "this node is making a backup, and "
+                  + WAITING_MAX
+                  + " more are waiting; try again when they are done");
+    }
+    return new RunningBackup(cluster.members().self().nodeId(), target, progress, task);
+  }
+
+  private void requireOutsideData(String target) throws BackupException {
+    if (TargetName.isUrl(target)) {
+      return;
+    }
+    for (Path data : settings.get().dataDirectories()) {
+      if (Path.of(target).startsWith(data.toAbsolutePath().normalize())) {
+        throw new BackupException(
+            "the folder %s is inside the node's data, %s, and would be lost with it; choose another"
+                .formatted(target, data));
+      }
+    }
+  }
+
+  private CreatedBackup make(String target, BackupProgress progress)
+      throws IOException, InterruptedException {
+    long beganMillis = cluster.monotonic().millis();
+    LOG.info("starting a backup to {}", target);
+    BackupManifest backup;
+    try (Repository repository = open(target)) {
+      Throttle throttle =
+          new Throttle(
+              () -> settings.get().bytesPerSecond(), cluster.logSyncs(), cluster.monotonic());
+      backup =
+          BackupJob.run(cluster, repository, settings.get().patienceMillis(), throttle, progress);
+    } catch (InterruptedException e) {
+      LOG.info("the backup to {} was cancelled", target);
+      throw e;
+    } catch (IOException | RuntimeException e) {
+      if (Thread.currentThread().isInterrupted()) {
+        LOG.info("the backup to {} was cancelled", target);
+      } else {
+        failures.increment();
+        LOG.atWarn()
+            .setCause(e instanceof IOException ? null : e)
+            .log("the backup to {} has failed: {}", target, e.getMessage());
+      }
+      throw e;
+    }
+    long millis = cluster.monotonic().millis() - beganMillis;
+    LOG.info(
+        "backup {} is in {}: sent {} bytes in {} ms",
+        backup.getId(),
+        target,
+        backup.getSentBytes(),
+        millis);
+    record(backup);
+    long stores =
+        backup.getLogEndsList().stream()
+            .mapToLong(end -> end.getLineage().getStoreId())
+            .distinct()
+            .filter(id -> cluster.catalog().find(id).filter(StoreDescriptor::isKept).isPresent())
+            .count();
+    return CreatedBackup.newBuilder()
+        .setBackupId(backup.getId())
+        .setTimeMs(backup.getTimeMs())
+        .setStores((int) stores)
+        .setDurationMs(millis)
+        .build();
+  }
+
+  Repository open(String target) throws IOException {
+    requireOutsideData(target);
+    return Repository.openOrCreate(target, settings.get().access(), cluster.members().clusterId());
+  }
+
+  /** The backup is good even if the catalog does not hear of it. */
+  private void record(BackupManifest backup) throws InterruptedException {
+    try {
+      WriteOutcome<?> outcome = cluster.controller().noteBackup(backup.getTimeMs()).get();
+      if (!(outcome instanceof WriteOutcome.Applied)) {
+        LOG.warn("the metrics may not show backup {}: {}", backup.getId(), outcome);
+      }
+    } catch (ExecutionException e) {
+      LOG.warn("the metrics may not show backup {}", backup.getId(), e.getCause());
+    }
+  }
+
+  /** The newest backup whose manifest can be read. */
+  static Optional<BackupManifest> newestIn(Repository repository) throws IOException {
+    for (String id : repository.backupIds().reversed()) {
+      try {
+        return Optional.of(repository.backup(id));
+      } catch (TargetException e) {
+        if (e.kind() != TargetException.Kind.DAMAGED && e.kind() != TargetException.Kind.MISSING) {
+          throw e;
+        }
+        LOG.warn("backup {} does not count: {}", id, e.getMessage());
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** The time of the cluster's last backup, to any target and by any node; 0 if there is none. */
+  long lastMillis() {
+    return cluster.catalog().image().nodes().getLastBackupMs();
+  }
+
+  public void bindTo(NodeMetrics metrics) {
+    metrics.duration(
+        "tideline.backup.last.success.timestamp",
+        "Time of the cluster's last backup, to any target; 0 if there is none",
+        this::lastMillis);
+    metrics.gauge(
+        "tideline.backup.running", "1 while this node makes a backup", "", turns::getActiveCount);
+    metrics.counter("tideline.backup.failures", "Backups of this node that failed", failures::sum);
+    metrics.counter(
+        "tideline.backup.sent.bytes", "Bytes that this node's backups have sent", sentBytes::sum);
+  }
+
+  public void close() throws InterruptedException {
+    turns.shutdownNow().forEach(waiting -> ((Future<?>) waiting).cancel(false));
+    if (!turns.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {
+      LOG.warn("a backup does not end; its target may hang");
+    }
+  }
+}

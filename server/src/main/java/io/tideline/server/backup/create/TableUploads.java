@@ -1,0 +1,107 @@
+package io.tideline.server.backup.create;
+
+import com.google.common.util.concurrent.Striped;
+import io.tideline.lsm.EngineSnapshot.FileInfo;
+import io.tideline.proto.internal.v1.SnapshotFile;
+import io.tideline.server.backup.repository.Tables;
+import io.tideline.server.transfer.OfferedSnapshot;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.Lock;
+import java.util.function.Predicate;
+
+/**
+ * Sends the files of one backup's snapshots that the target lacks.
+ *
+ * <p>Threading: safe for many threads.
+ */
+final class TableUploads {
+
+  /** Enough to hide the syncs of a folder and the round trips to S3. */
+  private static final int STREAMS_MAX = 4;
+
+  private final Tables tables;
+  private final Predicate<SnapshotFile> wasPresent;
+  private final Throttle throttle;
+  private final BackupProgress progress;
+  private final Semaphore streams = new Semaphore(STREAMS_MAX, true);
+
+  /** Files that this backup has sent, without their names. */
+  private final Set<SnapshotFile> sent = ConcurrentHashMap.newKeySet();
+
+  /** The successors of a split share files, and only one of them should send each. */
+  private final Striped<Lock> sending = Striped.lock(256);
+
+  /** The caller holds a lease, so what the target has now stays. */
+  TableUploads(Tables tables, Throttle throttle, BackupProgress progress) throws IOException {
+    this.tables = tables;
+    this.wasPresent = tables.present();
+    this.throttle = throttle;
+    this.progress = progress;
+  }
+
+  /** Returns the snapshot's files, once the target has all of them. */
+  List<SnapshotFile> upload(long partitionId, OfferedSnapshot snapshot)
+      throws IOException, InterruptedException {
+    progress.expect(partitionId, snapshot.files().stream().mapToLong(FileInfo::size).sum());
+    Workers.forEach(
+        "backup-table", STREAMS_MAX, snapshot.files(), file -> upload(partitionId, snapshot, file));
+    progress.finish(partitionId);
+    return snapshot.files().stream().map(Tables::describe).toList();
+  }
+
+  private void upload(long partitionId, OfferedSnapshot snapshot, FileInfo file)
+      throws IOException, InterruptedException {
+    SnapshotFile described = Tables.describe(file);
+    SnapshotFile content = described.toBuilder().clearName().build();
+    Lock lock = sending.get(content);
+    lock.lockInterruptibly();
+    try {
+      if (wasPresent.test(described) || sent.contains(content)) {
+        progress.advance(partitionId, file.size());
+        return;
+      }
+      streams.acquire();
+      try (InputStream in = new Paced(partitionId, snapshot.read(file))) {
+        tables.put(described, in);
+      } finally {
+        streams.release();
+      }
+      sent.add(content);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private final class Paced extends FilterInputStream {
+
+    private final long partitionId;
+
+    Paced(long partitionId, InputStream file) {
+      super(file);
+      this.partitionId = partitionId;
+    }
+
+    @Override
+    public int read(byte[] bytes, int offset, int length) throws IOException {
+      int count = in.read(bytes, offset, length);
+      if (count > 0) {
+        try {
+          throttle.pass(count);
+        } catch (InterruptedException e) {
+          Thread.currentThread().interrupt();
+          throw new InterruptedIOException("the backup was cancelled");
+        }
+        progress.advance(partitionId, count);
+        progress.sent(count);
+      }
+      return count;
+    }
+  }
+}

@@ -1,0 +1,210 @@
+package io.tideline.server.backup.repository;
+
+import io.tideline.proto.internal.v1.BackupManifest;
+import io.tideline.proto.internal.v1.SnapshotFile;
+import io.tideline.server.backup.storage.ObjectStore;
+import io.tideline.server.backup.storage.ObjectStore.Stored;
+import io.tideline.server.backup.storage.TargetException;
+import io.tideline.server.backup.storage.TargetException.Kind;
+import io.tideline.server.clock.MonotonicClock;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Deletes backups, and then sweeps the tables and the log that no remaining backup needs. Manifests
+ * go first, so a prune that is interrupted leaves only whole backups, and the next one completes
+ * it.
+ */
+public final class Prune {
+
+  /** The archive writes without a lease, but none of its uploads rests for this long. */
+  private static final long ABANDONED_UPLOAD_MILLIS = 3_600_000;
+
+  /**
+   * Which backups go. The newest one that has all its tables always stays.
+   *
+   * @param keepCount so many of the newest stay; 0 for no such rule
+   * @param keepSinceMillis those of this time and later stay; {@link Long#MAX_VALUE} for no such
+   *     rule
+   * @param ids these go, whatever the rules say
+   */
+  public record Choice(int keepCount, long keepSinceMillis, Set<String> ids) {
+    public Choice {
+      ids = Set.copyOf(ids);
+    }
+
+    /** Keeps what either rule keeps; without any rule, everything. */
+    public static Choice keeping(int count, long sinceMillis) {
+      return new Choice(count, sinceMillis, Set.of());
+    }
+
+    public static Choice deleting(Set<String> ids) {
+      return new Choice(0, Long.MAX_VALUE, ids);
+    }
+
+    private boolean hasRule() {
+      return keepCount > 0 || keepSinceMillis != Long.MAX_VALUE;
+    }
+  }
+
+  /**
+   * @param whyNotSwept empty if the sweep took place
+   */
+  public record Result(
+      List<String> deleted,
+      List<String> kept,
+      int sweptObjects,
+      long sweptBytes,
+      String whyNotSwept) {}
+
+  private final Repository repository;
+  private final ObjectStore store;
+
+  private Prune(Repository repository) {
+    this.repository = repository;
+    this.store = repository.store();
+  }
+
+  /**
+   * @param isDryRun only tells what would go
+   * @param progress counts swept objects
+   */
+  public static Result run(
+      Repository repository,
+      Choice choice,
+      boolean isDryRun,
+      MonotonicClock clock,
+      ProgressListener progress)
+      throws IOException {
+    Prune prune = new Prune(repository);
+    if (isDryRun) {
+      return prune.plan(choice, "").result();
+    }
+    try (Lease lease = Lease.announce(repository.store(), clock, Lease.Purpose.PRUNE)) {
+      return prune.runUnder(lease, choice, progress);
+    }
+  }
+
+  private Result runUnder(Lease lease, Choice choice, ProgressListener progress)
+      throws IOException {
+    Lease.Others others = lease.others();
+    if (others.live().stream().anyMatch(other -> Lease.isFor(Lease.Purpose.PRUNE, other))) {
+      throw new TargetException(
+          Kind.UNAVAILABLE,
+          "another prune of "
+              + store.location()
+              + " is running, or was killed in the last five minutes; try again later");
+    }
+    Plan plan =
+        plan(
+            choice,
+            others.live().isEmpty()
+                ? ""
+                : "a backup or restore is running, or was killed in the last five minutes");
+    for (String id : plan.result().deleted()) {
+      lease.requireHeld();
+      store.delete(Layout.backup(id));
+    }
+    int done = 0;
+    for (Stored object : plan.garbage()) {
+      lease.requireHeld();
+      store.delete(object.name());
+      progress.update(++done, plan.garbage().size());
+    }
+    for (Stored lapsed : others.lapsed()) {
+      store.delete(lapsed.name());
+    }
+    if (others.live().isEmpty()) {
+      store.discardUploads(others.nowMillis() - ABANDONED_UPLOAD_MILLIS);
+    }
+    return plan.result();
+  }
+
+  private record Plan(Result result, List<Stored> garbage) {}
+
+  /**
+   * @param obstacle why nothing may be swept; empty if there is no such reason
+   */
+  private Plan plan(Choice choice, String obstacle) throws IOException {
+    Set<String> unreadable = new TreeSet<>();
+    List<BackupManifest> backups = repository.backups((id, _) -> unreadable.add(id));
+    Set<String> all = new TreeSet<>(unreadable);
+    backups.forEach(backup -> all.add(backup.getId()));
+    for (String id : choice.ids()) {
+      if (!all.contains(id)) {
+        throw new TargetException(
+            Kind.MISSING,
+            store.location() + " has no backup " + id + "; `tideline backup list` shows the ids");
+      }
+    }
+    List<BackupManifest> kept = choose(backups, choice);
+    unreadable.removeAll(choice.ids());
+    Set<String> keptIds = new TreeSet<>(unreadable);
+    kept.forEach(backup -> keptIds.add(backup.getId()));
+    all.removeAll(keptIds);
+
+    String whyNotSwept =
+        unreadable.isEmpty()
+            ? obstacle
+            : "it is unknown what the unreadable backup "
+                + unreadable.iterator().next()
+                + " needs; delete it by its id";
+    List<Stored> garbage = whyNotSwept.isEmpty() ? garbage(kept) : List.of();
+    long bytes = garbage.stream().mapToLong(Stored::size).sum();
+    return new Plan(
+        new Result(List.copyOf(all), List.copyOf(keptIds), garbage.size(), bytes, whyNotSwept),
+        garbage);
+  }
+
+  /** Backups that lack a table do not count: they must not push whole ones out. */
+  private List<BackupManifest> choose(List<BackupManifest> backups, Choice choice)
+      throws IOException {
+    Predicate<SnapshotFile> isPresent = repository.tables().present();
+    Predicate<BackupManifest> isWhole = backup -> filesOf(backup).allMatch(isPresent);
+    List<BackupManifest> kept = new ArrayList<>();
+    int wholeCount = 0;
+    for (BackupManifest backup : backups.reversed()) {
+      boolean isWanted =
+          !choice.hasRule()
+              || wholeCount < Math.max(1, choice.keepCount())
+              || backup.getTimeMs() >= choice.keepSinceMillis();
+      if (isWanted && !choice.ids().contains(backup.getId())) {
+        kept.addFirst(backup);
+        wholeCount += isWhole.test(backup) ? 1 : 0;
+      }
+    }
+    if (!backups.isEmpty()
+        && (kept.isEmpty() || (wholeCount == 0 && backups.stream().anyMatch(isWhole)))) {
+      throw new TargetException(
+          Kind.INVALID,
+          "this would delete the last usable backup in "
+              + store.location()
+              + ", so nothing was deleted; make a new backup first");
+    }
+    return kept;
+  }
+
+  private List<Stored> garbage(List<BackupManifest> kept) throws IOException {
+    Set<String> named =
+        kept.stream().flatMap(Prune::filesOf).map(Layout::table).collect(Collectors.toSet());
+    List<Stored> garbage = new ArrayList<>();
+    for (Stored table : store.list(Layout.TABLES)) {
+      if (Layout.isKnown(table.name()) && !named.contains(table.name())) {
+        garbage.add(table);
+      }
+    }
+    List<Stored> log = store.list(Layout.LOG);
+    garbage.addAll(new NeededLog(kept, repository.log().lineages(), log).needless());
+    return garbage;
+  }
+
+  static Stream<SnapshotFile> filesOf(BackupManifest backup) {
+    return backup.getPartitionsList().stream().flatMap(part -> part.getFilesList().stream());
+  }
+}

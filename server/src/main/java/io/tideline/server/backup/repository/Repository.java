@@ -1,0 +1,215 @@
+package io.tideline.server.backup.repository;
+
+import io.tideline.proto.internal.v1.BackupManifest;
+import io.tideline.proto.internal.v1.PartitionBackup;
+import io.tideline.proto.internal.v1.SnapshotFile;
+import io.tideline.server.backup.storage.ObjectStore;
+import io.tideline.server.backup.storage.TargetException;
+import io.tideline.server.backup.storage.TargetException.Kind;
+import io.tideline.server.backup.storage.TargetSettings;
+import io.tideline.server.clock.MonotonicClock;
+import java.io.Closeable;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The backups of one cluster at one target. What is wrong with the target or its content is a
+ * {@link TargetException}, whose message is meant for the user.
+ *
+ * <p>Threading: safe for many threads, and for many processes that take {@link Lease leases}.
+ */
+public final class Repository implements Closeable {
+  private static final DateTimeFormatter ID =
+      DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss-SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+  private final ObjectStore store;
+  private final CheckedObjects objects;
+  private final String clusterId;
+  private final boolean isEncrypted;
+
+  private Repository(ObjectStore store, @Nullable RepositoryKey key, String clusterId) {
+    this.store = store;
+    this.objects = new CheckedObjects(store, key);
+    this.clusterId = clusterId;
+    this.isEncrypted = key != null;
+  }
+
+  /** Opens the repository of any cluster. It writes nothing. */
+  public static Repository open(String target, TargetSettings settings) throws IOException {
+    RepositoryKey key = keyOf(settings);
+    return open(ObjectStore.of(target, settings), key, null);
+  }
+
+  /** Opens the repository of this cluster, and creates it if the target is empty. */
+  public static Repository openOrCreate(String target, TargetSettings settings, String clusterId)
+      throws IOException {
+    RepositoryKey key = keyOf(settings);
+    return open(ObjectStore.of(target, settings), key, clusterId);
+  }
+
+  /**
+   * Takes over a store, and closes it on failure.
+   *
+   * @param writer the id of the cluster that will add backups; null for none
+   */
+  public static Repository open(
+      ObjectStore store, @Nullable RepositoryKey key, @Nullable String writer) throws IOException {
+    try {
+      if (writer != null) {
+        Marker.create(store, writer, key);
+      }
+      String owner = Marker.readClusterId(store, key);
+      if (writer != null && !writer.equals(owner)) {
+        throw new TargetException(
+            Kind.FOREIGN,
+            store.location()
+                + (" holds the backups of cluster " + owner + ", but this is cluster " + writer)
+                + "; give each cluster a folder or prefix of its own");
+      }
+      return new Repository(store, key, owner);
+    } catch (IOException | RuntimeException e) {
+      store.close();
+      throw e;
+    }
+  }
+
+  private static @Nullable RepositoryKey keyOf(TargetSettings settings) throws TargetException {
+    return settings.keyFile() == null ? null : RepositoryKey.read(settings.keyFile());
+  }
+
+  /** The id of the backup for a time. Ids sort as their times do. */
+  public static String backupId(long timeMillis) {
+    return ID.format(Instant.ofEpochMilli(timeMillis));
+  }
+
+  /** Names the target in messages. */
+  public String location() {
+    return store.location();
+  }
+
+  public String clusterId() {
+    return clusterId;
+  }
+
+  public boolean isEncrypted() {
+    return isEncrypted;
+  }
+
+  public Tables tables() {
+    return new Tables(store, objects);
+  }
+
+  public ArchivedLog log() {
+    return new ArchivedLog(store, objects);
+  }
+
+  /** Take it before the first look at the repository. It waits while a prune is running. */
+  public Lease lease(Lease.Purpose purpose, MonotonicClock clock) throws IOException {
+    return Lease.take(store, clock, purpose);
+  }
+
+  /** Makes a backup visible, unless its lease has lapsed or one of its files is not there. */
+  public void putBackup(BackupManifest backup, Lease lease) throws IOException {
+    Predicate<SnapshotFile> isPresent = tables().present();
+    for (PartitionBackup partition : backup.getPartitionsList()) {
+      for (SnapshotFile file : partition.getFilesList()) {
+        if (!isPresent.test(file)) {
+          throw new TargetException(
+              Kind.MISSING,
+              objects.where(Layout.table(file)) + " vanished during the backup; try again");
+        }
+      }
+    }
+    lease.requireHeld();
+    objects.put(Layout.backup(backup.getId()), backup.toByteArray());
+  }
+
+  /** Oldest first. Reads no manifest. */
+  public List<String> backupIds() throws IOException {
+    return namesIn(Layout.BACKUPS);
+  }
+
+  public BackupManifest backup(String id) throws IOException {
+    return objects.get(Layout.backup(id), BackupManifest.parser());
+  }
+
+  /** All backups, oldest first. Fails if a manifest is damaged. */
+  public List<BackupManifest> backups() throws IOException {
+    List<TargetException> failures = new ArrayList<>();
+    List<BackupManifest> backups = backups((_, failure) -> failures.add(failure));
+    if (!failures.isEmpty()) {
+      throw failures.getFirst();
+    }
+    return backups;
+  }
+
+  /**
+   * The backups whose manifests can be read, oldest first.
+   *
+   * @param unreadable is told the ids of the others
+   */
+  public List<BackupManifest> backups(BiConsumer<String, TargetException> unreadable)
+      throws IOException {
+    List<BackupManifest> backups = new ArrayList<>();
+    for (String id : backupIds()) {
+      try {
+        backups.add(backup(id));
+      } catch (TargetException e) {
+        if (e.kind() == Kind.DAMAGED || e.kind() == Kind.TOO_NEW) {
+          unreadable.accept(id, e);
+        } else if (e.kind() != Kind.MISSING || backupIds().contains(id)) {
+          throw e;
+        }
+      }
+    }
+    backups.sort(Comparator.comparingLong(BackupManifest::getTimeMs));
+    return backups;
+  }
+
+  /**
+   * Keeps a record of an erasure, which is never pruned.
+   *
+   * @param name up to 200 ASCII letters, digits, '.', '_' and '-'; it is not encrypted
+   */
+  public void putErasure(String name, byte[] content) throws IOException {
+    objects.put(Layout.erasure(name), content);
+  }
+
+  public List<String> erasureNames() throws IOException {
+    return namesIn(Layout.ERASURES);
+  }
+
+  public byte[] erasure(String name) throws IOException {
+    return objects.get(Layout.erasure(name));
+  }
+
+  private List<String> namesIn(String folder) throws IOException {
+    return store.list(folder).stream()
+        .map(ObjectStore.Stored::name)
+        .filter(Layout::isKnown)
+        .map(Layout::lastPart)
+        .toList();
+  }
+
+  ObjectStore store() {
+    return store;
+  }
+
+  CheckedObjects objects() {
+    return objects;
+  }
+
+  @Override
+  public void close() throws IOException {
+    store.close();
+  }
+}

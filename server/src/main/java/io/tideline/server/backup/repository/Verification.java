@@ -1,0 +1,271 @@
+package io.tideline.server.backup.repository;
+
+import io.tideline.proto.internal.v1.ArchiveProgress;
+import io.tideline.proto.internal.v1.BackupManifest;
+import io.tideline.proto.internal.v1.LogCursor;
+import io.tideline.proto.internal.v1.PartitionLineage;
+import io.tideline.proto.internal.v1.SnapshotFile;
+import io.tideline.server.backup.storage.ObjectStore.Stored;
+import io.tideline.server.backup.storage.TargetException;
+import io.tideline.server.backup.storage.TargetException.Kind;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Reads every object of a repository once against its checksums, and checks that each backup has
+ * all its tables and log. It writes nothing, and may run beside backups and prunes.
+ */
+public final class Verification {
+
+  /**
+   * @param object its name in the repository; for a hole in a log, the partition's folder
+   * @param backups the ids of those that need it for their own time
+   */
+  public record Problem(String object, Kind kind, String message, List<String> backups) {
+
+    public boolean isDamagedTable() {
+      return kind != Kind.MISSING && object.startsWith(Layout.TABLES + "/");
+    }
+  }
+
+  public record Result(int backups, int objects, long bytes, List<Problem> problems) {}
+
+  private record Finding(String object, Kind kind, String message, SortedSet<String> backups) {}
+
+  private final Repository repository;
+  private final ProgressListener progress;
+
+  /** By message. */
+  private final Map<String, Finding> findings = new TreeMap<>();
+
+  /** The listed objects that could not be read, by name. */
+  private final Map<String, Finding> bad = new HashMap<>();
+
+  private final Map<Long, PartitionLineage> lineages = new HashMap<>();
+  private long doneBytes;
+  private long totalBytes;
+
+  private Verification(Repository repository, ProgressListener progress) {
+    this.repository = repository;
+    this.progress = progress;
+  }
+
+  /**
+   * @param progress counts bytes
+   */
+  public static Result run(Repository repository, ProgressListener progress) throws IOException {
+    return new Verification(repository, progress).run();
+  }
+
+  /**
+   * Deletes the tables that a verification has found damaged. A backup takes a table that is there
+   * for intact, so only then does the next one send it again.
+   *
+   * @return their names
+   */
+  public static List<String> discardDamagedTables(Repository repository, Result result)
+      throws IOException {
+    List<String> discarded = new ArrayList<>();
+    for (Problem problem : result.problems()) {
+      if (problem.isDamagedTable()) {
+        repository.store().delete(problem.object());
+        discarded.add(problem.object());
+      }
+    }
+    return discarded;
+  }
+
+  private Result run() throws IOException {
+    // Manifests before the listing: whatever they name was written before them.
+    List<String> unreadable = new ArrayList<>();
+    List<BackupManifest> backups =
+        repository.backups(
+            (id, failure) -> {
+              unreadable.add(id);
+              found(Layout.backup(id), failure).backups().add(id);
+            });
+    Map<String, SnapshotFile> tables =
+        backups.stream()
+            .flatMap(Prune::filesOf)
+            .collect(Collectors.toMap(Layout::table, file -> file, (first, _) -> first));
+    ArchiveProgress archive = readableProgress();
+    Map<String, Stored> objects = listAll();
+    totalBytes = objects.values().stream().mapToLong(Stored::size).sum();
+    for (Stored object : objects.values()) {
+      read(object, tables);
+    }
+
+    Map<Long, List<ChunkInfo>> log =
+        ArchivedLog.chunksOf(List.copyOf(objects.values())).stream()
+            .collect(Collectors.groupingBy(ChunkInfo::partitionId));
+    Set<String> notPruned = Set.copyOf(repository.backupIds());
+    for (BackupManifest backup : backups) {
+      if (notPruned.contains(backup.getId())) {
+        checkTables(backup, objects.keySet());
+        checkLog(new LogRanges(backup, backup.getLogEndsList(), lineages), log)
+            .forEach(finding -> noted(finding).backups().add(backup.getId()));
+        boolean isNewest = backup.equals(backups.getLast());
+        checkLog(new LogRanges(backup, continuing(backup, archive, isNewest), lineages), log)
+            .forEach(this::noted);
+      }
+    }
+    List<Problem> problems =
+        findings.values().stream()
+            .map(f -> new Problem(f.object(), f.kind(), f.message(), List.copyOf(f.backups())))
+            .toList();
+    int backupCount = backups.size() + unreadable.size();
+    return new Result(backupCount, objects.size() + backupCount, totalBytes, problems);
+  }
+
+  private ArchiveProgress readableProgress() throws IOException {
+    try {
+      return repository.log().progress().orElse(ArchiveProgress.getDefaultInstance());
+    } catch (TargetException e) {
+      found(Layout.PROGRESS, aboutContent(e));
+      return ArchiveProgress.getDefaultInstance();
+    }
+  }
+
+  private Map<String, Stored> listAll() throws IOException {
+    Map<String, Stored> objects = new LinkedHashMap<>();
+    for (String folder :
+        List.of(Layout.ERASURES, Layout.ARCHIVE, Layout.LINEAGE, Layout.LOG, Layout.TABLES)) {
+      for (Stored object : repository.store().list(folder)) {
+        if (Layout.isKnown(object.name())) {
+          objects.put(object.name(), object);
+        }
+      }
+    }
+    return objects;
+  }
+
+  private void read(Stored object, Map<String, SnapshotFile> tables) throws IOException {
+    long before = doneBytes;
+    try {
+      SnapshotFile table = tables.get(object.name());
+      if (object.name().startsWith(Layout.LINEAGE + "/")) {
+        PartitionLineage lineage =
+            repository.objects().get(object.name(), PartitionLineage.parser());
+        lineages.put(lineage.getPartitionId(), lineage);
+      } else if (table == null) {
+        repository.objects().copy(object.name(), new Counter());
+      } else {
+        repository.tables().copy(table, new Counter());
+      }
+    } catch (TargetException e) {
+      if (e.kind() == Kind.MISSING) {
+        // It counts only if a backup needs it: a prune may have swept it since the listing.
+        bad.put(object.name(), missing(object.name()));
+      } else {
+        bad.put(object.name(), found(object.name(), aboutContent(e)));
+      }
+    }
+    doneBytes = before + object.size();
+    progress.update(doneBytes, totalBytes);
+  }
+
+  static TargetException aboutContent(TargetException failure) throws TargetException {
+    if (failure.kind() != Kind.DAMAGED && failure.kind() != Kind.TOO_NEW) {
+      throw failure;
+    }
+    return failure;
+  }
+
+  private void checkTables(BackupManifest backup, Set<String> present) {
+    for (String name : Prune.filesOf(backup).map(Layout::table).toList()) {
+      Finding finding = present.contains(name) ? bad.get(name) : missing(name);
+      if (finding != null) {
+        noted(finding).backups().add(backup.getId());
+      }
+    }
+  }
+
+  /**
+   * The archive's cursors of the stores that a backup has, if it continues that without a gap. The
+   * newest backup also answers for the live stores that began after it.
+   */
+  private static List<LogCursor> continuing(
+      BackupManifest backup, ArchiveProgress archive, boolean isNewest) {
+    if (RestorableTimes.through(backup, archive) != archive.getCompleteThroughMs()) {
+      return List.of();
+    }
+    Set<Long> stores =
+        backup.getPartitionsList().stream()
+            .map(part -> part.getLineage().getStoreId())
+            .collect(Collectors.toSet());
+    return archive.getCursorsList().stream()
+        .filter(
+            cursor ->
+                stores.contains(cursor.getLineage().getStoreId())
+                    || (isNewest && cursor.getState() == LogCursor.State.RUNNING))
+        .toList();
+  }
+
+  private List<Finding> checkLog(LogRanges needed, Map<Long, List<ChunkInfo>> log) {
+    List<Finding> wrong = new ArrayList<>();
+    for (long partition : needed.withoutLineage()) {
+      String name = Layout.lineage(partition);
+      wrong.add(bad.getOrDefault(name, missing(name)));
+    }
+    needed
+        .byPartition()
+        .forEach(
+            (partition, range) -> {
+              List<ChunkInfo> chunks = log.getOrDefault(partition, List.of());
+              long reached = ArchivedLog.reach(chunks, range.after());
+              if (reached < range.through()) {
+                wrong.add(hole(partition, reached));
+              }
+              chunks.stream()
+                  .filter(range::overlaps)
+                  .flatMap(chunk -> Stream.ofNullable(bad.get(Layout.chunk(chunk))))
+                  .forEach(wrong::add);
+            });
+    return wrong;
+  }
+
+  private Finding missing(String name) {
+    String message = repository.objects().where(name) + " is missing";
+    return new Finding(name, Kind.MISSING, message, new TreeSet<>());
+  }
+
+  private Finding hole(long partition, long after) {
+    String folder = Layout.log(partition);
+    String message = repository.objects().where(folder) + " lacks entry " + (after + 1);
+    return new Finding(folder, Kind.MISSING, message, new TreeSet<>());
+  }
+
+  private Finding found(String name, TargetException failure) {
+    String message = String.valueOf(failure.getMessage());
+    return noted(new Finding(name, failure.kind(), message, new TreeSet<>()));
+  }
+
+  private Finding noted(Finding finding) {
+    return findings.computeIfAbsent(finding.message(), _ -> finding);
+  }
+
+  /** Discards content, and tells how much it was. */
+  private final class Counter extends OutputStream {
+    @Override
+    public void write(int oneByte) {
+      doneBytes++;
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) {
+      doneBytes += length;
+      progress.update(doneBytes, totalBytes);
+    }
+  }
+}

@@ -1,0 +1,82 @@
+package io.tideline.server.backup.restore;
+
+import com.google.protobuf.ByteString;
+import io.tideline.lsm.KeyRange;
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.CreateStore;
+import io.tideline.proto.internal.v1.RestoreRecord;
+import io.tideline.proto.v1.RestoredStore;
+import io.tideline.proto.v1.Store;
+import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.backup.replay.Replay;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * A store that a restore makes.
+ *
+ * @param source as the backup has it
+ * @param nodes ids of those that may get its replicas
+ * @param pieces one for each partition, in key order
+ */
+record PlannedStore(
+    StoreDescriptor source,
+    String name,
+    StoreOptions options,
+    List<String> nodes,
+    List<Piece> pieces) {
+
+  /**
+   * What a new partition has of the backup.
+   *
+   * @param range the whole part, or one timeline
+   */
+  record Piece(Replay.Part part, KeyRange range, boolean isOneTimeline) {
+
+    /** The size of one timeline is not known beforehand. */
+    long bytes() {
+      return isOneTimeline ? 0 : part.bytes();
+    }
+  }
+
+  long bytes() {
+    return pieces.stream().mapToLong(Piece::bytes).sum();
+  }
+
+  CreateStore toCreate() {
+    CreateStore.Builder create =
+        CreateStore.newBuilder()
+            .setName(name)
+            .addAllIdentifierSchema(source.schema())
+            .setOptions(options)
+            .addAllNodes(nodes);
+    for (Piece piece : pieces.subList(1, pieces.size())) {
+      create.addSplitPoints(ByteString.copyFrom(Objects.requireNonNull(piece.range().start())));
+    }
+    return create.build();
+  }
+
+  RestoreRecord origin() {
+    return RestoreRecord.newBuilder()
+        .setOldestEntryTimeMs(source.oldestEntryTimeMillis())
+        .addRestoredFrom(source.name())
+        .addAllRestoredFrom(
+            source.facts().getRestore().getRestoredFromList().stream()
+                .filter(earlier -> !earlier.equals(source.name()))
+                .toList())
+        .build();
+  }
+
+  RestoredStore toProto() {
+    return RestoredStore.newBuilder()
+        .setStore(
+            Store.newBuilder()
+                .setName(name)
+                .addAllIdentifierSchema(source.schema())
+                .setOptions(options))
+        .setSourceName(source.name())
+        .setPartitions(pieces.size())
+        .setBytes(bytes())
+        .build();
+  }
+}

@@ -1,0 +1,211 @@
+package io.tideline.server.backup.restore;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_ALREADY_EXISTS;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
+
+import io.tideline.lsm.KeyRange;
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.StoreState;
+import io.tideline.proto.v1.RestoreRequest;
+import io.tideline.proto.v1.StorageType;
+import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.backup.replay.Replay;
+import io.tideline.server.backup.restore.PlannedStore.Piece;
+import io.tideline.server.catalog.Catalog;
+import io.tideline.server.identifier.IdentifierCodec;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/** Chooses the stores of a restore, and fits their options to this cluster. Changes nothing. */
+final class StorePlanner {
+
+  /** Names in a message: a cluster may have a thousand stores. */
+  private static final int NAMES_SHOWN = 10;
+
+  private final RestoreOrder order;
+  private final RestoreRequest request;
+  private final Replay replay;
+  private final Catalog live;
+  private final long nowMillis;
+  private final Consumer<String> warnings;
+
+  StorePlanner(
+      RestoreOrder order, Replay replay, Catalog live, long nowMillis, Consumer<String> warnings) {
+    this.order = order;
+    this.request = order.request();
+    this.replay = replay;
+    this.live = live;
+    this.nowMillis = nowMillis;
+    this.warnings = warnings;
+  }
+
+  List<PlannedStore> plan() throws IOException {
+    List<PlannedStore> stores = new ArrayList<>();
+    for (StoreDescriptor source : sources()) {
+      String name = request.getStore().isEmpty() ? source.name() : request.getNewName();
+      Optional<StoreDescriptor> holder = live.image().find(name);
+      if (holder.isPresent()) {
+        throw nameTaken(name, holder.get().state());
+      }
+      StoreOptions options = fitted(name, withTtl(name, source));
+      stores.add(
+          new PlannedStore(source, name, options, nodes(options.getStorageType()), pieces(source)));
+    }
+    return stores;
+  }
+
+  private List<StoreDescriptor> sources() throws RestoreException {
+    List<StoreDescriptor> all =
+        replay.catalog().storesByName().stream()
+            .filter(store -> store.state() == StoreState.LIVE)
+            .toList();
+    String name = request.getStore();
+    if (name.isEmpty()) {
+      return all;
+    }
+    Optional<StoreDescriptor> named = replay.catalog().find(name);
+    if (named.filter(all::contains).isPresent()) {
+      return List.of(named.get());
+    }
+    throw new RestoreException(
+        ERROR_REASON_STORE_NOT_FOUND,
+        name,
+        named
+            .filter(store -> store.state() == StoreState.DROPPED)
+            .map(
+                store ->
+                    "store \"%s\" was dropped at %s; restore it to an earlier time"
+                        .formatted(name, Instant.ofEpochMilli(store.dropTimeMillis())))
+            .orElseGet(
+                () ->
+                    ("the backup has no store \"%s\" at %s, but %s; if the store was dropped"
+                            + " before, restore it to an earlier time")
+                        .formatted(
+                            name,
+                            Instant.ofEpochMilli(replay.timeMillis()),
+                            names(all.stream().map(StoreDescriptor::name).toList()))));
+  }
+
+  /** Some of them, for people. */
+  static String names(List<String> names) {
+    if (names.isEmpty()) {
+      return "none";
+    }
+    String shown = String.join(", ", names.subList(0, Math.min(NAMES_SHOWN, names.size())));
+    return names.size() > NAMES_SHOWN
+        ? shown + " and " + (names.size() - NAMES_SHOWN) + " more"
+        : shown;
+  }
+
+  static RestoreException nameTaken(String name, StoreState state) {
+    String message =
+        switch (state) {
+          case RESTORING ->
+              "store \"NAME\" is being restored already. If the node that did so is gone, the name"
+                  + " is free again in about a minute";
+          case DROPPED, PURGING ->
+              "a dropped store still holds the name \"NAME\". Restore under another name, or free"
+                  + " this one with `tideline store purge NAME`";
+          case CREATING, LIVE, UNRECOGNIZED ->
+              "there is a store \"NAME\" already, and a restore never overwrites one. Restore under"
+                  + " another name, or drop and purge it first";
+        };
+    return new RestoreException(
+        ERROR_REASON_STORE_ALREADY_EXISTS, name, message.replace("NAME", name));
+  }
+
+  private StoreOptions withTtl(String name, StoreDescriptor source) {
+    StoreOptions options = source.options();
+    if (request.hasTtlMs() && options.getTtlMs() != 0) {
+      options = options.toBuilder().setTtlMs(request.getTtlMs()).build();
+    }
+    long expiredBefore = nowMillis - options.getTtlMs();
+    long keptSince =
+        Math.max(source.oldestEntryTimeMillis(), replay.timeMillis() - source.options().getTtlMs());
+    if (options.getTtlMs() != 0 && expiredBefore > keptSince) {
+      warnings.accept(
+          "store %s: %s at once, because of the store's TTL. A restore with a longer TTL keeps them"
+              .formatted(
+                  name,
+                  expiredBefore > replay.timeMillis()
+                      ? "ALL restored entries expire"
+                      : "entries from before " + Instant.ofEpochMilli(expiredBefore) + " expire"));
+    }
+    return options;
+  }
+
+  private StoreOptions fitted(String name, StoreOptions options) throws RestoreException {
+    int nodes = nodes(StorageType.STORAGE_TYPE_ANY).size();
+    if (nodes == 0) {
+      throw new RestoreException(
+          ERROR_REASON_PARTITION_UNAVAILABLE,
+          name,
+          "all nodes that answer are drained; undrain one, or start the others");
+    }
+    if (request.getReplicas() > nodes) {
+      throw new RestoreException(
+          ERROR_REASON_OUT_OF_RANGE,
+          name,
+          "replicas is %d, but only %s".formatted(request.getReplicas(), available(nodes)));
+    }
+    int wanted = request.getReplicas() == 0 ? options.getReplicas() : request.getReplicas();
+    int replicas = Math.min(wanted, nodes % 2 == 0 ? nodes - 1 : nodes);
+    if (replicas < wanted) {
+      warnings.accept(
+          ("store %s gets %d %s instead of %d, because only %s. `tideline store alter %s"
+                  + " --replicas %d` adds the others later")
+              .formatted(
+                  name,
+                  replicas,
+                  replicas == 1 ? "replica" : "replicas",
+                  wanted,
+                  available(nodes),
+                  name,
+                  wanted));
+    }
+    StoreOptions.Builder fitted = options.toBuilder().setReplicas(replicas);
+    if (nodes(options.getStorageType()).size() < replicas) {
+      warnings.accept(
+          "store %s may use any disk, because too few nodes have an %s"
+              .formatted(name, options.getStorageType().name().replace("STORAGE_TYPE_", "")));
+      fitted.setStorageType(StorageType.STORAGE_TYPE_ANY);
+    }
+    return fitted.build();
+  }
+
+  private static String available(int nodes) {
+    return nodes + (nodes == 1 ? " node is" : " nodes are") + " up and not drained";
+  }
+
+  private List<String> nodes(StorageType type) {
+    return live.placeable(type).stream().filter(order.answering()::contains).toList();
+  }
+
+  private List<Piece> pieces(StoreDescriptor source) throws IOException {
+    TreeSet<byte[]> timelines = new TreeSet<>(Arrays::compareUnsigned);
+    timelines.addAll(order.timelines().apply(source.schema()));
+    List<Piece> pieces = new ArrayList<>();
+    for (Replay.Part part : replay.plan(source.storeId()).parts()) {
+      if (timelines.isEmpty()) {
+        pieces.add(new Piece(part, part.range(), false));
+      }
+      for (byte[] timeline : timelines) {
+        if (part.range().contains(timeline)) {
+          // The keys of its records begin with its own, and no other timeline's key does.
+          byte[] end = Objects.requireNonNullElse(IdentifierCodec.prefixEnd(timeline), new byte[0]);
+          pieces.add(new Piece(part, KeyRange.between(timeline, end), true));
+        }
+      }
+    }
+    return pieces;
+  }
+}

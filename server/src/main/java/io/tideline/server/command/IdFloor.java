@@ -1,0 +1,134 @@
+package io.tideline.server.command;
+
+import io.tideline.lsm.ReadView;
+import io.tideline.proto.v1.SequenceMode;
+import java.io.IOException;
+import java.util.Optional;
+
+/**
+ * The ids that a partition must not give, because it may have given them in writes that it has
+ * lost: after a restore, or after most of its disks were lost. One record in {@link
+ * RecordTables#PARTITION}.
+ *
+ * <p>The lost writes are unknown, so the floor follows from time alone. It therefore also covers
+ * timelines that the partition has never heard of, and what followed any earlier restore.
+ *
+ * @param timeMillis when the partition went on; 0 if it never lost writes
+ * @param throughSequenceId no id up to this one is given
+ * @param indexOffset added to the log index in MONOTONIC ids and meta versions
+ */
+public record IdFloor(long timeMillis, long throughSequenceId, long indexOffset) {
+
+  public static final IdFloor NONE = new IdFloor(0, 0, 0);
+
+  static final byte[] RECORD_KEY = {5};
+
+  private static final int VERSION = 1;
+
+  /** More than one timeline can take. DENSE ids stay below 2^53 until the year 2255. */
+  static final long IDS_PER_MILLI = 1_000;
+
+  /** More than a partition commits on average, for each log entry waits for a sync. */
+  private static final long LOG_ENTRIES_PER_MILLI = 16;
+
+  /** Above a floor: just enough for {@link CommandBatch#COMMANDS_MAX}, to leave room for time. */
+  private static final int ORDINAL_BITS = 17;
+
+  /** The year 2107. A clock beyond it must leave room for further entries. */
+  private static final long INDEX_BY_TIME_MAX = (Long.MAX_VALUE >>> ORDINAL_BITS) - (1L << 40);
+
+  /** The floor of the partition that a reader's view shows. Reads nothing. */
+  public static IdFloor of(ReadView view) {
+    return view instanceof FlooredView floored ? floored.floor() : NONE;
+  }
+
+  /** The view for a reader, who finds this floor with {@link #of}. */
+  public ReadView attachTo(ReadView view) {
+    return isRaised() ? new FlooredView(view, this) : view;
+  }
+
+  public boolean isRaised() {
+    return timeMillis != 0;
+  }
+
+  /** The epoch that callers see: higher than any before the loss, so that they notice it. */
+  public long epoch(long deletions) {
+    return timeMillis + deletions;
+  }
+
+  /** No revision of a meta up to this one is given. */
+  long throughRevision() {
+    return timeMillis * IDS_PER_MILLI;
+  }
+
+  /** The MONOTONIC id or meta version of a command: it rises over all commands of the log. */
+  long commandNumber(long logIndex, int ordinal) {
+    int bits = isRaised() ? ORDINAL_BITS : CommandBatch.ORDINAL_BITS;
+    long index = logIndex + indexOffset;
+    if (index > Long.MAX_VALUE >>> bits) {
+      throw new IllegalStateException("log index " + index + " leaves no room for command numbers");
+    }
+    return (index << bits) | ordinal;
+  }
+
+  /** The lowest index with offset whose numbers, above a floor, follow those of a log entry. */
+  private long indexAfter(long logIndex) {
+    return commandNumber(logIndex + 1, 0) >>> ORDINAL_BITS;
+  }
+
+  /**
+   * The floor after a {@link Command.RaiseIdFloor}.
+   *
+   * @param logIndex of that command
+   */
+  IdFloor raised(long nowMillis, long logIndex, SequenceMode mode) {
+    long byTime = Math.min(nowMillis * LOG_ENTRIES_PER_MILLI, INDEX_BY_TIME_MAX);
+    long index = Math.max(byTime, indexAfter(logIndex));
+    long through =
+        mode == SequenceMode.SEQUENCE_MODE_DENSE
+            ? nowMillis * IDS_PER_MILLI
+            : (index << ORDINAL_BITS) - 1;
+    return new IdFloor(nowMillis, through, index - logIndex);
+  }
+
+  /**
+   * The floor of the partition that two become. Its numbers go on just above theirs: if they ran
+   * ahead of the time, the next floor would be too low.
+   *
+   * @param lastIndex of this partition's log; the merged log goes on from the higher one
+   */
+  IdFloor merged(long lastIndex, IdFloor other, long otherLastIndex) {
+    long index = Math.max(indexAfter(lastIndex), other.indexAfter(otherLastIndex));
+    return new IdFloor(
+        Math.max(timeMillis, other.timeMillis),
+        Math.max(throughSequenceId, other.throughSequenceId),
+        index - Math.max(lastIndex, otherLastIndex));
+  }
+
+  static IdFloor read(ReadView view) throws IOException {
+    Optional<byte[]> stored = view.record(RecordTables.PARTITION, RECORD_KEY);
+    return stored.isPresent() ? decode(stored.get()) : NONE;
+  }
+
+  /** Version u8, then the numbers as i64. */
+  byte[] encode() {
+    return new BinaryWriter()
+        .putByte(VERSION)
+        .putLong(timeMillis)
+        .putLong(throughSequenceId)
+        .putLong(indexOffset)
+        .toByteArray();
+  }
+
+  static IdFloor decode(byte[] bytes) throws FormatException {
+    BinaryReader in = new BinaryReader(bytes);
+    int version = in.readByte();
+    if (version != VERSION) {
+      throw new FormatException(
+          "id floor version " + version + " is unknown, this program reads " + VERSION);
+    }
+    IdFloor floor = new IdFloor(in.readLong(), in.readLong(), in.readLong());
+    in.expectEnd();
+    return floor;
+  }
+}

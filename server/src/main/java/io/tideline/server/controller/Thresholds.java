@@ -1,0 +1,22 @@
+package io.tideline.server.controller;
+
+import java.time.Duration;
+
+/**
+ * When a node acts by itself. They may change while it runs, so their users ask for them each time.
+ *
+ * @param dropGrace how long a dropped store keeps its data
+ * @param splitBytes size of files above which a partition is split; 0 for never
+ * @param splitLoad load above which one is, as {@link io.tideline.server.replica.PartitionLoad}
+ *     counts it; 0 for never
+ * @param timelineEntriesMax entries a second that one timeline may get; 0 for any number
+ * @param replaceAfter how long a node is silent before its copies are made elsewhere; 0 for ever
+ * @param mergeAfter how long neighbours are small and quiet before they are merged; 0 for never
+ */
+public record Thresholds(
+    Duration dropGrace,
+    long splitBytes,
+    long splitLoad,
+    long timelineEntriesMax,
+    Duration replaceAfter,
+    Duration mergeAfter) {}

@@ -1,0 +1,62 @@
+package io.tideline.server.node;
+
+import io.tideline.proto.internal.v1.Erasure;
+import io.tideline.server.access.AuditLog;
+import io.tideline.server.access.AuditRedaction;
+import io.tideline.server.access.Doorkeeper;
+import io.tideline.server.backup.repository.ErasureCopies;
+import io.tideline.server.backup.repository.Repository;
+import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.config.ConfigException;
+import io.tideline.server.config.LiveConfig;
+import io.tideline.server.config.NodeConfig;
+import io.tideline.server.erasure.Eraser;
+import io.tideline.server.erasure.ErasureRounds;
+import io.tideline.server.erasure.OwnFiles;
+import io.tideline.server.host.ReplicaHost;
+import io.tideline.server.partition.PartitionHost;
+import io.tideline.server.replica.PartitionStatus;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/** Makes the eraser of a node. */
+final class ErasureSetup {
+
+  private ErasureSetup() {}
+
+  static Eraser eraser(LiveConfig live, ReplicaHost host, Doorkeeper door, MonotonicClock monotonic)
+      throws ConfigException {
+    OwnFiles files =
+        new OwnFiles(
+            host.catalog(),
+            host.router(),
+            host.localReplicas(),
+            host.reclaimer(),
+            new AuditRedaction(live.current().dataDirectory().resolve(AuditLog.DIRECTORY), door),
+            erasures -> keep(erasures, live.current(), host.members().clusterId()),
+            host.members().self().nodeId());
+    return new Eraser(
+        new ErasureRounds.Cluster(
+            host.catalog(), host.controller(), host.router(), host.members(), host.peerCalls()),
+        files,
+        () ->
+            host.localReplicas()
+                .partition(PartitionHost.CATALOG_PARTITION)
+                .filter(catalog -> catalog.status().role() == PartitionStatus.Role.LEADER)
+                .isPresent(),
+        monotonic);
+  }
+
+  private static Optional<String> keep(List<Erasure> erasures, NodeConfig config, String clusterId)
+      throws IOException {
+    Optional<String> target = config.backupTarget();
+    if (target.isPresent()) {
+      try (Repository repository =
+          Repository.openOrCreate(target.get(), config.targetSettings(), clusterId)) {
+        ErasureCopies.copy(erasures, repository);
+      }
+    }
+    return target;
+  }
+}

@@ -1,0 +1,282 @@
+package io.tideline.server.recovery;
+
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.tideline.lsm.EngineState;
+import io.tideline.manager.CatalogImage;
+import io.tideline.proto.internal.v1.CatalogChange;
+import io.tideline.proto.internal.v1.ClusterNode;
+import io.tideline.proto.internal.v1.NodeCopies;
+import io.tideline.proto.internal.v1.RecoverRequest;
+import io.tideline.proto.internal.v1.RecoverResponse;
+import io.tideline.server.catalog.CatalogLog;
+import io.tideline.server.catalog.CatalogReplica;
+import io.tideline.server.catalog.Changed;
+import io.tideline.server.cluster.Joins;
+import io.tideline.server.cluster.Member;
+import io.tideline.server.cluster.Members;
+import io.tideline.server.cluster.PeerRecovery;
+import io.tideline.server.command.Command;
+import io.tideline.server.command.CommandBatch;
+import io.tideline.server.command.ProtoFormat;
+import io.tideline.server.failpoint.Failpoint;
+import io.tideline.server.log.LogGroup;
+import io.tideline.server.partition.PartitionHost;
+import io.tideline.server.raft.storage.StoredGroup;
+import io.tideline.server.replica.GroupMembers;
+import io.tideline.server.replica.WriteOutcome;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.locks.ReentrantLock;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Plans an unsafe recovery from what all surviving nodes have, and records it in the catalog. If
+ * the catalog has no majority either, the node with its most advanced copy does this, and makes
+ * itself the catalog's only voter in the same write to its log.
+ *
+ * <p>Threading: safe for many threads, which it blocks; one recovery runs at a time.
+ */
+public final class RecoveryCoordinator {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RecoveryCoordinator.class);
+
+  private final LocalCopies local;
+  private final Members members;
+  private final CatalogReplica catalog;
+  private final CatalogLog catalogLog;
+  private final PeerRecovery peers;
+  private final InstantSource clock;
+  private final ReentrantLock recovering = new ReentrantLock();
+
+  public RecoveryCoordinator(
+      LocalCopies local, CatalogLog catalogLog, PeerRecovery peers, InstantSource clock) {
+    this.local = local;
+    this.members = local.members();
+    this.catalog = local.catalog();
+    this.catalogLog = catalogLog;
+    this.peers = peers;
+    this.clock = clock;
+  }
+
+  /**
+   * As the call {@code Recover}.
+   *
+   * @throws StatusException with a text for the operator
+   */
+  RecoverResponse recover(RecoverRequest request)
+      throws StatusException, IOException, InterruptedException {
+    if (!recovering.tryLock()) {
+      throw Status.UNAVAILABLE
+          .withDescription("another recovery is under way on " + members.self().nodeId())
+          .asException();
+    }
+    try {
+      return recoverLocked(request);
+    } finally {
+      recovering.unlock();
+    }
+  }
+
+  private RecoverResponse recoverLocked(RecoverRequest request)
+      throws StatusException, IOException, InterruptedException {
+    CatalogImage image = imageAtEndOfLog();
+    List<ClusterNode> nodes = nodes(image);
+    Map<String, Status> silent = new LinkedHashMap<>();
+    Survivors survivors = ask(nodes, silent);
+    List<Survivors.Copy> catalogs = survivors.copies(PartitionHost.CATALOG_PARTITION);
+    if (catalogs.isEmpty() || catalogs.getFirst().state().getDamaged()) {
+      throw refusal(
+          "no node that answers has an intact catalog. Start the nodes whose disks are left. If"
+              + " there are none, restore a backup into a new cluster");
+    }
+    Survivors.Copy best = catalogs.getFirst();
+    // While the catalog takes changes, the best copy is another one from moment to moment.
+    if (!best.nodeId().equals(members.self().nodeId())
+        && !(request.getPassedOn() && survivors.catalogHasMajority())) {
+      return passOn(request, nodes, best.nodeId());
+    }
+    requireLostAsNamed(request.getLostNodesList(), nodes, silent);
+    RecoveryPlan plan = new RecoveryPlan(image, nodes, survivors, clock.millis());
+    if (request.getConfirmed() && plan.isNeeded()) {
+      LOG.warn(
+          "UNSAFE RECOVERY: the cluster goes on without the disks of {}. Acknowledged writes may be lost",
+          plan.describe().getLostNodesList());
+      if (plan.forcesCatalog()) {
+        forceCatalog(plan, best, survivors.nextTerm(PartitionHost.CATALOG_PARTITION));
+      } else {
+        propose(plan);
+      }
+    }
+    return plan.describe();
+  }
+
+  /** With the entries that are not known to be committed: they may have been acknowledged. */
+  private CatalogImage imageAtEndOfLog() throws IOException {
+    CatalogReplica.Applied applied = catalog.applied();
+    CatalogImage image = applied.image();
+    Optional<LogGroup> log = local.log().existing(PartitionHost.CATALOG_PARTITION);
+    if (log.isEmpty() || catalog.replica().isEmpty()) {
+      return image;
+    }
+    StoredGroup stored = new StoredGroup(log.get(), EngineState.EMPTY);
+    for (long index = applied.index() + 1; index <= log.get().lastIndex(); index++) {
+      for (CommandBatch batch : stored.commands(index).stream().toList()) {
+        for (Command command : batch.commands()) {
+          if (command instanceof Command.ChangeCatalog one) {
+            CatalogChange change =
+                ProtoFormat.parse(CatalogChange.parser(), one.change(), "catalog change");
+            image =
+                image
+                    .apply(change, batch.timeMillis(), batch.timeMillis(), batch.passedMillis())
+                    .image();
+          }
+        }
+      }
+    }
+    return image;
+  }
+
+  private List<ClusterNode> nodes(CatalogImage image) {
+    if (image.nodes().getNodesCount() > 0) {
+      return image.nodes().getNodesList();
+    }
+    return members.all().stream()
+        .map(
+            member ->
+                ClusterNode.newBuilder()
+                    .setNodeId(member.nodeId())
+                    .setRaftAddress(member.raftAddress())
+                    .setGrpcAddress(member.grpcAddress())
+                    .setIncarnation(GroupMembers.FIRST_INCARNATION)
+                    .build())
+        .toList();
+  }
+
+  /**
+   * @param silent gets the nodes that do not answer, and why
+   */
+  private Survivors ask(List<ClusterNode> nodes, Map<String, Status> silent)
+      throws IOException, InterruptedException {
+    Map<ClusterNode, CompletableFuture<NodeCopies>> asked = new LinkedHashMap<>();
+    for (ClusterNode node : nodes) {
+      if (!node.getNodeId().equals(members.self().nodeId())) {
+        asked.put(node, peers.copies(member(node)));
+      }
+    }
+    List<NodeCopies> reports = new ArrayList<>(List.of(local.list()));
+    for (Map.Entry<ClusterNode, CompletableFuture<NodeCopies>> one : asked.entrySet()) {
+      ClusterNode node = one.getKey();
+      try {
+        NodeCopies report = one.getValue().get();
+        if (report.getCopiesCount() > 0
+            && Joins.hasSucceeded(node, report.getIncarnation(), report.getDataId())) {
+          silent.put(node.getNodeId(), Status.FAILED_PRECONDITION); // On a disk that is fenced.
+        } else {
+          reports.add(report);
+        }
+      } catch (ExecutionException e) {
+        silent.put(node.getNodeId(), Status.fromThrowable(e.getCause()));
+      }
+    }
+    return new Survivors(reports);
+  }
+
+  private Member member(ClusterNode node) {
+    return members
+        .byId(node.getNodeId())
+        .orElseGet(
+            () -> new Member(node.getNodeId(), node.getRaftAddress(), node.getGrpcAddress()));
+  }
+
+  private RecoverResponse passOn(RecoverRequest request, List<ClusterNode> nodes, String nodeId)
+      throws StatusException, InterruptedException {
+    if (request.getPassedOn()) {
+      throw refusal(nodeId + " has the most advanced catalog; run the command there");
+    }
+    ClusterNode node =
+        nodes.stream().filter(one -> one.getNodeId().equals(nodeId)).findFirst().orElseThrow();
+    try {
+      return peers.recover(member(node), request.toBuilder().setPassedOn(true).build()).get();
+    } catch (ExecutionException e) {
+      throw Status.fromThrowable(e.getCause()).asException();
+    }
+  }
+
+  /** A node that answers takes part, also if it is named: its disk may be an empty one. */
+  private static void requireLostAsNamed(
+      List<String> lost, List<ClusterNode> nodes, Map<String, Status> silent)
+      throws StatusException {
+    List<String> ids = nodes.stream().map(ClusterNode::getNodeId).toList();
+    for (String node : lost) {
+      if (!ids.contains(node)) {
+        throw refusal("--lost names %s, but the cluster's nodes are %s".formatted(node, ids));
+      }
+    }
+    for (Map.Entry<String, Status> node : silent.entrySet()) {
+      if (node.getValue().getCode() == Status.Code.UNIMPLEMENTED) {
+        throw refusal(
+            node.getKey()
+                + " runs an older version of Tideline. Upgrade it, or stop it if it is lost");
+      }
+    }
+    List<String> unnamed = silent.keySet().stream().filter(id -> !lost.contains(id)).toList();
+    if (!unnamed.isEmpty()) {
+      throw refusal(
+          "no answer from %s. Start every node whose disk is intact, and name the others with --lost"
+              .formatted(String.join(", ", unnamed)));
+    }
+  }
+
+  private void propose(RecoveryPlan plan) throws StatusException, InterruptedException {
+    WriteOutcome<Changed> outcome = catalogLog.change(plan.change().toBuilder());
+    if (!(outcome instanceof WriteOutcome.Applied)) {
+      throw Status.UNAVAILABLE
+          .withDescription("the catalog has not confirmed the recovery: " + outcome)
+          .asException();
+    }
+  }
+
+  /**
+   * @param planned this node's copy, as the plan has seen it
+   */
+  private void forceCatalog(RecoveryPlan plan, Survivors.Copy planned, long term)
+      throws IOException, InterruptedException {
+    GroupMembers.Name self =
+        plan.after().nodes().getNodesList().stream()
+            .filter(node -> node.getNodeId().equals(members.self().nodeId()))
+            .map(CatalogReplica::memberName)
+            .findFirst()
+            .orElseThrow(() -> new IOException("this node was removed from the cluster"));
+    long nowMillis = clock.millis();
+    CommandBatch change =
+        new CommandBatch(
+            nowMillis, List.of(new Command.ChangeCatalog(plan.change().toByteArray())));
+    catalog.restart(
+        durable -> {
+          StoredGroup stored =
+              new StoredGroup(local.log().group(PartitionHost.CATALOG_PARTITION), durable);
+          if (stored.last().term() != planned.state().getLastTerm()) {
+            throw new IOException("the catalog has had a leader meanwhile");
+          }
+          // First, so that no older program opens a log with this change.
+          members.recall(plan.after().nodes());
+          stored.force(stored.last().index(), change, self, term);
+          Failpoint.RECOVERY_LOGGED.pass();
+          members.enter(self.incarnation());
+          Failpoint.RECOVERY_DECIDED.pass();
+        });
+  }
+
+  private static StatusException refusal(String why) {
+    return Status.FAILED_PRECONDITION.withDescription(why).asException();
+  }
+}

@@ -1,0 +1,177 @@
+package io.tideline.server.service.admin;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ERASURE_BLOCKED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ERASURE_RUNNING;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
+
+import io.tideline.manager.ClusterVersion;
+import io.tideline.manager.ErasureImage;
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.CatalogOutcome;
+import io.tideline.proto.internal.v1.ClearFilesRequest;
+import io.tideline.proto.internal.v1.StoreState;
+import io.tideline.proto.v1.EraseRequest;
+import io.tideline.proto.v1.EraseResponse;
+import io.tideline.proto.v1.Need;
+import io.tideline.server.catalog.Catalog;
+import io.tideline.server.command.Command;
+import io.tideline.server.erasure.Eraser;
+import io.tideline.server.erasure.Progress;
+import io.tideline.server.failpoint.Failpoint;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.error.Check;
+import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.routing.VersionGate;
+import io.tideline.server.service.validate.Identifiers;
+import io.tideline.server.service.validate.StoreValidator;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** ErasureService, and what nodes ask each other for it. */
+public final class ErasureCalls {
+
+  private static final FieldPath TIMELINES = FieldPath.of("timelines");
+  private static final FieldPath PREFIXES = FieldPath.of("prefixes");
+  private static final FieldPath REQUEST_ID = FieldPath.of("request_id");
+
+  private static final int REQUEST_ID_BYTES_MAX = 128;
+
+  /** They are one record of the catalog, and one entry of a log. */
+  private static final int KEYS_BYTES_MAX = 512 << 10;
+
+  private final Catalog catalog;
+  private final Stores stores;
+  private final VersionGate gate;
+  private final Eraser eraser;
+
+  public ErasureCalls(Catalog catalog, Stores stores, Eraser eraser) {
+    this.catalog = catalog;
+    this.stores = stores;
+    this.gate = new VersionGate(catalog, stores);
+    this.eraser = eraser;
+  }
+
+  public Reply erase(EraseRequest request, CallContext context) throws Exception {
+    refuseIfDropped(request.getStore(), context);
+    StoreDescriptor store = stores.requireCurrent(request.getStore(), context);
+    List<byte[]> keys = keys(request, store);
+    gate.require(ClusterVersion.V0_3, "erase");
+    CatalogOutcome begun =
+        context
+            .awaitApplied(eraser.begin(store.storeId(), keys, request.getRequestId()))
+            .result()
+            .outcome();
+    if (begun.hasStoreNotFound()) {
+      throw Stores.notFound(store.name()).toException();
+    }
+    if (begun.hasInvalid()) {
+      throw Failure.of(
+              ERROR_REASON_TOO_MANY,
+              ErasureImage.OPEN_MAX
+                  + " erasures are not complete, and this one was not begun; `tideline cluster health` says what they wait for")
+          .withLimit(Integer.toString(ErasureImage.OPEN_MAX))
+          .toException();
+    }
+    Failpoint.ERASURE_BEGUN.pass();
+    // Half, so that the answer says why it is not complete before the caller gives up.
+    Optional<Progress> open =
+        eraser.await(store.storeId(), begun.getErasureId(), context.millisLeft() / 2);
+    if (open.isPresent()) {
+      throw incomplete(open.get()).withStore(store.name()).toException();
+    }
+    return Reply.of(
+        EraseResponse.newBuilder()
+            .addAllBackupTargets(catalog.image().erasures().settings().getBackupTargetsList())
+            .addAllRelatedStores(related(store, context))
+            .build());
+  }
+
+  /** That there is no such store would suggest that nothing is left to erase. */
+  private void refuseIfDropped(String name, CallContext context) {
+    context.permit().requireStore(name);
+    StoreValidator.validateName(FieldPath.of("store"), name);
+    stores.awaitCurrent();
+    if (catalog.image().find(name).filter(its -> its.state() == StoreState.DROPPED).isPresent()) {
+      throw Failure.of(
+              ERROR_REASON_STORE_NOT_FOUND,
+              "store \""
+                  + name
+                  + "\" is dropped and still has its data; recover it and erase again, or purge it")
+          .withStore(name)
+          .withField("store")
+          .withValue(name)
+          .toException();
+    }
+  }
+
+  private static List<byte[]> keys(EraseRequest request, StoreDescriptor store) {
+    int count = request.getTimelinesCount() + request.getPrefixesCount();
+    Check.required(count > 0, TIMELINES, "name a timeline or a prefix");
+    Check.countAtMost(
+        TIMELINES,
+        count,
+        Command.Erase.PREFIXES_MAX,
+        "erase them in several calls; prefixes count too");
+    Check.bytes(
+        REQUEST_ID,
+        request.getRequestIdBytes().size(),
+        REQUEST_ID_BYTES_MAX,
+        "use a shorter one, such as a UUID");
+    List<byte[]> keys = new ArrayList<>(count);
+    for (int i = 0; i < request.getTimelinesCount(); i++) {
+      keys.add(
+          Identifiers.encode(TIMELINES.index(i), true, request.getTimelines(i), store.schema()));
+    }
+    for (int i = 0; i < request.getPrefixesCount(); i++) {
+      FieldPath fields = PREFIXES.index(i).field("fields");
+      Check.required(
+          request.getPrefixes(i).getFieldsCount() > 0,
+          fields,
+          "give at least one field; to erase everything, drop and purge the store");
+      keys.add(
+          Identifiers.encodePrefix(fields, request.getPrefixes(i).getFieldsList(), store.schema()));
+    }
+    long bytes = keys.stream().mapToLong(key -> key.length).sum();
+    Check.bytes(TIMELINES, bytes, KEYS_BYTES_MAX, "erase them in several calls");
+    return keys;
+  }
+
+  private static Failure incomplete(Progress progress) {
+    return progress.isBlocked()
+        ? Failure.of(
+            ERROR_REASON_ERASURE_BLOCKED,
+            "the erasure is not complete: "
+                + progress.describe()
+                + ". The cluster completes it as soon as it can")
+        : Failure.of(
+            ERROR_REASON_ERASURE_RUNNING, "the erasure is under way: " + progress.describe());
+  }
+
+  /** The stores that may hold the same timelines, as far as the caller may know of them. */
+  private List<String> related(StoreDescriptor store, CallContext context) {
+    return catalog.list(true).stream()
+        .filter(other -> other.storeId() != store.storeId())
+        .filter(other -> !Collections.disjoint(names(store), names(other)))
+        .map(StoreDescriptor::name)
+        .filter(name -> context.permit().allows(Need.NEED_ANY_RIGHT, name))
+        .toList();
+  }
+
+  private static List<String> names(StoreDescriptor store) {
+    return Stream.concat(
+            Stream.of(store.name()), store.facts().getRestore().getRestoredFromList().stream())
+        .toList();
+  }
+
+  public Reply clearFiles(ClearFilesRequest request, CallContext context)
+      throws InterruptedException {
+    return Reply.of(eraser.files().answer(request.getStoreId()));
+  }
+}

@@ -1,0 +1,93 @@
+package io.tideline.server.access;
+
+import static io.tideline.proto.v1.IdentifierType.IDENTIFIER_TYPE_INT64;
+import static io.tideline.proto.v1.IdentifierType.IDENTIFIER_TYPE_STRING;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tideline.proto.v1.EraseRequest;
+import io.tideline.proto.v1.HeadsRequest;
+import io.tideline.proto.v1.IdentifierField;
+import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.SplitPartitionRequest;
+import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.identifier.IdentifierCodec;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class AuditRedactionTest {
+
+  private static final InstantSource CLOCK =
+      InstantSource.fixed(Instant.parse("2027-01-31T08:00:00Z"));
+  private static final List<IdentifierField> SCHEMA =
+      List.of(
+          IdentifierField.newBuilder().setType(IDENTIFIER_TYPE_STRING).build(),
+          IdentifierField.newBuilder().setType(IDENTIFIER_TYPE_INT64).build());
+  private static final TimelineId ERASED = timeline("zoë \"z\"", -7);
+  private static final TimelineId OTHER = timeline("ben", 1);
+
+  @TempDir private Path directory;
+
+  private static TimelineId timeline(String user, long folder) {
+    return TimelineId.newBuilder()
+        .addFields(IdentifierValue.newBuilder().setStringValue(user))
+        .addFields(IdentifierValue.newBuilder().setInt64Value(folder))
+        .build();
+  }
+
+  private static AuditLine read(String store) {
+    AuditLine line = new AuditLine("ops", "127.0.0.1", "TimelineService/Heads");
+    line.addStore(store);
+    return line.withTimelinesOf(
+        HeadsRequest.newBuilder().addTimelines(ERASED).addTimelines(OTHER).build());
+  }
+
+  private static AuditLine split(TimelineId point) {
+    return new AuditLine("ops", "127.0.0.1", "AdminService/SplitPartition")
+        .withRequest(
+            SplitPartitionRequest.newBuilder().setPartitionId(4).setSplitPoint(point).build());
+  }
+
+  @Test
+  void linesStayWithoutTheErasedIdentifier() throws Exception {
+    String whole = read("mail").toJson(CLOCK.instant());
+    Path older = directory.resolve("2027-01-30.jsonl");
+    Files.writeString(older, whole.substring(0, whole.indexOf("ben")) + "\n" + whole);
+    AuditLine erase =
+        new AuditLine("ops", "127.0.0.1", "ErasureService/Erase")
+            .withRequest(EraseRequest.newBuilder().setStore("mail").addTimelines(ERASED).build());
+    byte[] key = IdentifierCodec.encode(ERASED.getFieldsList());
+
+    try (AuditLog log =
+        AuditLog.open(directory, Duration.ZERO, CLOCK, CLOCK, MonotonicClock.SYSTEM)) {
+      for (AuditLine line :
+          List.of(read("mail"), read("other"), split(ERASED), split(OTHER), erase)) {
+        log.write(log.begin(line, AuditLog.Room.MANAGE));
+      }
+      new AuditRedaction(directory, log).redact("mail", SCHEMA, other -> Arrays.equals(other, key));
+      log.write(log.begin(split(OTHER), AuditLog.Room.MANAGE));
+    }
+
+    List<String> lines = Files.readAllLines(directory.resolve("2027-01-31.jsonl"));
+    assertThat(lines).hasSize(6);
+    assertThat(lines.get(0))
+        .isEqualTo(whole.strip().replaceFirst("\\[\"zo.*?\"-7\"]", "[]"))
+        .doesNotContain("zo");
+    assertThat(lines.get(1)).isEqualTo(read("other").toJson(CLOCK.instant()).strip());
+    assertThat(lines.get(2)).contains("partition_id: 4 split_point { erased }");
+    assertThat(lines.get(3)).contains("ben").isEqualTo(lines.get(5));
+    assertThat(lines.get(4)).contains("timelines: 1 prefixes: 0").doesNotContain("zo");
+    assertThat(Files.readAllLines(older)).hasSize(2).noneMatch(line -> line.contains("zo"));
+    try (Stream<Path> files = Files.list(directory)) {
+      assertThat(files).hasSize(2);
+    }
+  }
+}

@@ -1,0 +1,305 @@
+package io.tideline.tools.backup;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.IdentifierField;
+import io.tideline.client.RestoreClient;
+import io.tideline.client.RestorePlan;
+import io.tideline.client.RestoreProgress;
+import io.tideline.client.RestoreSpec;
+import io.tideline.client.RestoredStore;
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.Humans;
+import io.tideline.tools.cli.Json;
+import io.tideline.tools.cli.Output;
+import io.tideline.tools.cli.OutputOptions;
+import io.tideline.tools.cli.Progress;
+import io.tideline.tools.cli.ToolContext;
+import io.tideline.tools.cli.ToolException;
+import io.tideline.tools.data.ConnectionOptions;
+import io.tideline.tools.data.IdentifierText;
+import io.tideline.tools.query.TimeText;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code tideline restore}. */
+@Command(
+    name = "restore",
+    description = "Make new stores from a backup: all of them, one, or single timelines.",
+    footer = {
+      "",
+      "The first node of --endpoint restores, so a folder is on that node's machine.",
+      "No live store is changed. The new ones appear together, or not at all. Ctrl-C cancels.",
+      "",
+      "Examples:",
+      "  tideline restore --from /var/backups/tideline",
+      "  tideline restore --from s3://acme-backups/chat --dry-run",
+      "  tideline restore --store chat --as chat_before --time 2026-01-31T14:04",
+      "  tideline restore --store chat --timeline family --time now-2h",
+    })
+public final class RestoreCommand implements Callable<Integer> {
+
+  private final ToolContext context;
+
+  @Spec private CommandSpec command;
+  @Mixin private ConnectionOptions connection;
+  @Mixin private OutputOptions outputOptions;
+
+  @Option(
+      names = "--from",
+      paramLabel = "TARGET",
+      description =
+          "A folder on the node, or s3://BUCKET/PREFIX (default: the node's backup.target).")
+  private @Nullable String target;
+
+  @Option(
+      names = "--time",
+      paramLabel = "TIME",
+      description =
+          "Go back to this time, like 2026-01-31T14:04, now-2h or milliseconds since 1970"
+              + " (default: the newest that the target covers).")
+  private @Nullable String time;
+
+  @Option(
+      names = "--time-zone",
+      paramLabel = "ZONE",
+      defaultValue = "UTC",
+      description = "Of --time, like Asia/Shanghai or +08:00 (default: ${DEFAULT-VALUE}).")
+  private ZoneId zone;
+
+  @Option(
+      names = "--store",
+      paramLabel = "STORE",
+      description = "Only this store (default: all, with accounts and issuers).")
+  private @Nullable String store;
+
+  @Option(names = "--as", paramLabel = "NAME", description = "The name of the new store.")
+  private @Nullable String newName;
+
+  @Option(
+      names = "--timeline",
+      paramLabel = "TIMELINE",
+      description = "Only this timeline of --store, into STORE_restored; may be repeated.")
+  private List<String> timelines = new ArrayList<>();
+
+  @Option(
+      names = "--ttl",
+      paramLabel = "DURATION",
+      converter = ConnectionOptions.DurationConverter.class,
+      description = "Replace the TTL of the stores that have one; 0s keeps entries for ever.")
+  private @Nullable Duration ttl;
+
+  @Option(
+      names = "--replicas",
+      paramLabel = "N",
+      description = "1, 3 or 5 (default: as many as the store had, or as the cluster can give).")
+  private int replicas;
+
+  @Option(names = "--no-accounts", description = "Leave out accounts and issuers.")
+  private boolean withoutAccounts;
+
+  @Option(names = "--dry-run", description = "Show what would be restored, and change nothing.")
+  private boolean isDryRun;
+
+  public RestoreCommand(ToolContext context) {
+    this.context = context;
+  }
+
+  @Override
+  public Integer call() {
+    Output output = outputOptions.output(context);
+    RestoreSpec spec = spec();
+    long startNanos = context.nanoClock().getAsLong();
+    RestorePlan plan;
+    try (TidelineClient client = connection.connect();
+        Watch watch = new Watch(output)) {
+      RestoreClient restores = client.restores();
+      spec = withTimelines(spec, restores);
+      plan = isDryRun ? restores.plan(spec) : restores.restore(spec, watch::update);
+      watch.warn(plan);
+    } catch (TidelineException refused) {
+      throw explained(refused);
+    }
+    Duration took = Duration.ofNanos(context.nanoClock().getAsLong() - startNanos);
+    output.done(lines(plan, took), json(plan).put("duration_ms", took.toMillis()));
+    return ExitCode.OK;
+  }
+
+  private RestoreSpec spec() {
+    if (store == null && (newName != null || !timelines.isEmpty())) {
+      throw wrong((newName != null ? "--as" : "--timeline") + " needs --store");
+    }
+    RestoreSpec spec =
+        RestoreSpec.from(
+                target == null
+                    ? ""
+                    : NodeTargets.resolve("--from", target, connection.endpoints().getFirst()))
+            .withReplicas(replicas);
+    try {
+      if (time != null) {
+        Instant now = Instant.ofEpochMilli(context.nowMillis());
+        spec = spec.withTime(TimeText.start(time, now.atZone(zone)));
+      }
+      spec = store == null ? spec : spec.withStore(store);
+      spec = newName == null ? spec : spec.withNewName(newName);
+      spec = ttl == null ? spec : spec.withTtl(ttl);
+    } catch (IllegalArgumentException wrongForm) {
+      throw wrong(String.valueOf(wrongForm.getMessage()));
+    }
+    return withoutAccounts ? spec.withoutAccounts() : spec;
+  }
+
+  /** The types of their fields come from the backup: the store may be gone. */
+  private RestoreSpec withTimelines(RestoreSpec spec, RestoreClient restores) {
+    if (timelines.isEmpty()) {
+      return spec;
+    }
+    RestoreSpec named = newName == null ? spec.withNewName(store + "_restored") : spec;
+    List<IdentifierField> schema =
+        restores.plan(named).stores().getFirst().store().identifierSchema();
+    for (String timeline : timelines) {
+      try {
+        named = named.withTimeline(IdentifierText.parse(timeline, schema));
+      } catch (IllegalArgumentException wrongForm) {
+        throw wrong(String.valueOf(wrongForm.getMessage()));
+      }
+    }
+    return named;
+  }
+
+  private ParameterException wrong(String message) {
+    return new ParameterException(command.commandLine(), message);
+  }
+
+  /** The usual advice is about live stores, and these are about the backup. */
+  private static RuntimeException explained(TidelineException refused) {
+    String nextStep =
+        switch (refused.code()) {
+          case STORE_NOT_FOUND, TIMELINE_NOT_FOUND ->
+              "Nothing was restored. 'tideline backup list' shows which times --time can name.";
+          case STORE_ALREADY_EXISTS ->
+              "Nothing was restored. --store STORE --as NAME restores one beside the live one.";
+          case BACKUP_FAILED ->
+              "'tideline backup list' shows what the target has, and 'tideline backup verify' checks it.";
+          case OUTCOME_UNKNOWN -> "Run the restore again if the stores are missing.";
+          default -> null;
+        };
+    return nextStep == null
+        ? refused
+        : new ToolException(
+            ExitCode.FAILED, String.valueOf(refused.getMessage()), nextStep, refused);
+  }
+
+  private List<String> lines(RestorePlan plan, Duration took) {
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        "%s %s as of %s from %s%s"
+            .formatted(
+                isDryRun ? "Would restore" : "Restored",
+                counted(plan.stores().size(), "store"),
+                Humans.time(plan.time().toEpochMilli()),
+                plan.target(),
+                isDryRun ? "." : " in " + Humans.duration(took) + "."));
+    for (RestoredStore one : plan.stores()) {
+      String name = one.store().name();
+      lines.add(
+          "  %s: %s, %s, %s"
+              .formatted(
+                  name.equals(one.sourceName()) ? name : one.sourceName() + " as " + name,
+                  counted(one.partitions(), timelines.isEmpty() ? "partition" : "timeline"),
+                  counted(one.store().options().replicas(), "replica"),
+                  timelines.isEmpty() ? Humans.size(one.bytes()) : "with meta and cursors"));
+    }
+    if (!plan.accounts().isEmpty()) {
+      lines.add("  accounts: " + String.join(", ", plan.accounts()));
+    }
+    if (!plan.issuers().isEmpty()) {
+      lines.add("  issuers: " + String.join(", ", plan.issuers()));
+    }
+    return lines;
+  }
+
+  private static String counted(int count, String noun) {
+    return count + " " + noun + (count == 1 ? "" : "s");
+  }
+
+  private ObjectNode json(RestorePlan plan) {
+    ObjectNode json =
+        Json.object()
+            .put("dry_run", isDryRun)
+            .put("node_id", plan.nodeId())
+            .put("target", plan.target())
+            .put("time_ms", plan.time().toEpochMilli())
+            .put("backup_id", plan.backupId());
+    ArrayNode stores = json.putArray("stores");
+    for (RestoredStore one : plan.stores()) {
+      stores
+          .addObject()
+          .put("name", one.store().name())
+          .put("source_name", one.sourceName())
+          .put("partitions", one.partitions())
+          .put("replicas", one.store().options().replicas())
+          .put("bytes", one.bytes());
+    }
+    plan.accounts().forEach(json.putArray("accounts")::add);
+    plan.issuers().forEach(json.putArray("issuers")::add);
+    plan.warnings().forEach(json.putArray("warnings")::add);
+    return json;
+  }
+
+  /** Shows warnings as soon as they are known, and a bar for each stage. */
+  private final class Watch implements AutoCloseable {
+    private final Output output;
+    private final Set<String> warned = new HashSet<>();
+    private final Progress copying = new Progress(context, "restore", "MiB");
+    private @Nullable Progress indexing;
+
+    Watch(Output output) {
+      this.output = output;
+    }
+
+    void update(RestoreProgress now) {
+      switch (now.stage()) {
+        case PLANNED -> warn(now.plan());
+        case COPYING -> copying.update(now.bytesDone() >> 20, now.fraction());
+        case INDEXING -> {
+          if (indexing == null) {
+            copying.close();
+            indexing = new Progress(context, "indexes", "MiB");
+          }
+          indexing.update((long) (now.bytesDone() * now.fraction()) >> 20, now.fraction());
+        }
+        case DONE -> close();
+      }
+    }
+
+    void warn(RestorePlan plan) {
+      plan.warnings().stream()
+          .filter(warned::add)
+          .forEach(one -> output.warn("Note: " + one + "."));
+    }
+
+    @Override
+    public void close() {
+      copying.close();
+      if (indexing != null) {
+        indexing.close();
+      }
+    }
+  }
+}

@@ -1,0 +1,156 @@
+package io.tideline.tools.data;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.ErasureResult;
+import io.tideline.client.ErasureSpec;
+import io.tideline.client.ErrorCode;
+import io.tideline.client.Identifier;
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.Json;
+import io.tideline.tools.cli.Output;
+import io.tideline.tools.cli.ToolContext;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Erases timelines, and waits until they are in no file of any node. */
+@Command(
+    name = "erase",
+    description =
+        "Erase timelines for good: content and names leave every node's disks, and restores leave them out.",
+    footer = {
+      "",
+      "It returns when all nodes are done, and fails if one is away. Once it has begun, the cluster",
+      "completes it even without this command. It may be repeated.",
+      "",
+      "Examples:",
+      "  tideline erase inbox ana ben --yes",
+      "  tideline erase threads --prefix 42 --yes",
+    })
+public final class EraseCommand implements Callable<Integer> {
+
+  private final ToolContext context;
+
+  @Mixin private StoreTarget target;
+
+  @Parameters(index = "1..*", paramLabel = "TIMELINE", description = TimelineArguments.TIMELINE)
+  private List<String> timelines = List.of();
+
+  @Option(
+      names = "--prefix",
+      paramLabel = "FIELD,…",
+      description =
+          "Erase all timelines whose leading identifier fields equal these. May be repeated.")
+  private List<String> prefixes = List.of();
+
+  @Option(names = "--yes", description = "Required to confirm.")
+  private boolean yes;
+
+  public EraseCommand(ToolContext context) {
+    this.context = context;
+  }
+
+  @Override
+  public Integer call() {
+    if (timelines.isEmpty() && prefixes.isEmpty()) {
+      throw target.wrong("name a TIMELINE or a --prefix");
+    }
+    if (!yes) {
+      throw target.wrong(
+          "erasing from store "
+              + target.store()
+              + " needs --yes: not even a restore brings it back");
+    }
+    Output output = target.output(context);
+    try (TidelineClient client = target.connect()) {
+      Set<String> told = new HashSet<>();
+      ErasureResult result =
+          client
+              .stores()
+              .erase(
+                  spec(arguments(client, output)),
+                  waitsFor -> {
+                    if (told.add(waitsFor)) {
+                      output.note(waitsFor);
+                    }
+                  });
+      report(result, output);
+    }
+    return ExitCode.OK;
+  }
+
+  /** That there is no such store would suggest that nothing is left to erase. */
+  private TimelineArguments arguments(TidelineClient client, Output output) {
+    try {
+      return target.arguments(client);
+    } catch (TidelineException e) {
+      if (e.code() == ErrorCode.STORE_NOT_FOUND
+          && client.stores().listWithDropped().stream()
+              .anyMatch(store -> store.name().equals(target.store()))) {
+        output.warn(
+            "store "
+                + target.store()
+                + " is dropped and still has its data; recover it and erase again, or purge it");
+      }
+      throw e;
+    }
+  }
+
+  private ErasureSpec spec(TimelineArguments arguments) {
+    List<Identifier> leading = new ArrayList<>();
+    for (String prefix : prefixes) {
+      try {
+        leading.add(Identifier.ofValues(IdentifierText.parsePrefix(prefix, arguments.schema())));
+      } catch (IllegalArgumentException wrong) {
+        throw target.wrong(wrong);
+      }
+    }
+    return new ErasureSpec(
+        target.store(), timelines.stream().map(arguments::identifier).toList(), leading);
+  }
+
+  private void report(ErasureResult result, Output output) {
+    ObjectNode json =
+        Json.object()
+            .put("store", target.store())
+            .put("timelines", timelines.size())
+            .put("prefixes", prefixes.size());
+    result.backupTargets().forEach(json.putArray("backup_targets")::add);
+    result.relatedStores().forEach(json.putArray("related_stores")::add);
+    output.done(
+        List.of(
+            "Erased " + what() + " from store " + target.store() + " on all nodes.",
+            result.backupTargets().isEmpty()
+                ? "No node has a backup.target. A target learns of this erasure with the next backup to it."
+                : "Restores from "
+                    + String.join(" and ", result.backupTargets())
+                    + " obey this erasure. Any other target learns of it with the next backup to it."),
+        json);
+    for (String related : result.relatedStores()) {
+      output.warn(
+          "store "
+              + related
+              + " may hold the same timelines because of a restore; erase them there too");
+    }
+  }
+
+  private String what() {
+    List<String> parts = new ArrayList<>();
+    if (!timelines.isEmpty()) {
+      parts.add(timelines.size() + (timelines.size() == 1 ? " timeline" : " timelines"));
+    }
+    if (!prefixes.isEmpty()) {
+      parts.add(
+          "everything under " + prefixes.size() + (prefixes.size() == 1 ? " prefix" : " prefixes"));
+    }
+    return String.join(" and ", parts);
+  }
+}

@@ -26,6 +26,9 @@ final class TableUploads {
   /** Enough to hide the syncs of a folder and the round trips to S3. */
   private static final int STREAMS_MAX = 4;
 
+  /** What a paced stream copies between two waits. A folder syncs that much at a time. */
+  private static final int BURST_BYTES = 256 << 10;
+
   private final Tables tables;
   private final Predicate<SnapshotFile> wasPresent;
   private final Throttle throttle;
@@ -68,7 +71,7 @@ final class TableUploads {
         return;
       }
       streams.acquire();
-      try (InputStream in = new Paced(partitionId, snapshot.read(file))) {
+      try (InputStream in = new Paced(partitionId, snapshot.read(file), file.size())) {
         tables.put(described, in);
       } finally {
         streams.release();
@@ -83,21 +86,33 @@ final class TableUploads {
 
     private final long partitionId;
 
-    Paced(long partitionId, InputStream file) {
+    /** Bytes that the throttle has let pass, and that are not read yet. */
+    private long credit;
+
+    private long unread;
+
+    Paced(long partitionId, InputStream file, long size) {
       super(file);
+      this.unread = size;
       this.partitionId = partitionId;
     }
 
     @Override
     public int read(byte[] bytes, int offset, int length) throws IOException {
-      int count = in.read(bytes, offset, length);
-      if (count > 0) {
+      if (credit <= 0) {
+        int burst = (int) Math.min(BURST_BYTES, unread);
         try {
-          throttle.pass(count);
+          throttle.pass(burst);
         } catch (InterruptedException e) {
           Thread.currentThread().interrupt();
           throw new InterruptedIOException("the backup was cancelled");
         }
+        credit += burst;
+      }
+      int count = in.read(bytes, offset, length);
+      if (count > 0) {
+        credit -= count;
+        unread -= count;
         progress.advance(partitionId, count);
         progress.sent(count);
       }

@@ -5,6 +5,7 @@ import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.StorageFile;
 import io.tideline.lsm.fs.SystemError;
 import io.tideline.server.backup.storage.TargetException.Kind;
+import io.tideline.server.clock.MonotonicClock;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Objects as files. An upload is a hidden file in the root, which is synced and then renamed.
@@ -33,12 +35,20 @@ final class FolderStore implements ObjectStore {
   /** One sync of a whole table would hold up the syncs of a log on the same disk. */
   private static final long SYNC_BYTES = 4 << 20;
 
+  /**
+   * An upload that pauses so long is being paced for the sake of writers. It syncs after each
+   * pause, so that a sync of the log waits for one burst at most.
+   */
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
   private static final String UPLOAD_PREFIX = ".upload-";
 
   private final FileSystem disk;
   private final Path root;
+  private final MonotonicClock clock;
 
-  FolderStore(FileSystem disk, Path root) {
+  FolderStore(FileSystem disk, Path root, MonotonicClock clock) {
+    this.clock = clock;
     this.disk = disk;
     this.root = root;
   }
@@ -233,6 +243,8 @@ final class FolderStore implements ObjectStore {
     private final Path temporary;
     private final Path path;
     private long position;
+    private long synced;
+    private long idleSinceNanos = clock.nanos();
 
     FileUpload(StorageFile file, Path temporary, Path path) {
       this.file = file;
@@ -243,11 +255,14 @@ final class FolderStore implements ObjectStore {
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
       try {
+        boolean hasPaused = clock.nanos() - idleSinceNanos >= PAUSE_NANOS;
         file.write(ByteBuffer.wrap(bytes, offset, length), position);
-        if (position / SYNC_BYTES != (position + length) / SYNC_BYTES) {
-          file.force();
-        }
         position += length;
+        if (hasPaused || position - synced >= SYNC_BYTES) {
+          file.force();
+          synced = position;
+        }
+        idleSinceNanos = clock.nanos();
       } catch (IOException e) {
         throw failure("write", path, e);
       }

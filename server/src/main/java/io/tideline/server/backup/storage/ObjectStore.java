@@ -1,6 +1,7 @@
 package io.tideline.server.backup.storage;
 
 import io.tideline.lsm.fs.RealFileSystem;
+import io.tideline.server.clock.MonotonicClock;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -38,7 +39,7 @@ public interface ObjectStore extends Closeable {
     try {
       return TargetName.isUrl(target)
           ? new S3Store(TargetName.bucket(target), settings)
-          : new FolderStore(new RealFileSystem(), TargetName.folder(target));
+          : new FolderStore(new RealFileSystem(), TargetName.folder(target), MonotonicClock.SYSTEM);
     } catch (IllegalArgumentException wrong) {
       throw new TargetException(
           TargetException.Kind.INVALID, "the backup target " + wrong.getMessage(), wrong);

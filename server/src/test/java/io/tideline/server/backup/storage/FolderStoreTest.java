@@ -11,6 +11,7 @@ import io.tideline.lsm.testing.FaultRule;
 import io.tideline.lsm.testing.FaultRule.Fault;
 import io.tideline.lsm.testing.FaultRule.Operation;
 import io.tideline.server.backup.storage.TargetException.Kind;
+import io.tideline.server.clock.MonotonicClock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +19,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,49 +29,72 @@ final class FolderStoreTest extends ObjectStoreContract {
   @TempDir Path root;
 
   private final FaultFileSystem disk = new FaultFileSystem(new RealFileSystem(), 1);
+  private final AtomicLong nowMillis = new AtomicLong();
+  private final MonotonicClock clock = nowMillis::get;
 
   @Override
   ObjectStore store() {
-    return new FolderStore(disk, root);
+    return new FolderStore(disk, root, clock);
   }
 
   @Test
   void contentAndFoldersAreDurableBeforeACommitReturns() throws IOException {
     List<String> steps = new ArrayList<>();
-    DelegatingFileSystem watched =
-        new DelegatingFileSystem() {
-          @Override
-          protected FileSystem delegate() {
-            return disk;
-          }
 
-          @Override
-          public StorageFile open(Path path, Mode mode) throws IOException {
-            return new DelegatingFile(super.open(path, mode)) {
-              @Override
-              public void force() throws IOException {
-                steps.add("force");
-                super.force();
-              }
-            };
-          }
-
-          @Override
-          public void rename(Path from, Path to) throws IOException {
-            steps.add("rename");
-            super.rename(from, to);
-          }
-
-          @Override
-          public void syncDirectory(Path directory) throws IOException {
-            steps.add("sync /" + root.relativize(directory));
-            super.syncDirectory(directory);
-          }
-        };
-
-    put(new FolderStore(watched, root), "log/7/1", bytes(3));
+    put(new FolderStore(watched(steps), root, clock), "log/7/1", bytes(3));
 
     assertThat(steps).containsExactly("force", "sync /", "sync /log", "rename", "sync /log/7");
+  }
+
+  @Test
+  void anUploadSyncsAfterEachPauseAndElseEveryFourMebibytes() throws IOException {
+    List<String> steps = new ArrayList<>();
+    byte[] chunk = bytes(64 << 10);
+    try (ObjectStore.Upload upload =
+        new FolderStore(watched(steps), root, clock).upload("table", 131L * chunk.length)) {
+      for (int i = 0; i < 128; i++) {
+        upload.write(chunk, 0, chunk.length);
+      }
+      assertThat(steps).containsExactly("force", "force");
+
+      for (int i = 0; i < 3; i++) {
+        nowMillis.addAndGet(4);
+        upload.write(chunk, 0, chunk.length);
+      }
+      assertThat(steps).hasSize(5).containsOnly("force");
+    }
+  }
+
+  private FileSystem watched(List<String> steps) {
+    return new DelegatingFileSystem() {
+      @Override
+      protected FileSystem delegate() {
+        return disk;
+      }
+
+      @Override
+      public StorageFile open(Path path, Mode mode) throws IOException {
+        return new DelegatingFile(super.open(path, mode)) {
+          @Override
+          public void force() throws IOException {
+            steps.add("force");
+            super.force();
+          }
+        };
+      }
+
+      @Override
+      public void rename(Path from, Path to) throws IOException {
+        steps.add("rename");
+        super.rename(from, to);
+      }
+
+      @Override
+      public void syncDirectory(Path directory) throws IOException {
+        steps.add("sync /" + root.relativize(directory));
+        super.syncDirectory(directory);
+      }
+    };
   }
 
   @Test
@@ -99,7 +124,7 @@ final class FolderStoreTest extends ObjectStoreContract {
 
     assertFails(Kind.MISSING, () -> put(store, "a/b", bytes(1))).hasMessageContaining("mount");
     assertFails(Kind.MISSING, () -> store.list("a"));
-    assertFails(Kind.MISSING, () -> new FolderStore(disk, folder.resolve("below")).create())
+    assertFails(Kind.MISSING, () -> new FolderStore(disk, folder.resolve("below"), clock).create())
         .hasMessageContaining(folder + " does not exist");
     assertThat(folder).doesNotExist();
 

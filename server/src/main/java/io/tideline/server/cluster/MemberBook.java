@@ -6,37 +6,44 @@ import io.tideline.server.replica.GroupMembers;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Where a node keeps what it knows of the others, for its next start. */
 public interface MemberBook {
 
   /** Keeps nothing: the members are those of the configuration. */
-  MemberBook NONE =
-      new MemberBook() {
-        @Override
-        public void moved(Member member) {}
+  MemberBook NONE = ofVersionOnly(_ -> {});
 
-        @Override
-        public void changed(List<Member> all) {}
+  /** For a node on its own, which has no others to remember. */
+  static MemberBook ofVersionOnly(Consumer<ClusterVersion> activated) {
+    return new MemberBook() {
+      @Override
+      public void moved(Member member) {}
 
-        @Override
-        public void activated(ClusterVersion version) {}
+      @Override
+      public void changed(List<Member> all) {}
 
-        @Override
-        public Optional<JoinResponse> entry() {
-          return Optional.empty();
-        }
+      @Override
+      public void activated(ClusterVersion version) {
+        activated.accept(version);
+      }
 
-        @Override
-        public void entered(int incarnation) throws IOException {
-          throw new IOException("this node cannot keep another incarnation than its first");
-        }
+      @Override
+      public Optional<JoinResponse> entry() {
+        return Optional.empty();
+      }
 
-        @Override
-        public int incarnation() {
-          return GroupMembers.FIRST_INCARNATION;
-        }
-      };
+      @Override
+      public void entered(int incarnation) throws IOException {
+        throw new IOException("this node cannot keep another incarnation than its first");
+      }
+
+      @Override
+      public int incarnation() {
+        return GroupMembers.FIRST_INCARNATION;
+      }
+    };
+  }
 
   /** A member is somewhere else now. */
   void moved(Member member);

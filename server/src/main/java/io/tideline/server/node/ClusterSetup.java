@@ -225,7 +225,8 @@ final class ClusterSetup {
       NodeIdentity identity, String raftAddress, MemberBook book, PeerTransport transport) {
     if (identity.members().isEmpty()) {
       Member alone = new Member(identity.nodeId(), raftAddress, "");
-      return new Members(identity.clusterId(), alone, List.of(alone), MemberBook.NONE, transport);
+      MemberBook own = MemberBook.ofVersionOnly(book::activated);
+      return new Members(identity.clusterId(), alone, List.of(alone), own, transport);
     }
     Member self =
         identity.members().stream()

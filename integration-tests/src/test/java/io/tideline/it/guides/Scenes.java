@@ -87,6 +87,7 @@ final class Scenes {
       case "docs/operating/security.md" -> security();
       case "docs/operating/storage-types.md" ->
           terminal.startNodes(1, "node.disks=hdd=" + Files.createDirectory(terminal.file("hdd")));
+      case "docs/operating/undo.md" -> droppedStore();
       default -> {}
     }
   }
@@ -251,6 +252,15 @@ final class Scenes {
                           .replace("/var/backups/tideline", target));
           assertThat(terminal.run(here)).contains("1 store as of");
         });
+  }
+
+  /** It is dropped once to be recovered, and again to be purged. */
+  private void droppedStore() throws Exception {
+    String drop = "store drop inbox --yes";
+    terminal.given("store create inbox --id user:string", drop);
+    terminal.instead(
+        "tideline store list", list -> assertThat(terminal.run(list)).contains("inbox"));
+    terminal.before("tideline store purge", _ -> terminal.given(drop));
   }
 
   /** They go to a real {@code tideline dev}, whose files are inspected at the end. */

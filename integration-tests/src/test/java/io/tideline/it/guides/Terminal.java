@@ -53,7 +53,8 @@ final class Terminal implements AutoCloseable {
 
   private static final Pattern FILE =
       Pattern.compile(
-          ".*\\.jsonl?(\\.gz)?|.*\\.(pem|token)|.*tideline-data|certs/.*|/var/lib/tideline|\\.\\./older/.*");
+          ".*\\.jsonl?(\\.gz)?|.*\\.(key|pem|token)|.*tideline-data|backups|certs/.*"
+              + "|/var/lib/tideline|\\.\\./older/.*");
 
   private final Path directory;
   private final Shell shell;

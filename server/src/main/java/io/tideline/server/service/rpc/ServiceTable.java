@@ -1,7 +1,5 @@
 package io.tideline.server.service.rpc;
 
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_IMPLEMENTED;
-
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCallHandler;
@@ -15,7 +13,6 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.RefusalDelay;
 import io.tideline.server.service.call.RequestReader;
 import io.tideline.server.service.call.StreamHandler;
-import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.rpc.CallRunner.Manner;
 import java.io.InputStream;
 import java.util.HashMap;
@@ -23,8 +20,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Binds the methods of one service of the contract to handlers. Methods without a handler answer
- * UNIMPLEMENTED with the contract's detail, so that none is forgotten and none pretends.
+ * Binds the methods of one service of the contract to handlers. Each method must have one, so that
+ * none is forgotten.
  *
  * <p>An end user is served only by a handler that is bound for users, which keeps him to his
  * policy.
@@ -137,29 +134,15 @@ public final class ServiceTable {
           method.toBuilder(Marshallers.STREAM, Marshallers.STREAM).build();
       var _ = MethodRule.of(method);
       descriptor.addMethod(raw);
-      bound.put(raw, handlers.getOrDefault(raw.getFullMethodName(), unimplemented(method)));
+      ServerCallHandler<InputStream, InputStream> handler = handlers.get(raw.getFullMethodName());
+      if (handler == null) {
+        throw new IllegalStateException(raw.getFullMethodName() + " has no handler");
+      }
+      bound.put(raw, handler);
     }
     ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(descriptor.build());
     bound.forEach(service::addMethod);
     return service.build();
-  }
-
-  private ServerCallHandler<InputStream, InputStream> unimplemented(MethodDescriptor<?, ?> method) {
-    return runner.unary(
-        shortName(method),
-        reader(method),
-        (request, context) -> {
-          throw Failure.of(
-                  ERROR_REASON_NOT_IMPLEMENTED,
-                  shortName(method)
-                      + " is part of the contract, but this version does not implement it yet;"
-                      + " nothing was done. docs/concepts/guarantees.md lists what works")
-              .withValue(method.getFullMethodName())
-              .toException();
-        },
-        false,
-        Manner.ORDINARY,
-        null);
   }
 
   private static String shortName(MethodDescriptor<?, ?> method) {

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
+import io.grpc.ServiceDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
@@ -112,7 +113,12 @@ final class CallThreadsTest {
             .intercept(new AccessGuard(Doorkeeper.open(), runner, PlainNodes.NEVER))
             .addService(
                 EagerRequests.of(
-                    new ServiceTable(TimelineServiceGrpc.getServiceDescriptor(), runner, true)
+                    new ServiceTable(
+                            new ServiceDescriptor(
+                                TimelineServiceGrpc.SERVICE_NAME,
+                                TimelineServiceGrpc.getAppendMethod()),
+                            runner,
+                            true)
                         .on(
                             TimelineServiceGrpc.getAppendMethod(),
                             (request, context) -> Reply.of(AppendResponse.getDefaultInstance()))

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
+import io.grpc.ServiceDescriptor;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -76,7 +77,12 @@ final class StreamResetsTest {
             .intercept(new AccessGuard(Doorkeeper.open(), runner, PlainNodes.NEVER))
             .addService(
                 EagerRequests.of(
-                    new ServiceTable(TimelineServiceGrpc.getServiceDescriptor(), runner, true)
+                    new ServiceTable(
+                            new ServiceDescriptor(
+                                TimelineServiceGrpc.SERVICE_NAME,
+                                TimelineServiceGrpc.getTailMethod()),
+                            runner,
+                            true)
                         .onStream(
                             TimelineServiceGrpc.getTailMethod(),
                             (request, context, out) -> open(out))

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
+import io.grpc.ServiceDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
@@ -60,7 +61,10 @@ final class WithheldRequestsTest {
             .intercept(new AccessGuard(Doorkeeper.open(), runner, PlainNodes.NEVER))
             .addService(
                 EagerRequests.of(
-                    new ServiceTable(TimelineServiceGrpc.getServiceDescriptor(), runner, true)
+                    new ServiceTable(
+                            new ServiceDescriptor(TimelineServiceGrpc.SERVICE_NAME, append),
+                            runner,
+                            true)
                         .on(
                             append,
                             (request, context) -> Reply.of(AppendResponse.getDefaultInstance()))

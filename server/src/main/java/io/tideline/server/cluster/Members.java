@@ -4,6 +4,7 @@ import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.JoinResponse;
+import io.tideline.server.replica.GroupMembers;
 import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.util.Comparator;
@@ -175,6 +176,20 @@ public final class Members {
       all = now;
     }
     book.changed(now);
+  }
+
+  /** All nodes as they count while the catalog has no list. */
+  public List<ClusterNode> asFounders() {
+    return all.stream()
+        .map(
+            member ->
+                ClusterNode.newBuilder()
+                    .setNodeId(member.nodeId())
+                    .setRaftAddress(member.raftAddress())
+                    .setGrpcAddress(member.grpcAddress())
+                    .setIncarnation(GroupMembers.FIRST_INCARNATION)
+                    .build())
+        .toList();
   }
 
   /** Every node's id, ascending. */

@@ -254,7 +254,10 @@ final class NodeJoins implements Joins {
         applied(
             log.change(
                 CatalogChange.newBuilder()
-                    .setAddNode(AddNode.newBuilder().setNode(node).addAllPresent(present()))));
+                    .setAddNode(
+                        AddNode.newBuilder()
+                            .setNode(node)
+                            .addAllPresent(peers.members().asFounders()))));
     if (outcome.hasInvalid()) {
       throw refusal(
           "node " + node.getNodeId() + " cannot join: it " + outcome.getInvalid().getProblem());
@@ -284,20 +287,6 @@ final class NodeJoins implements Joins {
     return answer.addAllVoters(voters()).build();
   }
 
-  /** All nodes as they count while the catalog has no list. */
-  private List<ClusterNode> present() {
-    return peers.members().all().stream()
-        .map(
-            member ->
-                ClusterNode.newBuilder()
-                    .setNodeId(member.nodeId())
-                    .setRaftAddress(member.raftAddress())
-                    .setGrpcAddress(member.grpcAddress())
-                    .setIncarnation(GroupMembers.FIRST_INCARNATION)
-                    .build())
-        .toList();
-  }
-
   /** Tells the catalog where this node stands, and what disks it has. */
   void label(NodePlace place, Set<Medium> media) throws InterruptedException {
     WriteOutcome<Changed> outcome =
@@ -309,7 +298,7 @@ final class NodeJoins implements Joins {
                         .setZone(place.zone())
                         .setRack(place.rack())
                         .addAllMedia(Media.inOrder(media))
-                        .addAllPresent(present())));
+                        .addAllPresent(peers.members().asFounders())));
     if (outcome instanceof WriteOutcome.Applied) {
       LOG.info(
           "this node is in zone '{}', rack '{}', and has disks {}",
@@ -324,7 +313,10 @@ final class NodeJoins implements Joins {
     WriteOutcome<Changed> outcome =
         log.change(
             CatalogChange.newBuilder()
-                .setRemoveNode(RemoveNode.newBuilder().setNodeId(nodeId).addAllPresent(present())));
+                .setRemoveNode(
+                    RemoveNode.newBuilder()
+                        .setNodeId(nodeId)
+                        .addAllPresent(peers.members().asFounders())));
     Timeout end = monotonic.after(LEAVE_SECONDS, TimeUnit.SECONDS);
     while (outcome instanceof WriteOutcome.Applied<Changed> applied
         && applied.result().outcome().hasNodes()

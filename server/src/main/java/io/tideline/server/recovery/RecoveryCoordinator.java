@@ -149,16 +149,7 @@ public final class RecoveryCoordinator {
     if (image.nodes().getNodesCount() > 0) {
       return image.nodes().getNodesList();
     }
-    return members.all().stream()
-        .map(
-            member ->
-                ClusterNode.newBuilder()
-                    .setNodeId(member.nodeId())
-                    .setRaftAddress(member.raftAddress())
-                    .setGrpcAddress(member.grpcAddress())
-                    .setIncarnation(GroupMembers.FIRST_INCARNATION)
-                    .build())
-        .toList();
+    return members.asFounders();
   }
 
   /**

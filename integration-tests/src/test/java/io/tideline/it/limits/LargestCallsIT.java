@@ -16,10 +16,12 @@ import io.tideline.it.harness.Refusal;
 import io.tideline.it.harness.ServerProcess;
 import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
+import io.tideline.proto.v1.BackupServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.MetaServiceGrpc;
+import io.tideline.proto.v1.RestoreServiceGrpc;
 import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
@@ -55,6 +57,8 @@ class LargestCallsIT {
           MetaServiceGrpc.getServiceDescriptor(),
           CursorServiceGrpc.getServiceDescriptor(),
           ErasureServiceGrpc.getServiceDescriptor(),
+          BackupServiceGrpc.getServiceDescriptor(),
+          RestoreServiceGrpc.getServiceDescriptor(),
           SearchServiceGrpc.getServiceDescriptor(),
           AccessServiceGrpc.getServiceDescriptor(),
           AdminServiceGrpc.getServiceDescriptor());

@@ -49,6 +49,7 @@ import io.tideline.proto.v1.PutMetaRequest;
 import io.tideline.proto.v1.PutRequest;
 import io.tideline.proto.v1.Read;
 import io.tideline.proto.v1.RecallRequest;
+import io.tideline.proto.v1.RestoreRequest;
 import io.tideline.proto.v1.RevokeTokenRequest;
 import io.tideline.proto.v1.RevokeUserRequest;
 import io.tideline.proto.v1.Right;
@@ -83,6 +84,7 @@ final class LargestRequests {
   static final String MANUAL = "manual";
 
   private static final int TIMELINES = 1_000;
+  private static final int RESTORED_TIMELINES = 100;
   private static final int CONDITIONS = 1_024;
   private static final int MEBIBYTE = 1 << 20;
   private static final int GRANTS = 32;
@@ -180,6 +182,13 @@ final class LargestRequests {
             entry(
                 "ErasureService/Erase",
                 EraseRequest.newBuilder().setStore("none").addAllTimelines(longNames).build()),
+            smallest("BackupService/CreateBackup"),
+            entry(
+                "RestoreService/Restore",
+                RestoreRequest.newBuilder()
+                    .setStore(DENSE)
+                    .addAllTimelines(longNames.subList(0, RESTORED_TIMELINES))
+                    .build()),
             entry("StoreService/DropStore", DropStoreRequest.newBuilder().setName("none").build()),
             smallest("StoreService/RecoverStore"),
             smallest("StoreService/PurgeStore"),

@@ -7,11 +7,13 @@ import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.DynamicMessage;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.CommitCursorsRequest;
+import io.tideline.proto.v1.CreateBackupRequest;
 import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.CreateTokenRequest;
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.ListNodesRequest;
 import io.tideline.proto.v1.Meta;
+import io.tideline.proto.v1.RestoreRequest;
 import io.tideline.proto.v1.SearchMessagesRequest;
 import java.util.Arrays;
 import java.util.List;
@@ -28,6 +30,8 @@ final class Contract {
               Meta.getDescriptor(),
               CommitCursorsRequest.getDescriptor(),
               EraseRequest.getDescriptor(),
+              CreateBackupRequest.getDescriptor(),
+              RestoreRequest.getDescriptor(),
               SearchMessagesRequest.getDescriptor(),
               CreateTokenRequest.getDescriptor(),
               ListNodesRequest.getDescriptor())

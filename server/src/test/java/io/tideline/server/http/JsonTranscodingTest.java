@@ -181,9 +181,14 @@ final class JsonTranscodingTest {
         accepted++;
         DynamicMessage.Builder theirs = DynamicMessage.newBuilder(type);
         JsonFormat.parser().merge(json, theirs);
+        // A search box accepts half a surrogate pair, which protobuf replaces only on the wire.
+        DynamicMessage expected =
+            json.contains("searchBox")
+                ? DynamicMessage.parseFrom(type, theirs.build().toByteString())
+                : theirs.build();
         assertThat(DynamicMessage.parseFrom(type, wire))
             .as("seed %d: %s", seed, json)
-            .isEqualTo(theirs.build());
+            .isEqualTo(expected);
       }
     }
     assertThat(accepted).as("seed %d", seed).isGreaterThan(10 * ROUNDS);

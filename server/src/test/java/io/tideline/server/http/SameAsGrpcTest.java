@@ -144,6 +144,8 @@ final class SameAsGrpcTest {
   private static final Map<String, String> ONLY_REFUSED =
       Map.of(
           "CompactStore", "its reply tells how far it has come at that moment",
+          "CreateBackup", "its first reply tells how far it has come at that moment",
+          "Restore", "needs a backup",
           "TransferLeader", "needs a second replica",
           "MoveReplica", "needs a second node",
           "CancelMove", "needs a move");

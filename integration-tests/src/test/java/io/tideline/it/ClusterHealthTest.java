@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.tideline.it.harness.InProcessCli;
+import io.tideline.it.harness.InProcessCli.Told;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.lsm.fs.StorageFile;
@@ -21,18 +23,12 @@ import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
-import io.tideline.tools.Main;
 import io.tideline.tools.cli.ExitCode;
-import io.tideline.tools.cli.ToolContext;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Map;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
@@ -325,29 +321,11 @@ class ClusterHealthTest {
         .untilAsserted(() -> assertThat(health(cluster, ExitCode.OK)).startsWith("HEALTHY"));
   }
 
-  private record Told(int exitCode, String text) {}
-
   static String health(TestCluster cluster, int exitCode) {
-    Told told = health(cluster);
-    assertThat(told.exitCode()).as(told.text()).isEqualTo(exitCode);
-    return told.text();
+    return health(cluster).ended(exitCode);
   }
 
   private static Told health(TestCluster cluster) {
-    StringWriter text = new StringWriter();
-    PrintWriter both = new PrintWriter(text, true);
-    ToolContext context =
-        new ToolContext(
-            InputStream.nullInputStream(),
-            OutputStream.nullOutputStream(),
-            both,
-            both,
-            false,
-            100,
-            Map.of(),
-            InstantSource.system(),
-            System::nanoTime);
-    int ended = Main.execute(context, "cluster", "health", "--endpoint", cluster.grpcAddress(0));
-    return new Told(ended, text.toString());
+    return InProcessCli.run(List.of("cluster", "health", "--endpoint", cluster.grpcAddress(0)));
   }
 }

@@ -19,21 +19,15 @@ import io.tideline.client.search.Query;
 import io.tideline.client.search.SearchScope;
 import io.tideline.client.search.SearchSpec;
 import io.tideline.client.search.TextFolding;
+import io.tideline.it.harness.InProcessCli;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
-import io.tideline.tools.Main;
 import io.tideline.tools.cli.ExitCode;
-import io.tideline.tools.cli.ToolContext;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -113,10 +107,12 @@ class FinalizeTest {
       assertThat(client.admin().versions().isFinalizeDue()).isTrue();
       assertThat(run(endpoint(node), "node upgrade-check node-1", ExitCode.OK))
           .contains("Unavailable while it is stopped: the catalog, store chat, store numbered.");
+      assertThat(identity(config)).content().startsWith("tideline-data 1\n");
     }
     try (TestNode node = TestNode.start(config, InstantSource.system());
         TidelineClient client = connect(endpoint(node))) {
       assertThat(client.admin().versions().active()).isEqualTo("0.3");
+      assertThat(identity(config)).content().startsWith("tideline-data 2\n");
       assertThat(countAfterAnInsert(client, "after")).isEqualTo(2);
     }
   }
@@ -200,22 +196,6 @@ class FinalizeTest {
   }
 
   private static String run(String endpoint, String command, int exitCode) {
-    StringWriter text = new StringWriter();
-    PrintWriter both = new PrintWriter(text, true);
-    ToolContext context =
-        new ToolContext(
-            InputStream.nullInputStream(),
-            OutputStream.nullOutputStream(),
-            both,
-            both,
-            false,
-            200,
-            Map.of(),
-            InstantSource.system(),
-            System::nanoTime);
-    int ended =
-        Main.execute(context, (command + " --timeout 60s --endpoint " + endpoint).split(" "));
-    assertThat(ended).as(text.toString()).isEqualTo(exitCode);
-    return text.toString();
+    return InProcessCli.run(exitCode, command + " --timeout 60s --endpoint " + endpoint);
   }
 }

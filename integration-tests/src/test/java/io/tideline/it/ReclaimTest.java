@@ -20,17 +20,12 @@ import io.tideline.client.TimelineKey;
 import io.tideline.client.search.IndexSchema;
 import io.tideline.client.search.Query;
 import io.tideline.client.search.SearchSpec;
+import io.tideline.it.harness.InProcessCli;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
-import io.tideline.tools.Main;
 import io.tideline.tools.cli.ExitCode;
-import io.tideline.tools.cli.ToolContext;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -42,7 +37,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -396,22 +390,6 @@ class ReclaimTest {
   }
 
   private static String run(String endpoint, String command, int exitCode) {
-    StringWriter text = new StringWriter();
-    PrintWriter both = new PrintWriter(text, true);
-    ToolContext context =
-        new ToolContext(
-            InputStream.nullInputStream(),
-            OutputStream.nullOutputStream(),
-            both,
-            both,
-            false,
-            200,
-            Map.of(),
-            InstantSource.system(),
-            System::nanoTime);
-    int ended =
-        Main.execute(context, (command + " --timeout 60s --endpoint " + endpoint).split(" "));
-    assertThat(ended).as(text.toString()).isEqualTo(exitCode);
-    return text.toString();
+    return InProcessCli.run(exitCode, command + " --timeout 60s --endpoint " + endpoint);
   }
 }

@@ -1,5 +1,6 @@
 package io.tideline.it;
 
+import static io.tideline.it.harness.InProcessCli.run;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -8,6 +9,7 @@ import io.tideline.client.Message;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
+import io.tideline.it.harness.InProcessCli.Told;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.SequenceMode;
@@ -21,23 +23,15 @@ import io.tideline.server.node.ServerMain;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.tls.TestCertificates;
-import io.tideline.tools.Main;
 import io.tideline.tools.cli.ExitCode;
-import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.node.JavaLaunch;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
@@ -499,32 +493,5 @@ class UnsafeRecoveryTest {
         new ArrayList<>(List.of("cluster", "health", "--endpoint", cluster.grpcAddress(node)));
     arguments.addAll(List.of(options));
     return run(arguments);
-  }
-
-  private record Told(int exitCode, String text) {
-
-    /** The text of a command that must have ended so. */
-    String ended(int expected) {
-      assertThat(exitCode).as(text).isEqualTo(expected);
-      return text;
-    }
-  }
-
-  private static Told run(List<String> arguments) {
-    StringWriter text = new StringWriter();
-    PrintWriter both = new PrintWriter(text, true);
-    ToolContext context =
-        new ToolContext(
-            InputStream.nullInputStream(),
-            OutputStream.nullOutputStream(),
-            both,
-            both,
-            false,
-            100,
-            Map.of(),
-            InstantSource.system(),
-            System::nanoTime);
-    int exitCode = Main.execute(context, arguments.toArray(String[]::new));
-    return new Told(exitCode, text.toString());
   }
 }

@@ -9,6 +9,7 @@ import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 
 /** Runs the command line in this JVM, with an empty environment. */
@@ -16,8 +17,26 @@ public final class InProcessCli {
 
   private InProcessCli() {}
 
+  /**
+   * How a command has ended.
+   *
+   * @param text its output, followed by its messages
+   */
+  public record Told(int exitCode, String text) {
+
+    /** The text of a command that must have ended so. */
+    public String ended(int expected) {
+      assertThat(exitCode).as(text).isEqualTo(expected);
+      return text;
+    }
+  }
+
   /** Returns its output, followed by its messages. */
   public static String run(int exitCode, String command) {
+    return run(List.of(command.split(" "))).ended(exitCode);
+  }
+
+  public static Told run(List<String> arguments) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     ToolContext context =
@@ -31,9 +50,7 @@ public final class InProcessCli {
             Map.of(),
             InstantSource.system(),
             System::nanoTime);
-    int ended = Main.execute(context, command.split(" "));
-    String told = out.toString() + err;
-    assertThat(ended).as(told).isEqualTo(exitCode);
-    return told;
+    int exitCode = Main.execute(context, arguments.toArray(String[]::new));
+    return new Told(exitCode, out.toString() + err);
   }
 }

@@ -113,6 +113,14 @@ final class CommandFormatTest {
     assertThat(CommandFormat.decode(bytes)).isEqualTo(batch);
   }
 
+  @Test
+  void bytesOfAnErasure() {
+    Command erase = new Command.Erase(258, text("s"), List.of(text("a"), text("bc")));
+    byte[] bytes = CommandFormat.encode(new CommandBatch(0x0203, List.of(erase)));
+    assertThat(HexFormat.of().formatHex(bytes, 0, bytes.length - Integer.BYTES))
+        .endsWith("14" + "0201000000000000" + "0173" + "02" + "0161" + "026263");
+  }
+
   /** In the golden file both bytes are 1. */
   @Test
   void bytesOfAPutThatMayNotOverwrite() {

@@ -39,6 +39,7 @@ final class ArchiveMaker {
   private static final Pattern HOLE = Pattern.compile("\\?");
   private static final Duration PAUSE = Duration.ofHours(1);
   private static final List<String> STORES = List.of("dense", "monotonic", "manual", "brief");
+  private static final List<String> RESTORED = List.of("restored_tables", "restored_log");
   private static final List<String> TIMELINES = List.of("a-tables", "z-tables", "a-log", "z-log");
 
   private static final String INDEX =
@@ -77,7 +78,10 @@ final class ArchiveMaker {
     this.node = node;
   }
 
-  static void make(Path zip, Path scratch) throws Exception {
+  /**
+   * @param backups a {@link SampleRepository}
+   */
+  static void make(Path zip, Path backups, Path scratch) throws Exception {
     AtomicReference<Instant> now = new AtomicReference<>(UpgradeTest.NOW.minus(PAUSE));
     Path data = scratch.resolve(UpgradeTest.DATA);
     try (SampleNode node =
@@ -87,10 +91,15 @@ final class ArchiveMaker {
       maker.createAccess("tables");
       maker.write("a-tables");
       maker.write("z-tables");
+      maker.restore(backups, "restored_tables");
+      maker.call("Erase", "store: 'restored_tables' timelines ?", SampleRepository.id("ana"));
+      maker.call("DropStore", "name: 'purged'");
+      maker.call("PurgeStore", "name: 'purged'");
       maker.call("SplitPartition", "partition_id: ? split_point ?", partition, id("m"));
       maker.call("FlushPartitions", "");
       now.set(UpgradeTest.NOW);
       maker.changeStores();
+      maker.restore(backups, "restored_log");
       maker.createAccess("log");
       maker.write("a-log");
       maker.write("z-log");
@@ -112,6 +121,7 @@ final class ArchiveMaker {
     create("manual", "sequence_mode: SEQUENCE_MODE_MANUAL");
     create("brief", "sequence_mode: SEQUENCE_MODE_DENSE ttl_ms: " + PAUSE.toMillis() / 2);
     create("dropped", "sequence_mode: SEQUENCE_MODE_DENSE");
+    create("purged", "sequence_mode: SEQUENCE_MODE_DENSE");
     String indexes = "message_index " + INDEX + "meta_index " + INDEX;
     return create("dense", "sequence_mode: SEQUENCE_MODE_DENSE " + indexes)
         .getPartitions(0)
@@ -132,9 +142,15 @@ final class ArchiveMaker {
 
   private void changeStores() throws IOException {
     call("DropStore", "name: 'dropped'");
+    call("DropStore", "name: 'manual'");
+    call("RecoverStore", "name: 'manual'");
     call(
         "AlterStore",
         "name: 'brief' options { retention_max_entries: 4 } update_fields: 'retention_max_entries'");
+  }
+
+  private void restore(Path backups, String name) throws IOException {
+    call("Restore", "target: '?' store: '?' new_name: '?'", backups, SampleRepository.STORE, name);
   }
 
   private void createAccess(String name) throws IOException, GeneralSecurityException {
@@ -205,6 +221,9 @@ final class ArchiveMaker {
         assertThat(scan.getEntriesList().isEmpty()).as("%s", scan).isEqualTo(hasExpired);
       }
     }
+    for (String store : RESTORED) {
+      call("ListTimelines", "store: '?'", store);
+    }
     pages("ListMeta", "store: 'dense' limit: 3 PAGE");
     for (String timeline : TIMELINES) {
       pages("ListCursors", at("dense", timeline) + " limit: 1 PAGE");
@@ -238,6 +257,15 @@ final class ArchiveMaker {
       append("dense", timeline + "-gone", 2);
       call("PutMeta", "? fields ?", at("dense", timeline + "-gone"), message(2));
     }
+    // Their ids and epochs show the floors that restores and erasures have left.
+    for (String store : RESTORED) {
+      for (String user : SampleRepository.USERS) {
+        String timeline = "store: '" + store + "' timeline " + SampleRepository.id(user);
+        call("Append", "? message ?", timeline, message(1));
+        call("Scan", "?", timeline);
+      }
+    }
+    call("RecoverStore", "name: 'dropped'");
     call("FlushPartitions", "");
     for (String timeline : TIMELINES) {
       call("Scan", "?", at("dense", timeline));

@@ -2,6 +2,7 @@ package io.tideline.server.formats;
 
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.collect.Iterators;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.grpc.CallOptions;
@@ -15,8 +16,11 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
+import io.tideline.proto.v1.BackupServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
+import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.MetaServiceGrpc;
+import io.tideline.proto.v1.RestoreServiceGrpc;
 import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
@@ -49,8 +53,11 @@ final class SampleNode implements AutoCloseable {
       Stream.of(
               AccessServiceGrpc.getServiceDescriptor(),
               AdminServiceGrpc.getServiceDescriptor(),
+              BackupServiceGrpc.getServiceDescriptor(),
               CursorServiceGrpc.getServiceDescriptor(),
+              ErasureServiceGrpc.getServiceDescriptor(),
               MetaServiceGrpc.getServiceDescriptor(),
+              RestoreServiceGrpc.getServiceDescriptor(),
               SearchServiceGrpc.getServiceDescriptor(),
               StoreServiceGrpc.getServiceDescriptor(),
               TimelineServiceGrpc.getServiceDescriptor())
@@ -63,18 +70,21 @@ final class SampleNode implements AutoCloseable {
   /**
    * @param certificates a folder for them that is not there yet
    */
-  SampleNode(Path data, Path certificates, InstantSource clock) throws Exception {
+  SampleNode(Path data, Path certificates, InstantSource clock, String... settings)
+      throws Exception {
     TestCertificates made = new TestCertificates(certificates, CLUSTER_ID);
     this.node =
         TestNode.start(
             TestNode.config(data)
-                .with("tls.directory=" + made.node("node-1"), "log.segment_bytes=1MiB"),
+                .with("tls.directory=" + made.node("node-1"), "log.segment_bytes=1MiB")
+                .with(settings),
             clock);
     this.withoutCertificate = made.channel(node.server().info().address().grpcAddress(), null);
   }
 
   /**
-   * Calls, and again while a partition opens or an index is built.
+   * Calls, and again while a partition opens or an index is built. Of a stream it returns the last
+   * reply.
    *
    * @param caller {@link #ADMIN}, or the token of an account
    */
@@ -89,11 +99,12 @@ final class SampleNode implements AutoCloseable {
         .ignoreExceptionsMatching(e -> Status.fromThrowable(e).getCode() == Status.Code.UNAVAILABLE)
         .until(
             () ->
-                ClientCalls.blockingUnaryCall(
-                    channel,
-                    called,
-                    CallOptions.DEFAULT.withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS),
-                    parsed),
+                Iterators.getLast(
+                    ClientCalls.blockingServerStreamingCall(
+                        channel,
+                        called,
+                        CallOptions.DEFAULT.withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS),
+                        parsed)),
             Objects::nonNull);
   }
 

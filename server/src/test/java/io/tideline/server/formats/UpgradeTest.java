@@ -34,17 +34,21 @@ import org.junit.jupiter.params.provider.MethodSource;
  * copy was taken: reads, old tokens, repeated and new writes. So it needs no code of its own. A
  * line of that dialogue is caller, method, request and reply, with tabs between them.
  *
- * <p>{@code -Dtideline.archive=VERSION} first makes that archive, by {@link ArchiveMaker}.
+ * <p>{@code -Dtideline.archive=VERSION} first makes that archive, by {@link ArchiveMaker}, and
+ * keeps its {@link SampleRepository} as well.
  */
 final class UpgradeTest {
 
   static final String DATA = "data";
+  static final String BACKUPS = "backups";
   static final String DIALOGUE = "dialogue.tsv";
 
   /** The clock of every dialogue stands at this time, so nothing in an archive expires. */
   static final Instant NOW = Instant.parse("2025-01-01T12:00:00Z");
 
   private static final Path ARCHIVES = Path.of("src/test/resources/upgrade");
+
+  private static final Path REPOSITORIES = ARCHIVES.resolve("backups");
 
   /** Every clone has all archives for ever. */
   private static final long ARCHIVE_BYTES_MAX = 300 << 10;
@@ -60,12 +64,24 @@ final class UpgradeTest {
   static void makeArchiveIfAsked(@TempDir Path scratch) throws Exception {
     String version = System.getProperty("tideline.archive");
     if (version != null) {
-      ArchiveMaker.make(ARCHIVES.resolve(version + ".zip"), scratch);
+      Path backups = scratch.resolve(BACKUPS);
+      SampleRepository.make(backups, scratch.resolve("backed-up"));
+      Archive.of(backups, BACKUPS)
+          .writeTo(Files.createDirectories(REPOSITORIES).resolve(version + ".zip"));
+      ArchiveMaker.make(ARCHIVES.resolve(version + ".zip"), backups, scratch);
     }
   }
 
   static List<Path> archives() throws IOException {
-    try (Stream<Path> files = Files.list(ARCHIVES)) {
+    return zips(ARCHIVES);
+  }
+
+  static List<Path> repositories() throws IOException {
+    return zips(REPOSITORIES);
+  }
+
+  private static List<Path> zips(Path folder) throws IOException {
+    try (Stream<Path> files = Files.list(folder)) {
       return files.filter(file -> file.toString().endsWith(".zip")).sorted().toList();
     }
   }
@@ -91,6 +107,20 @@ final class UpgradeTest {
             .isEqualTo(text(SampleNode.reply(method, parts.get(3))));
       }
       assertMonotonicIdsGoOn(node);
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("repositories")
+  void backupsOfAReleaseAreRestored(Path archive, @TempDir Path directory) throws Exception {
+    assertThat(Files.size(archive)).isLessThan(ARCHIVE_BYTES_MAX);
+    Archive.unpack(archive, directory);
+    try (SampleNode node =
+        new SampleNode(
+            directory.resolve(DATA), directory.resolve("certs"), InstantSource.fixed(NOW))) {
+      var _ =
+          node.call(SampleNode.ADMIN, "Restore", "target: '" + directory.resolve(BACKUPS) + "'");
+      SampleRepository.assertRestored(node);
     }
   }
 

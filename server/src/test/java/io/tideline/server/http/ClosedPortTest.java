@@ -12,6 +12,7 @@ import io.tideline.server.tls.TestCertificates;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpClient.Version;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -65,6 +66,16 @@ final class ClosedPortTest {
           .isEqualTo("UNAUTHENTICATED");
       for (MethodDescriptor method : Contract.METHODS) {
         // Not even read.
+        if (method.isServerStreaming()) {
+          // A stream of the Connect protocol has its error in its last frame.
+          var stream = stranger.to(Contract.path(method), "Content-Type", Codec.JSON.streamType());
+          assertThat(stranger.send(stream.POST(BodyPublishers.noBody())).body())
+              .as(method.getName())
+              .contains("ERROR_REASON_UNAUTHENTICATED");
+          if (!method.getName().equals("Tail")) {
+            continue; // No other is served as events.
+          }
+        }
         var call = stranger.json(method.getName(), "", "Accept", "text/event-stream");
         assertThat(stranger.refused(401, call).reason())
             .as(method.getName())

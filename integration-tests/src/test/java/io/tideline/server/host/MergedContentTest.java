@@ -24,6 +24,7 @@ import io.tideline.server.command.CommandResult;
 import io.tideline.server.command.CursorsResult;
 import io.tideline.server.command.PutMetaResult;
 import io.tideline.server.controller.MergeSteps;
+import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.WriteOutcome;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -223,20 +224,58 @@ final class MergedContentTest {
     assertThat(steps.seal(both.getRightPartitionId())).isEqualTo(CommandResult.Done.INSTANCE);
     steps.end();
     var _ = node.host.localReplicas().partition(0).orElseThrow().flush().get(30, TimeUnit.SECONDS);
-    stop();
+    loseLog();
 
-    try (EngineResources resources =
-        EngineResources.create(new RealFileSystem(), 64L << 20, 16L << 20, 1)) {
-      FlushedOnly.goOn(
-          settings, resources, false, node.nowMillis.get(), new IOException("the log is lost"));
-    }
-    node = new HostFixture(new RealFileSystem(), settings, node.nowMillis.get());
     assertThat(node.read("lost", "a")).hasSize(1);
     assertThat(node.read("lost", "z")).hasSize(1);
     assertThat(node.append("lost", "a", "", "goes on").sequenceId()).isGreaterThan(last);
     assertThat(node.host.catalog().find("lost").orElseThrow().partitions())
         .extracting(PartitionDescriptor::partitionId)
         .containsExactly(steps.id());
+  }
+
+  /** A restore knows nothing of the lost logs, and sets its floor by the time alone. */
+  @Tag("slow")
+  @Test
+  void idsAfterLostLogsStayBelowTheFloorOfALaterRestore() throws Exception {
+    node.nowMillis.set(1_800_000_000_000L);
+    node.create("lost", MONOTONIC);
+    long last = node.append("lost", "a", "", "flushed").sequenceId();
+    var _ = node.replica("lost", "a").flush().get(30, TimeUnit.SECONDS);
+    var _ = node.host.localReplicas().partition(0).orElseThrow().flush().get(30, TimeUnit.SECONDS);
+    for (int losses = 0; losses < 2; losses++) {
+      last = idAfterLoss(1_000, last);
+      assertThat(idAfterRestore(node.nowMillis.get() + 1_000)).isGreaterThan(last);
+    }
+    // Under a clock that stands still the ids leap, and are still ahead of it at the next loss.
+    var _ = idAfterLoss(1_000, idAfterLoss(0, last));
+  }
+
+  private long idAfterLoss(long passedMillis, long last) throws Exception {
+    node.nowMillis.addAndGet(passedMillis);
+    loseLog();
+    assertThat(node.append("lost", "a", "", "not flushed").sequenceId()).isGreaterThan(last);
+    return node.append("lost", "a", "", "nor this").sequenceId();
+  }
+
+  private long idAfterRestore(long nowMillis) throws Exception {
+    String name = "restored" + nowMillis;
+    node.create(name, MONOTONIC);
+    var _ =
+        ((PartitionReplica) node.replica(name, "a"))
+            .write(List.of(new Command.RaiseIdFloor(nowMillis)), true)
+            .get(30, TimeUnit.SECONDS);
+    return node.append(name, "a", "", "first").sequenceId();
+  }
+
+  private void loseLog() throws Exception {
+    stop();
+    try (EngineResources resources =
+        EngineResources.create(new RealFileSystem(), 64L << 20, 16L << 20, 1)) {
+      FlushedOnly.goOn(
+          settings, resources, false, node.nowMillis.get(), new IOException("the log is lost"));
+    }
+    node = new HostFixture(new RealFileSystem(), settings, node.nowMillis.get());
   }
 
   /** They take no writes, so not their options either; the merged partition has them. */

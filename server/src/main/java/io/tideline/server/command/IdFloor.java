@@ -1,6 +1,9 @@
 package io.tideline.server.command;
 
+import io.tideline.lsm.Engine;
+import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.ReadView;
+import io.tideline.lsm.WriteBatch;
 import io.tideline.proto.v1.SequenceMode;
 import java.io.IOException;
 import java.util.Optional;
@@ -30,6 +33,9 @@ public record IdFloor(long timeMillis, long throughSequenceId, long indexOffset)
 
   /** More than a partition commits on average, for each log entry waits for a sync. */
   private static final long LOG_ENTRIES_PER_MILLI = 16;
+
+  /** Numbers that are ahead of the time by less are behind it again once a node has restarted. */
+  private static final long LEAD_MILLIS_MAX = 100;
 
   /** Above a floor: just enough for {@link CommandBatch#COMMANDS_MAX}, to leave room for time. */
   private static final int ORDINAL_BITS = 17;
@@ -103,6 +109,30 @@ public record IdFloor(long timeMillis, long throughSequenceId, long indexOffset)
         Math.max(timeMillis, other.timeMillis),
         Math.max(throughSequenceId, other.throughSequenceId),
         index - Math.max(lastIndex, otherLastIndex));
+  }
+
+  /**
+   * Prepares a floor that is raised after a leap in the log, so that its numbers do not leap too:
+   * if they ran ahead of the time, the next floor would be too low. They do leap if the clock is
+   * behind them, for then nothing else keeps them above the lost ones.
+   *
+   * @param indexes how many the log skips
+   */
+  public static void beforeLeap(Engine engine, long indexes, long nowMillis) throws IOException {
+    IdFloor floor;
+    try (ReadView view = engine.view()) {
+      floor = read(view);
+    }
+    LogPosition last = engine.appliedState().position();
+    long knownMillis = Math.max(floor.timeMillis, engine.appliedState().timeMillis());
+    long byTime = (knownMillis + LEAD_MILLIS_MAX) * LOG_ENTRIES_PER_MILLI;
+    if (floor.isRaised() && nowMillis > knownMillis && floor.indexAfter(last.index()) <= byTime) {
+      IdFloor lowered =
+          new IdFloor(floor.timeMillis, floor.throughSequenceId, floor.indexOffset - indexes);
+      WriteBatch batch = new WriteBatch().clear(new LogPosition(last.index() + 1, last.term()));
+      batch.putRecord(RecordTables.PARTITION, RECORD_KEY, lowered.encode(), WriteBatch.NEVER);
+      engine.apply(batch);
+    }
   }
 
   static IdFloor read(ReadView view) throws IOException {

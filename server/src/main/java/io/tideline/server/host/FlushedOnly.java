@@ -19,6 +19,7 @@ import io.tideline.server.catalog.CatalogReplica;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
+import io.tideline.server.command.IdFloor;
 import io.tideline.server.command.TimelineStateMachine;
 import io.tideline.server.log.GroupLog;
 import io.tideline.server.log.GroupLogListener;
@@ -217,6 +218,7 @@ final class FlushedOnly {
         return;
       }
       LogPosition end = behind(engine);
+      IdFloor.beforeLeap(engine, INDEXES_SKIPPED, nowMillis);
       var _ =
           TimelineStateMachine.open(engine)
               .apply(

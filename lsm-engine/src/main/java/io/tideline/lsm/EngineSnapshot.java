@@ -32,15 +32,19 @@ public record EngineSnapshot(Path directory, EngineState state, List<FileInfo> f
    * @param crc32c checksum of the whole file
    * @param engineId the engine that wrote it
    * @param fileId the number it had there, 0 for a manifest
+   * @param fingerprint depends on the content, which a table's {@code crc32c} does not; 0 from a
+   *     sender of release 0.2
    */
-  public record FileInfo(String name, long size, int crc32c, UUID engineId, long fileId) {
+  public record FileInfo(
+      String name, long size, int crc32c, UUID engineId, long fileId, int fingerprint) {
 
     /** Whether both have the same bytes, under whatever names. */
     public boolean sameContent(FileInfo other) {
       return fileId == other.fileId
           && engineId.equals(other.engineId)
           && size == other.size
-          && crc32c == other.crc32c;
+          && crc32c == other.crc32c
+          && (fingerprint == other.fingerprint || fingerprint == 0 || other.fingerprint == 0);
     }
 
     boolean isManifest() {
@@ -66,7 +70,13 @@ public record EngineSnapshot(Path directory, EngineState state, List<FileInfo> f
     }
     FileChecksum found = FileChecksum.of(fileSystem, manifest);
     files.add(
-        new FileInfo(FileNames.MANIFEST, found.size(), found.crc32c(), content.engineId(), 0));
+        new FileInfo(
+            FileNames.MANIFEST,
+            found.size(),
+            found.crc32c(),
+            content.engineId(),
+            0,
+            found.crc32c()));
     return new EngineSnapshot(directory, content.state().state(), files);
   }
 
@@ -76,7 +86,8 @@ public record EngineSnapshot(Path directory, EngineState state, List<FileInfo> f
         table.size(),
         table.crc32c(),
         table.origin().engineId(),
-        table.origin().fileId());
+        table.origin().fileId(),
+        table.fingerprint());
   }
 
   /**

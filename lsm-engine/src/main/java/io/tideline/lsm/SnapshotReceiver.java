@@ -316,14 +316,18 @@ public final class SnapshotReceiver implements Closeable {
   }
 
   private void requireAllOffered(ManifestState state) throws CorruptionException {
+    Map<String, FileInfo> byName = new HashMap<>();
+    offered.forEach(file -> byName.put(file.name(), file));
     for (RunMeta run : state.runs()) {
       for (TableMeta table : run.tables()) {
-        if (!offered.contains(EngineSnapshot.info(table))) {
+        FileInfo named = EngineSnapshot.info(table);
+        FileInfo offer = byName.get(named.name());
+        if (offer == null || !offer.sameContent(named)) {
           throw new CorruptionException(
               staging.resolve(FileNames.MANIFEST),
               0,
               "a manifest of the files that were offered",
-              "table " + EngineSnapshot.info(table));
+              "table " + named);
         }
       }
     }

@@ -50,6 +50,45 @@ class SnapshotReceiverTest {
     }
   }
 
+  /** A copy of an engine has its id, and goes on with the same file numbers. */
+  @Test
+  void aTableOfACopyOfThisEngineIsNotTakenForTheOneThatIsOffered() throws Exception {
+    try (EngineResources resources = EngineResources.create(files, 16 << 20, 1 << 20, 1)) {
+      Engine.open(directory.resolve("engine"), EngineOptions.DEFAULTS, resources).close();
+    }
+    Files.copy(
+        directory.resolve("engine/MANIFEST"),
+        Files.createDirectory(directory.resolve("copy")).resolve("MANIFEST"));
+    FileInfo mine = table(snapshot("engine", "value"));
+    EngineSnapshot other = snapshot("copy", "VALUE");
+    assertThat(table(other))
+        .extracting(FileInfo::engineId, FileInfo::fileId, FileInfo::size, FileInfo::crc32c)
+        .containsExactly(mine.engineId(), mine.fileId(), mine.size(), mine.crc32c());
+
+    try (SnapshotReceiver receiver = receive(files, other)) {
+      assertThat(receiver.missing()).contains(table(other));
+    }
+  }
+
+  @Test
+  void aSnapshotFromASenderWithoutFingerprintsReusesTablesAndIsInstalled() throws Exception {
+    EngineSnapshot whole = snapshot("engine");
+    EngineSnapshot old =
+        new EngineSnapshot(
+            whole.directory(),
+            whole.state(),
+            whole.files().stream()
+                .map(f -> new FileInfo(f.name(), f.size(), f.crc32c(), f.engineId(), f.fileId(), 0))
+                .toList());
+    try (SnapshotReceiver receiver = receive(files, old)) {
+      assertThat(receiver.missing()).map(FileInfo::name).containsExactly("MANIFEST");
+      byte[] manifest = Files.readAllBytes(old.directory().resolve("MANIFEST"));
+      receiver.write("MANIFEST", 0, ByteBuffer.wrap(manifest));
+      receiver.finish("MANIFEST");
+      assertThat(receiver.install().position()).isEqualTo(whole.state().position());
+    }
+  }
+
   /** The snapshot is there to replace it. */
   @Test
   void aTableOfThisEngineThatCannotBeReadIsSentAgain() throws Exception {
@@ -107,10 +146,14 @@ class SnapshotReceiverTest {
 
   /** Of an engine with always the same rows. */
   private EngineSnapshot snapshot(String name) throws Exception {
+    return snapshot(name, "value");
+  }
+
+  private EngineSnapshot snapshot(String name, String value) throws Exception {
     try (EngineResources resources = EngineResources.create(files, 16 << 20, 1 << 20, 1);
         Engine engine = Engine.open(directory.resolve(name), EngineOptions.DEFAULTS, resources)) {
       WriteBatch batch = new WriteBatch().clear(new LogPosition(1, 1));
-      batch.putRecord(0, bytes("key"), bytes("value"), WriteBatch.NEVER);
+      batch.putRecord(0, bytes("key"), bytes(value), WriteBatch.NEVER);
       engine.apply(batch);
       engine.flush().get();
       return engine.snapshot(directory.resolve("snapshot-" + name));

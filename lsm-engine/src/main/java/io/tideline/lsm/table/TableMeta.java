@@ -1,6 +1,7 @@
 package io.tideline.lsm.table;
 
 import io.tideline.lsm.file.Encoder;
+import io.tideline.lsm.file.FileFrame;
 import io.tideline.lsm.row.KeyRanges;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -16,9 +17,10 @@ import java.util.UUID;
  * @param fileId number in the file's name, never used twice in an engine
  * @param origin what the file's header says
  * @param size bytes of the file
- * @param crc32c of the whole file
- * @param bodyCrc32c of the bytes before the footer; also in the footer, so opening a file can tell
- *     an older or other file under this name without reading it all
+ * @param crc32c of the whole file; finds damage, but is the same for intact files whose blocks have
+ *     the same lengths
+ * @param bodyCrc32c of the checksums of its blocks and sections; also in the footer, so opening a
+ *     file can tell an older or other file under this name without reading it all
  * @param bounds the keys that count, {@link KeyRanges#ALL} unless the table is virtual
  * @param liveBytes {@code size} unless the table is virtual; else an estimate from the index of how
  *     much of it is within the bounds
@@ -73,6 +75,16 @@ public record TableMeta(
         KeyRanges.ALL,
         size,
         properties);
+  }
+
+  /**
+   * Tells apart files of one origin and size, which two copies of an engine can write. It includes
+   * the properties, because the body checksum of a table from 0.2 says nothing of its content.
+   */
+  public int fingerprint() {
+    Encoder out = new Encoder(256).putInt(bodyCrc32c);
+    properties.encodeTo(out);
+    return FileFrame.crc(out.array(), 0, out.size());
   }
 
   /** Whether only a part of the file counts. */

@@ -52,6 +52,9 @@ public final class TableWriter implements RowSink {
   private int hashCount;
   private final CRC32C crc = new CRC32C();
 
+  /** Of the checksums of blocks and sections, which cancel their content out of {@link #crc}. */
+  private final CRC32C bodyCrc = new CRC32C();
+
   /** Bytes handed to the file; the file ends here plus {@link #output}. */
   private long written;
 
@@ -241,10 +244,16 @@ public final class TableWriter implements RowSink {
     index.putLong(block.lastId()).putLong(block.maxMillis());
     index.putLong(size()).putInt(length);
     output.putBytes(encoded.array(), 0, length);
+    noteChecksum();
     block.clear();
     if (output.size() >= WRITE_BYTES) {
       writeOut();
     }
+  }
+
+  /** The output ends in the checksum of a block or section. */
+  private void noteChecksum() {
+    bodyCrc.update(output.array(), output.size() - Integer.BYTES, Integer.BYTES);
   }
 
   private void writeOut() throws IOException {
@@ -306,8 +315,7 @@ public final class TableWriter implements RowSink {
     properties.encodeTo(propertiesSection);
     final long propertiesOffset = section(propertiesSection.array(), propertiesSection.size());
     long end = size();
-    writeOut();
-    int bodyCrc = (int) crc.getValue();
+    int body = (int) bodyCrc.getValue();
     TableFormat format =
         new TableFormat(
             filterOffset,
@@ -316,12 +324,12 @@ public final class TableWriter implements RowSink {
             (int) (propertiesOffset - indexOffset),
             propertiesOffset,
             (int) (end - propertiesOffset),
-            bodyCrc);
+            body);
     byte[] footer = FileFrame.footer(format.encode());
     output.putBytes(footer, 0, footer.length);
     writeOut();
     Syncs.force(file);
-    return TableMeta.whole(fileId, engineId, written, (int) crc.getValue(), bodyCrc, properties);
+    return TableMeta.whole(fileId, engineId, written, (int) crc.getValue(), body, properties);
   }
 
   private Encoder indexSection() {
@@ -339,6 +347,7 @@ public final class TableWriter implements RowSink {
     final long at = size();
     output.putBytes(bytes, 0, length);
     output.putInt(FileFrame.crc(bytes, 0, length));
+    noteChecksum();
     return at;
   }
 }

@@ -22,7 +22,7 @@
  * index     [count 4][offset of entry 4]*[entry]*[crc32c 4]
  * entry     [key length 2][key][last id 8][max millis 8][block offset 8][block length 4]
  * footer    [filter offset 8, length 4][index offset 8, length 4][properties offset 8, length 4]
- *           [crc32c of all bytes before the footer 4][0 4]
+ *           [body crc32c 4][0 4]
  * </pre>
  *
  * <h2>Fields</h2>
@@ -41,6 +41,7 @@
  * watermark. <b>filter</b>: over {@link io.tideline.lsm.row.KeyHash}, seeded with the low half of
  * the engine id: a Bloom filter in 64-byte lines or a binary fuse filter of {@code segments + 2}
  * times the segment length cells. <b>properties</b>: {@link io.tideline.lsm.table.TableProperties}.
+ * <b>body crc32c</b>: of the checksums of all blocks and sections, in their order.
  *
  * <h2>Example</h2>
  *
@@ -56,6 +57,10 @@
  *
  * Version 1. Readers refuse others. A change gets a new version constant, a golden file and a
  * paragraph here.
+ *
+ * <p>Release 0.2 computes the body crc32c over all bytes before the footer, so it depends only on
+ * the lengths of blocks and sections. No reader computes it: all compare the footer's with the
+ * manifest's. So both kinds are version 1.
  */
 @NullMarked
 package io.tideline.lsm.table;

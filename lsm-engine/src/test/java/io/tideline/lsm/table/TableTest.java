@@ -8,6 +8,7 @@ import io.tideline.lsm.EngineOptions;
 import io.tideline.lsm.EngineOptions.Compression;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.cache.BlockCache;
+import io.tideline.lsm.file.FileFrame;
 import io.tideline.lsm.fs.FileSystem.Mode;
 import io.tideline.lsm.fs.StorageFile;
 import io.tideline.lsm.row.Heads;
@@ -97,7 +98,7 @@ class TableTest {
   @Test
   void theFormatIsThatOfTheGoldenFile() throws IOException {
     write(7, OPTIONS.withCompression(Compression.NONE), TableTest::golden);
-    Golden.assertSame("table-v1", disk.contents(path(7)));
+    assertGolden("table", disk.contents(path(7)));
   }
 
   /** Ids and times that need 1, 2, 4 and 8 bytes beside their least. */
@@ -119,7 +120,23 @@ class TableTest {
           }
         };
     write(7, OPTIONS.withCompression(Compression.NONE), spread);
-    Golden.assertSame("table-widths-v1", disk.contents(path(7)));
+    assertGolden("table-widths", disk.contents(path(7)));
+  }
+
+  /** The file of release 0.2 differs in the body checksum, and in the footer's own. */
+  private static void assertGolden(String name, byte[] written) {
+    Golden.assertSame(name + "-body-v1", written);
+    Golden.assertSame(name + "-v1", withBodyCrcOfAllBytes(written));
+  }
+
+  private static byte[] withBodyCrcOfAllBytes(byte[] table) {
+    byte[] changed = table.clone();
+    int footer = table.length - TableFormat.FOOTER_BODY_BYTES - FileFrame.FOOTER_OVERHEAD;
+    int end = footer + TableFormat.FOOTER_BODY_BYTES;
+    ByteBuffer bytes = FileFrame.wrap(changed);
+    bytes.putInt(end - 8, FileFrame.crc(changed, 0, footer));
+    bytes.putInt(end, FileFrame.crc(changed, footer, TableFormat.FOOTER_BODY_BYTES));
+    return changed;
   }
 
   @Test

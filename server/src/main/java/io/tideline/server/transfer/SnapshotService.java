@@ -237,6 +237,7 @@ final class SnapshotService extends SnapshotServiceGrpc.SnapshotServiceImplBase 
                     .putLong(engine.getLeastSignificantBits())
                     .flip()))
         .setFileId(file.fileId())
+        .setFingerprint(file.fingerprint())
         .build();
   }
 }

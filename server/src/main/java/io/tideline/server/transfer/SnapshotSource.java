@@ -144,7 +144,8 @@ final class SnapshotSource implements AutoCloseable {
         file.getSize(),
         file.getCrc32C(),
         new UUID(engine.getLong(), engine.getLong()),
-        file.getFileId());
+        file.getFileId(),
+        file.getFingerprint());
   }
 
   @Override

@@ -50,7 +50,8 @@ final class Layout {
     HexFormat hex = HexFormat.of();
     return TABLES
         + ("/" + hex.formatHex(file.getEngineId().toByteArray()))
-        + ("-" + file.getFileId() + "-" + file.getSize() + "-" + hex.toHexDigits(file.getCrc32C()));
+        + ("-" + file.getFileId() + "-" + file.getSize())
+        + ("-" + hex.toHexDigits(file.getFingerprint()));
   }
 
   static String lineage(long partitionId) {
@@ -59,6 +60,13 @@ final class Layout {
 
   static String log(long partitionId) {
     return LOG + "/" + partitionId;
+  }
+
+  /** The reverse of {@link #log}; empty for a folder that is not ours. */
+  static Optional<Long> partitionOf(String folder) {
+    return Optional.of(lastPart(folder))
+        .filter(id -> id.matches("0|[1-9][0-9]{0,17}"))
+        .map(Long::valueOf);
   }
 
   static String chunk(ChunkInfo chunk) {

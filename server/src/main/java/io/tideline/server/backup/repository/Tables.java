@@ -17,7 +17,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
-import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
@@ -50,18 +49,8 @@ public final class Tables {
         .setCrc32C(file.crc32c())
         .setEngineId(ByteString.copyFrom(engine.flip()))
         .setFileId(file.fileId())
+        .setFingerprint(file.fingerprint())
         .build();
-  }
-
-  /** A file as an engine names it. */
-  public static FileInfo info(SnapshotFile file) {
-    ByteBuffer engine = file.getEngineId().asReadOnlyByteBuffer();
-    return new FileInfo(
-        file.getName(),
-        file.getSize(),
-        file.getCrc32C(),
-        new UUID(engine.getLong(), engine.getLong()),
-        file.getFileId());
   }
 
   /** Whether the file is there in its full size. It stays only while a {@link Lease} is held. */

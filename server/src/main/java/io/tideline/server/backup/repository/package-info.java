@@ -7,7 +7,7 @@
  * <pre>
  * tideline-repository                              RepositoryMarker
  * backups/ID                                       BackupManifest
- * tables/ENGINE-FILE-SIZE-CRC                      a table or manifest of an engine, byte for byte
+ * tables/ENGINE-FILE-SIZE-FINGERPRINT              a table or manifest of an engine, byte for byte
  * log/PARTITION/FIRST-LAST-FIRSTTIME-LASTTIME      LogChunk
  * lineage/PARTITION                                PartitionLineage
  * archive/progress                                 ArchiveProgress

@@ -79,6 +79,42 @@ final class OneNodeBackupTest {
     }
   }
 
+  /** Both lives write tables of the same engine, number and size. */
+  @Test
+  void aBackupAfterADiskWasPutBackHasNoTableOfTheLostLife() throws Exception {
+    Path target = directory.resolve("target");
+    Path data = directory.resolve("data");
+    Path copy = directory.resolve("copy");
+    try (TestNode node = TestNode.start(data)) {
+      node.createStore("im", SEQUENCE_MODE_DENSE);
+      append(node, 1);
+      var _ = node.admin().flushPartitions(FlushPartitionsRequest.getDefaultInstance());
+    }
+    try (Stream<Path> files = Files.walk(data)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, copy.resolve(data.relativize(file)));
+      }
+    }
+
+    for (Path life : List.of(data, copy)) {
+      try (TestNode node = TestNode.start(life)) {
+        TestBackups.append(node, "im", "a", 40_000, random);
+        var _ = create(node.channel(), target);
+      }
+    }
+
+    assertThat(tablesIn(target.resolve("tables"), 40_000))
+        .as("one shared, one of each")
+        .isEqualTo(3);
+    assertThat(TestBackups.entries(target)).isEqualTo(Map.of("im", 2L));
+  }
+
+  private static long tablesIn(Path folder, long bytesMin) throws IOException {
+    try (Stream<Path> files = Files.list(folder)) {
+      return files.filter(file -> file.toFile().length() >= bytesMin).count();
+    }
+  }
+
   private void append(TestNode node, int count) {
     for (int i = 0; i < count; i++) {
       TestBackups.append(node, "im", "c" + random.nextInt(50), 40_000, random);

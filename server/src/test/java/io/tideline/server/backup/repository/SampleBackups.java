@@ -48,8 +48,8 @@ public record SampleBackups(Repository repository) {
   static SnapshotFile describe(long fileId, int size) {
     CRC32C crc = new CRC32C();
     crc.update(content(fileId, size));
-    return Tables.describe(
-        new FileInfo(fileId + ".sst", size, (int) crc.getValue(), new UUID(1, 2), fileId));
+    int sum = (int) crc.getValue();
+    return Tables.describe(new FileInfo(fileId + ".sst", size, sum, new UUID(1, 2), fileId, ~sum));
   }
 
   SnapshotFile table(long fileId) throws IOException {

@@ -51,18 +51,19 @@ public final class ArchivedLog {
     return chunksOf(store.list(Layout.log(partitionId)));
   }
 
-  /** The chunks of all partitions, ordered by partition and then as {@link #chunks(long)}. */
-  public List<ChunkInfo> chunks() throws IOException {
-    return chunksOf(store.list(Layout.LOG));
+  /** The partitions that may have chunks, ascending. All chunks together may not fit in memory. */
+  public List<Long> partitionIds() throws IOException {
+    return store.folders(Layout.LOG).stream()
+        .flatMap(folder -> Layout.partitionOf(folder).stream())
+        .sorted()
+        .toList();
   }
 
   static List<ChunkInfo> chunksOf(List<Stored> objects) {
     return objects.stream()
         .flatMap(object -> Layout.chunkOf(object).stream())
         .sorted(
-            Comparator.comparingLong(ChunkInfo::partitionId)
-                .thenComparingLong(ChunkInfo::firstIndex)
-                .thenComparingLong(ChunkInfo::lastIndex))
+            Comparator.comparingLong(ChunkInfo::firstIndex).thenComparingLong(ChunkInfo::lastIndex))
         .toList();
   }
 

@@ -26,25 +26,20 @@ final class NeededLog {
   /** Covers the difference between the clocks of target and cluster, and a store's creation. */
   private static final long MARGIN_MILLIS = 3_600_000;
 
-  private final List<BackupManifest> kept;
-  private final List<Stored> log;
+  /** Whether one backup needs a chunk, given when its partition's log was last written. */
+  private interface Need {
+    boolean test(ChunkInfo chunk, long lastWrittenMillis);
+  }
 
   /** From parents to their successors. */
   private final MutableGraph<Long> descent = GraphBuilder.directed().build();
 
-  private final Map<Long, Long> lastWrittenMillis = new HashMap<>();
+  private final List<Need> needs;
 
-  NeededLog(List<BackupManifest> kept, List<PartitionLineage> lineages, List<Stored> log) {
-    this.kept = kept;
-    this.log = log;
+  NeededLog(List<BackupManifest> kept, List<PartitionLineage> lineages) {
     lineages.forEach(this::add);
     kept.forEach(backup -> backup.getPartitionsList().forEach(part -> add(part.getLineage())));
-    for (Stored object : log) {
-      Layout.chunkOf(object)
-          .ifPresent(
-              chunk ->
-                  lastWrittenMillis.merge(chunk.partitionId(), object.writtenMillis(), Math::max));
-    }
+    needs = kept.stream().map(this::needsOf).toList();
   }
 
   private void add(PartitionLineage lineage) {
@@ -52,15 +47,24 @@ final class NeededLog {
     lineage.getParentIdsList().forEach(parent -> descent.putEdge(parent, lineage.getPartitionId()));
   }
 
-  /** Without any backup, the log is left for the first one to judge. */
-  List<Stored> needless() {
-    List<Predicate<ChunkInfo>> needs = kept.stream().map(this::needsOf).toList();
+  /**
+   * Without any backup, the log is left for the first one to judge.
+   *
+   * @param log all objects in the folder of one partition
+   */
+  List<Stored> needless(List<Stored> log) {
+    long written =
+        log.stream()
+            .filter(object -> Layout.chunkOf(object).isPresent())
+            .mapToLong(Stored::writtenMillis)
+            .max()
+            .orElse(Long.MAX_VALUE);
     Predicate<ChunkInfo> isNeedless =
-        chunk -> !needs.isEmpty() && needs.stream().noneMatch(need -> need.test(chunk));
+        chunk -> !needs.isEmpty() && needs.stream().noneMatch(need -> need.test(chunk, written));
     return log.stream().filter(o -> Layout.chunkOf(o).filter(isNeedless).isPresent()).toList();
   }
 
-  private Predicate<ChunkInfo> needsOf(BackupManifest backup) {
+  private Need needsOf(BackupManifest backup) {
     Map<Long, Long> snapshots = new HashMap<>();
     Set<Long> later = new HashSet<>();
     for (PartitionBackup part : backup.getPartitionsList()) {
@@ -76,15 +80,13 @@ final class NeededLog {
         .breadthFirst(snapshots.keySet())
         .forEach(earlier::add);
     long goneBefore = backup.getStartedMs() - MARGIN_MILLIS;
-    return chunk -> {
+    return (chunk, lastWrittenMillis) -> {
       long partition = chunk.partitionId();
       Long snapshot = snapshots.get(partition);
       if (snapshot != null) {
         return chunk.lastIndex() > snapshot;
       }
-      boolean hadEnded =
-          earlier.contains(partition)
-              || lastWrittenMillis.getOrDefault(partition, Long.MAX_VALUE) < goneBefore;
+      boolean hadEnded = earlier.contains(partition) || lastWrittenMillis < goneBefore;
       return later.contains(partition) || !hadEnded;
     };
   }

@@ -65,15 +65,19 @@ public final class Prune {
 
   private final Repository repository;
   private final ObjectStore store;
+  private final ProgressListener progress;
+  private int sweptObjects;
+  private long sweptBytes;
 
-  private Prune(Repository repository) {
+  private Prune(Repository repository, ProgressListener progress) {
+    this.progress = progress;
     this.repository = repository;
     this.store = repository.store();
   }
 
   /**
    * @param isDryRun only tells what would go
-   * @param progress counts swept objects
+   * @param progress counts swept objects, of an estimated total
    */
   public static Result run(
       Repository repository,
@@ -82,17 +86,16 @@ public final class Prune {
       MonotonicClock clock,
       ProgressListener progress)
       throws IOException {
-    Prune prune = new Prune(repository);
+    Prune prune = new Prune(repository, progress);
     if (isDryRun) {
-      return prune.plan(choice, "").result();
+      return prune.sweep(prune.plan(choice, ""), _ -> {});
     }
     try (Lease lease = Lease.announce(repository.store(), clock, Lease.Purpose.PRUNE)) {
-      return prune.runUnder(lease, choice, progress);
+      return prune.runUnder(lease, choice);
     }
   }
 
-  private Result runUnder(Lease lease, Choice choice, ProgressListener progress)
-      throws IOException {
+  private Result runUnder(Lease lease, Choice choice) throws IOException {
     Lease.Others others = lease.others();
     if (others.live().stream().anyMatch(other -> Lease.isFor(Lease.Purpose.PRUNE, other))) {
       throw new TargetException(
@@ -107,26 +110,32 @@ public final class Prune {
             others.live().isEmpty()
                 ? ""
                 : "a backup or restore is running, or was killed in the last five minutes");
-    for (String id : plan.result().deleted()) {
+    for (String id : plan.deleted()) {
       lease.requireHeld();
       store.delete(Layout.backup(id));
     }
-    int done = 0;
-    for (Stored object : plan.garbage()) {
-      lease.requireHeld();
-      store.delete(object.name());
-      progress.update(++done, plan.garbage().size());
-    }
+    Result result =
+        sweep(
+            plan,
+            name -> {
+              lease.requireHeld();
+              store.delete(name);
+            });
     for (Stored lapsed : others.lapsed()) {
       store.delete(lapsed.name());
     }
     if (others.live().isEmpty()) {
       store.discardUploads(others.nowMillis() - ABANDONED_UPLOAD_MILLIS);
     }
-    return plan.result();
+    return result;
   }
 
-  private record Plan(Result result, List<Stored> garbage) {}
+  private record Plan(
+      List<String> deleted, List<String> keptIds, List<BackupManifest> kept, String whyNotSwept) {}
+
+  private interface Deletion {
+    void delete(String name) throws IOException;
+  }
 
   /**
    * @param obstacle why nothing may be swept; empty if there is no such reason
@@ -155,11 +164,7 @@ public final class Prune {
             : "it is unknown what the unreadable backup "
                 + unreadable.iterator().next()
                 + " needs; delete it by its id";
-    List<Stored> garbage = whyNotSwept.isEmpty() ? garbage(kept) : List.of();
-    long bytes = garbage.stream().mapToLong(Stored::size).sum();
-    return new Plan(
-        new Result(List.copyOf(all), List.copyOf(keptIds), garbage.size(), bytes, whyNotSwept),
-        garbage);
+    return new Plan(List.copyOf(all), List.copyOf(keptIds), kept, whyNotSwept);
   }
 
   /** Backups that lack a table do not count: they must not push whole ones out. */
@@ -190,18 +195,40 @@ public final class Prune {
     return kept;
   }
 
-  private List<Stored> garbage(List<BackupManifest> kept) throws IOException {
-    Set<String> named =
-        kept.stream().flatMap(Prune::filesOf).map(Layout::table).collect(Collectors.toSet());
-    List<Stored> garbage = new ArrayList<>();
-    for (Stored table : store.list(Layout.TABLES)) {
-      if (Layout.isKnown(table.name()) && !named.contains(table.name())) {
-        garbage.add(table);
+  /** Lists one folder at a time: the tables, and then each partition's log. */
+  private Result sweep(Plan plan, Deletion deletion) throws IOException {
+    if (plan.whyNotSwept().isEmpty()) {
+      List<Long> partitions = repository.log().partitionIds();
+      NeededLog needed = new NeededLog(plan.kept(), repository.log().lineages());
+      sweep(needlessTables(plan.kept()), deletion, partitions.size());
+      int done = 0;
+      for (long partition : partitions) {
+        List<Stored> garbage = needed.needless(store.list(Layout.log(partition)));
+        done++;
+        sweep(garbage, deletion, (double) (partitions.size() - done) / (done + 1));
       }
     }
-    List<Stored> log = store.list(Layout.LOG);
-    garbage.addAll(new NeededLog(kept, repository.log().lineages(), log).needless());
-    return garbage;
+    return new Result(plan.deleted(), plan.keptIds(), sweptObjects, sweptBytes, plan.whyNotSwept());
+  }
+
+  /**
+   * @param shareLeft the folders that follow, divided by those so far
+   */
+  private void sweep(List<Stored> garbage, Deletion deletion, double shareLeft) throws IOException {
+    long total = Math.round((sweptObjects + garbage.size()) * (1 + shareLeft));
+    for (Stored object : garbage) {
+      deletion.delete(object.name());
+      sweptBytes += object.size();
+      progress.update(++sweptObjects, total);
+    }
+  }
+
+  private List<Stored> needlessTables(List<BackupManifest> kept) throws IOException {
+    Set<String> named =
+        kept.stream().flatMap(Prune::filesOf).map(Layout::table).collect(Collectors.toSet());
+    return store.list(Layout.TABLES).stream()
+        .filter(table -> Layout.isKnown(table.name()) && !named.contains(table.name()))
+        .toList();
   }
 
   static Stream<SnapshotFile> filesOf(BackupManifest backup) {

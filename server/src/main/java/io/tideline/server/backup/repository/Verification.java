@@ -43,6 +43,17 @@ public final class Verification {
 
   private record Finding(String object, Kind kind, String message, SortedSet<String> backups) {}
 
+  /**
+   * The log that a backup needs for its own time, or for the later ones.
+   *
+   * @param wrong what is found; it counts only if the backup is not pruned meanwhile
+   */
+  private record Need(String backupId, boolean isOwnTime, LogRanges ranges, List<Finding> wrong) {
+    Need(String backupId, boolean isOwnTime, LogRanges ranges) {
+      this(backupId, isOwnTime, ranges, new ArrayList<>());
+    }
+  }
+
   private final Repository repository;
   private final ProgressListener progress;
 
@@ -100,32 +111,57 @@ public final class Verification {
             .flatMap(Prune::filesOf)
             .collect(Collectors.toMap(Layout::table, file -> file, (first, _) -> first));
     ArchiveProgress archive = readableProgress();
-    Map<String, Stored> objects = listAll();
+    Map<String, Stored> objects = listAllButLog();
     totalBytes = objects.values().stream().mapToLong(Stored::size).sum();
+    // The log is listed twice, so that only one partition's chunks are in memory.
+    Map<Long, Long> logBytes = new TreeMap<>();
+    for (long partition : repository.log().partitionIds()) {
+      logBytes.put(partition, bytesOf(repository.log().chunks(partition)));
+    }
+    totalBytes += logBytes.values().stream().mapToLong(Long::longValue).sum();
     for (Stored object : objects.values()) {
-      read(object, tables);
+      read(object.name(), object.size(), tables);
     }
 
-    Map<Long, List<ChunkInfo>> log =
-        ArchivedLog.chunksOf(List.copyOf(objects.values())).stream()
-            .collect(Collectors.groupingBy(ChunkInfo::partitionId));
+    List<Need> needs = new ArrayList<>();
+    for (BackupManifest backup : backups) {
+      boolean isNewest = backup.equals(backups.getLast());
+      Need own =
+          new Need(backup.getId(), true, new LogRanges(backup, backup.getLogEndsList(), lineages));
+      LogRanges later = new LogRanges(backup, continuing(backup, archive, isNewest), lineages);
+      needs.addAll(List.of(own, new Need(backup.getId(), false, later)));
+    }
+    for (Need need : needs) {
+      need.ranges().byPartition().keySet().forEach(id -> logBytes.putIfAbsent(id, 0L));
+      for (long partition : need.ranges().withoutLineage()) {
+        String name = Layout.lineage(partition);
+        need.wrong().add(bad.getOrDefault(name, missing(name)));
+      }
+    }
+    int chunkCount = 0;
+    for (Map.Entry<Long, Long> log : logBytes.entrySet()) {
+      List<ChunkInfo> chunks = repository.log().chunks(log.getKey());
+      chunkCount += chunks.size();
+      totalBytes += bytesOf(chunks) - log.getValue();
+      for (ChunkInfo chunk : chunks) {
+        read(Layout.chunk(chunk), chunk.storedBytes(), tables);
+      }
+      needs.forEach(need -> checkLog(need, log.getKey(), chunks));
+    }
+
     Set<String> notPruned = Set.copyOf(repository.backupIds());
     for (BackupManifest backup : backups) {
       if (notPruned.contains(backup.getId())) {
         checkTables(backup, objects.keySet());
-        checkLog(new LogRanges(backup, backup.getLogEndsList(), lineages), log)
-            .forEach(finding -> noted(finding).backups().add(backup.getId()));
-        boolean isNewest = backup.equals(backups.getLast());
-        checkLog(new LogRanges(backup, continuing(backup, archive, isNewest), lineages), log)
-            .forEach(this::noted);
       }
     }
+    needs.stream().filter(need -> notPruned.contains(need.backupId())).forEach(this::report);
     List<Problem> problems =
         findings.values().stream()
             .map(f -> new Problem(f.object(), f.kind(), f.message(), List.copyOf(f.backups())))
             .toList();
     int backupCount = backups.size() + unreadable.size();
-    return new Result(backupCount, objects.size() + backupCount, totalBytes, problems);
+    return new Result(backupCount, objects.size() + chunkCount + backupCount, totalBytes, problems);
   }
 
   private ArchiveProgress readableProgress() throws IOException {
@@ -137,10 +173,9 @@ public final class Verification {
     }
   }
 
-  private Map<String, Stored> listAll() throws IOException {
+  private Map<String, Stored> listAllButLog() throws IOException {
     Map<String, Stored> objects = new LinkedHashMap<>();
-    for (String folder :
-        List.of(Layout.ERASURES, Layout.ARCHIVE, Layout.LINEAGE, Layout.LOG, Layout.TABLES)) {
+    for (String folder : List.of(Layout.ERASURES, Layout.ARCHIVE, Layout.LINEAGE, Layout.TABLES)) {
       for (Stored object : repository.store().list(folder)) {
         if (Layout.isKnown(object.name())) {
           objects.put(object.name(), object);
@@ -150,28 +185,27 @@ public final class Verification {
     return objects;
   }
 
-  private void read(Stored object, Map<String, SnapshotFile> tables) throws IOException {
+  private void read(String name, long size, Map<String, SnapshotFile> tables) throws IOException {
     long before = doneBytes;
     try {
-      SnapshotFile table = tables.get(object.name());
-      if (object.name().startsWith(Layout.LINEAGE + "/")) {
-        PartitionLineage lineage =
-            repository.objects().get(object.name(), PartitionLineage.parser());
+      SnapshotFile table = tables.get(name);
+      if (name.startsWith(Layout.LINEAGE + "/")) {
+        PartitionLineage lineage = repository.objects().get(name, PartitionLineage.parser());
         lineages.put(lineage.getPartitionId(), lineage);
       } else if (table == null) {
-        repository.objects().copy(object.name(), new Counter());
+        repository.objects().copy(name, new Counter());
       } else {
         repository.tables().copy(table, new Counter());
       }
     } catch (TargetException e) {
       if (e.kind() == Kind.MISSING) {
         // It counts only if a backup needs it: a prune may have swept it since the listing.
-        bad.put(object.name(), missing(object.name()));
+        bad.put(name, missing(name));
       } else {
-        bad.put(object.name(), found(object.name(), aboutContent(e)));
+        bad.put(name, found(name, aboutContent(e)));
       }
     }
-    doneBytes = before + object.size();
+    doneBytes = before + size;
     progress.update(doneBytes, totalBytes);
   }
 
@@ -212,27 +246,32 @@ public final class Verification {
         .toList();
   }
 
-  private List<Finding> checkLog(LogRanges needed, Map<Long, List<ChunkInfo>> log) {
-    List<Finding> wrong = new ArrayList<>();
-    for (long partition : needed.withoutLineage()) {
-      String name = Layout.lineage(partition);
-      wrong.add(bad.getOrDefault(name, missing(name)));
+  private void checkLog(Need need, long partition, List<ChunkInfo> chunks) {
+    LogRanges.Range range = need.ranges().byPartition().get(partition);
+    if (range == null) {
+      return;
     }
-    needed
-        .byPartition()
-        .forEach(
-            (partition, range) -> {
-              List<ChunkInfo> chunks = log.getOrDefault(partition, List.of());
-              long reached = ArchivedLog.reach(chunks, range.after());
-              if (reached < range.through()) {
-                wrong.add(hole(partition, reached));
-              }
-              chunks.stream()
-                  .filter(range::overlaps)
-                  .flatMap(chunk -> Stream.ofNullable(bad.get(Layout.chunk(chunk))))
-                  .forEach(wrong::add);
-            });
-    return wrong;
+    long reached = ArchivedLog.reach(chunks, range.after());
+    if (reached < range.through()) {
+      need.wrong().add(hole(partition, reached));
+    }
+    chunks.stream()
+        .filter(range::overlaps)
+        .flatMap(chunk -> Stream.ofNullable(bad.get(Layout.chunk(chunk))))
+        .forEach(need.wrong()::add);
+  }
+
+  private void report(Need need) {
+    for (Finding finding : need.wrong()) {
+      Set<String> affected = noted(finding).backups();
+      if (need.isOwnTime()) {
+        affected.add(need.backupId());
+      }
+    }
+  }
+
+  private static long bytesOf(List<ChunkInfo> chunks) {
+    return chunks.stream().mapToLong(ChunkInfo::storedBytes).sum();
   }
 
   private Finding missing(String name) {

@@ -134,6 +134,20 @@ final class FolderStore implements ObjectStore {
     return found;
   }
 
+  @Override
+  public List<String> folders(String folder) throws IOException {
+    requireRoot();
+    List<String> found = new ArrayList<>();
+    for (String child : names(root.resolve(folder))) {
+      String name = folder + "/" + child;
+      if (attributes(root.resolve(name)).filter(BasicFileAttributes::isDirectory).isPresent()) {
+        found.add(name);
+      }
+    }
+    found.sort(Comparator.naturalOrder());
+    return found;
+  }
+
   private void collect(String folder, List<Stored> found) throws IOException {
     for (String child : names(root.resolve(folder))) {
       String name = folder + "/" + child;

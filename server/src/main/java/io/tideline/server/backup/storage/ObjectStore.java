@@ -73,6 +73,9 @@ public interface ObjectStore extends Closeable {
   /** All objects below a folder, at any depth, ordered by name. */
   List<Stored> list(String folder) throws IOException;
 
+  /** The folders directly in a folder, as {@link #list} takes them, in order. One may be empty. */
+  List<String> folders(String folder) throws IOException;
+
   /** Deletes an object durably, if it is there. */
   void delete(String name) throws IOException;
 

@@ -96,6 +96,28 @@ final class S3Store implements ObjectStore {
                 .toList());
   }
 
+  @Override
+  public List<String> folders(String folder) throws IOException {
+    return call(
+        "list",
+        folder,
+        () ->
+            client
+                .listObjectsV2Paginator(
+                    list ->
+                        list.bucket(bucket)
+                            .prefix(prefix + folder + "/")
+                            .delimiter("/")
+                            .maxKeys(pageKeys))
+                .commonPrefixes()
+                .stream()
+                .map(
+                    found -> found.prefix().substring(prefix.length(), found.prefix().length() - 1))
+                .distinct()
+                .sorted()
+                .toList());
+  }
+
   /** Fetches pages as they are needed. Leaves out the empty objects that stand for folders. */
   private Stream<Stored> beginningWith(String start, int keysPerPage) {
     return client

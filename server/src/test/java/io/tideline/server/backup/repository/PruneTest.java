@@ -163,7 +163,10 @@ final class PruneTest extends RepositoryFixture {
     assertThat(repository.log().chunks(2)).hasSize(2);
 
     prune(NEWEST);
-    assertThat(repository.log().chunks()).isEqualTo(needed);
+    assertThat(repository.log().partitionIds()).containsExactly(2L, 4L, 8L);
+    for (ChunkInfo chunk : needed) {
+      assertThat(repository.log().chunks(chunk.partitionId())).containsExactly(chunk);
+    }
     assertThat(folder().resolve("log/1")).doesNotExist();
   }
 

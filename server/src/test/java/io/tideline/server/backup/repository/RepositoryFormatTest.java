@@ -47,7 +47,7 @@ final class RepositoryFormatTest extends RepositoryFixture {
       assertThat(read.tables().ranges(partition.getFiles(0)).read(0, tableBytes))
           .isEqualTo(SampleBackups.content(1, tableBytes));
       ChunkInfo chunk = repository.log().chunks(3).getFirst();
-      assertThat(read.log().chunks()).containsExactly(chunk);
+      assertThat(read.log().chunks(3)).containsExactly(chunk);
       assertThat(read.log().get(chunk)).isEqualTo(repository.log().get(chunk));
       assertThat(read.log().lineages()).containsExactly(lineage(3, 1L, 2L));
       assertThat(read.log().progress()).contains(PROGRESS);

@@ -79,6 +79,14 @@ abstract class ObjectStoreContract {
     assertThat(store().list("log/1")).map(Stored::name).isEqualTo(names);
     assertThat(store().list("log")).hasSize(12);
     assertThat(store().list("none")).isEmpty();
+    for (int i = 0; i < 10; i++) {
+      put(store(), "many/" + i + "/a", bytes(1));
+      put(store(), "many/" + i + "/b", bytes(1));
+    }
+    put(store(), "many/object", bytes(1));
+    assertThat(store().folders("many")).hasSize(10).startsWith("many/0").isSorted();
+    assertThat(store().folders("log")).containsExactly("log/1", "log/12");
+    assertThat(store().folders("none")).isEmpty();
     assertThat(store().find("log/1/1")).isEmpty();
     assertThat(store().anyName()).isPresent();
   }

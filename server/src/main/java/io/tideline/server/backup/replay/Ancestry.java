@@ -7,6 +7,7 @@ import io.tideline.proto.internal.v1.LogCursor;
 import io.tideline.proto.internal.v1.PartitionBackup;
 import io.tideline.proto.internal.v1.PartitionLineage;
 import io.tideline.proto.internal.v1.SnapshotFile;
+import io.tideline.server.backup.repository.ChunkInfo;
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.backup.storage.TargetException;
 import java.io.IOException;
@@ -42,6 +43,9 @@ final class Ancestry {
     /** An even share of its parents' bytes. */
     private long shareBytes;
 
+    /** Its own log up to the time, and an even share of its parents'. */
+    private long logBytes;
+
     private Node(PartitionLineage lineage, @Nullable PartitionBackup snapshot, long endIndex) {
       this.lineage = lineage;
       this.snapshot = snapshot;
@@ -55,6 +59,10 @@ final class Ancestry {
     KeyRange range() {
       return KeyRange.between(
           lineage.getStartKey().toByteArray(), lineage.getEndKey().toByteArray());
+    }
+
+    long logBytes() {
+      return logBytes;
     }
 
     /** An estimate from the backup's tables. */
@@ -93,6 +101,9 @@ final class Ancestry {
     }
     for (Node node : ancestry.ordered) {
       node.shareBytes = node.parents.stream().mapToLong(p -> p.bytes() / p.successors.size()).sum();
+      node.logBytes =
+          ancestry.ownLogBytes(node)
+              + node.parents.stream().mapToLong(p -> p.logBytes / p.successors.size()).sum();
     }
     List<Node> inUse =
         ancestry.ordered.stream()
@@ -104,6 +115,25 @@ final class Ancestry {
             .toList();
     requireWhole(inUse, backup);
     return inUse;
+  }
+
+  /** Chunks may overlap, so each counts by the part of its entries that is new. */
+  private long ownLogBytes(Node node) throws IOException {
+    long reached =
+        node.snapshot != null ? node.snapshot.getIndex() : node.lineage.getFirstIndex() - 1;
+    if (!node.hasBegun || reached >= node.endIndex) {
+      return 0;
+    }
+    long bytes = 0;
+    for (ChunkInfo chunk : repository.log().chunks(node.id())) {
+      long last = Math.min(chunk.lastIndex(), node.endIndex);
+      long added = last - Math.max(reached, chunk.firstIndex() - 1);
+      if (added > 0 && chunk.firstTimeMillis() <= timeMillis) {
+        bytes += chunk.storedBytes() * added / (chunk.lastIndex() - chunk.firstIndex() + 1);
+        reached = last;
+      }
+    }
+    return bytes;
   }
 
   private Node node(long id, @Nullable PartitionLineage known, long endIndex) throws IOException {

@@ -76,6 +76,11 @@ public final class Replay implements Closeable {
     public long bytes() {
       return node.bytes();
     }
+
+    /** An estimate of the log that is replayed. Tables made of it may be much smaller. */
+    public long logBytes() {
+      return node.logBytes();
+    }
   }
 
   private final Repository repository;
@@ -172,7 +177,7 @@ public final class Replay implements Closeable {
   }
 
   /**
-   * Reads no table and no log.
+   * Reads no table, and only lists the log.
    *
    * @param storeId of a store in the {@link #catalog}
    * @throws NotCoveredException if the archive lacks part of this store's log

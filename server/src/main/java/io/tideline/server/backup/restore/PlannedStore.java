@@ -35,6 +35,11 @@ record PlannedStore(
 
     /** The size of one timeline is not known beforehand. */
     long bytes() {
+      return isOneTimeline ? 0 : part.bytes() + part.logBytes();
+    }
+
+    /** What certainly needs room: much of the log may have expired or been overwritten. */
+    long tableBytes() {
       return isOneTimeline ? 0 : part.bytes();
     }
   }

@@ -290,14 +290,17 @@ final class RestoreJob {
   /** The stores that serve need the reserve. */
   private void requireSpace(StoreDescriptor store, Piece piece) throws IOException {
     long free = fileSystem.usableBytes(directory) - node.transfers().reserveBytes();
-    if (free < piece.bytes()) {
+    if (free < piece.tableBytes()) {
       throw new RestoreException(
           ERROR_REASON_DISK_FULL,
           store.name(),
           ("the next partition of store \"%s\" needs %d bytes, but the data directory of node %s has"
                   + " %d beside disk.reserve_bytes. Make room, or call another node")
               .formatted(
-                  store.name(), piece.bytes(), node.members().self().nodeId(), Math.max(0, free)));
+                  store.name(),
+                  piece.tableBytes(),
+                  node.members().self().nodeId(),
+                  Math.max(0, free)));
     }
   }
 

@@ -191,14 +191,65 @@ class ArchiveFaultsTest {
     node.assertReplays(CHAT, first);
   }
 
+  @Test
+  void aStoreThatIsRecoveredWhileABackupLeavesItOutGetsANewBackup() throws Exception {
+    node.split(CHAT, "m");
+    soon().until(() -> node.store(CHAT).allPartitions().count() == 2);
+    node.backUp(() -> {});
+    node.startArchive(100);
+    long beforeDrop = node.awaitArchived();
+    RecoverStore recovery = drop();
+
+    node.backUp(
+        () -> {},
+        () -> {
+          applied(() -> node.host().controller().recoverStore(recovery).get());
+          node.append(CHAT, "a", "after the recovery");
+          node.awaitArchived();
+        });
+
+    node.awaitArchived();
+    assertThat(node.status().needsBase()).as("a prune may delete its only backup").isTrue();
+    node.backUp(() -> {});
+    soon().until(() -> !node.status().needsBase());
+    node.append(CHAT, "a", "last");
+    node.assertReplays(CHAT, node.awaitArchived());
+    node.assertReplays(CHAT, beforeDrop);
+  }
+
+  @Test
+  void thePlanOfAStoreThatIsOnlyInTheLogHasItsSize() throws Exception {
+    node.backUp(() -> {});
+    node.startArchive(100);
+    node.create("new");
+    node.append("new", "a", "x".repeat(50_000));
+    long time = node.awaitArchived();
+    node.awaitArchived();
+    node.append("new", "a", "x".repeat(50_000));
+    node.awaitArchived();
+
+    try (Repository repository = node.open();
+        Replay replay = node.replay(repository, OptionalLong.of(time))) {
+      Replay.Part part = replay.plan(node.store("new").storeId()).parts().getFirst();
+      assertThat(part.bytes()).isZero();
+      assertThat(part.logBytes()).isBetween(50_000L, 52_000L);
+    }
+  }
+
   private void dropAndRecover(ArchivedCluster.Meanwhile whileDropped) throws Exception {
+    RecoverStore recovery = drop();
+    whileDropped.run();
+    applied(() -> node.host().controller().recoverStore(recovery).get());
+  }
+
+  /** Returns the request that undoes it. */
+  private RecoverStore drop() {
     RecoverStore recovery =
         RecoverStore.newBuilder().setStoreId(node.store(CHAT).storeId()).build();
     var drop = HostFixture.dropping(CHAT).toBuilder().setRequestId("drop " + node.now()).build();
     applied(() -> node.host().controller().dropStore(drop).get());
     node.awaitArchived();
-    whileDropped.run();
-    applied(() -> node.host().controller().recoverStore(recovery).get());
+    return recovery;
   }
 
   @Test

@@ -199,6 +199,10 @@ final class ArchivedCluster implements AutoCloseable {
 
   /** Backs up this node's replicas, and returns the backup's time. */
   long backUp(Meanwhile afterSnapshots) throws Exception {
+    return backUp(afterSnapshots, () -> {});
+  }
+
+  long backUp(Meanwhile afterSnapshots, Meanwhile beforeManifest) throws Exception {
     try (Repository repository =
             Repository.openOrCreate(target.toString(), TargetSettings.DEFAULTS, "cluster");
         Lease lease = repository.lease(Lease.Purpose.BACKUP, MonotonicClock.SYSTEM);
@@ -216,6 +220,7 @@ final class ArchivedCluster implements AutoCloseable {
       LogCopier.Copied copied = copier.finish(time);
       assertThat(copied.losses()).isEmpty();
       copied.addTo(manifest.setId(Repository.backupId(time)).setTimeMs(time));
+      beforeManifest.run();
       repository.putBackup(manifest.setClusterId("cluster").build(), lease);
       return time;
     }

@@ -16,7 +16,6 @@ import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -49,6 +48,7 @@ final class ArchiveRecord {
 
   private ArchiveProgress stored;
   private boolean hasBackup;
+  private BackupManifest newest = BackupManifest.getDefaultInstance();
 
   /**
    * @param known takes the place of a damaged object; the default instance begins with the newest
@@ -126,19 +126,13 @@ final class ArchiveRecord {
       }
       forgetBefore(ids.getFirst());
     }
-    Map<Long, List<LogCursor>> dropped =
-        frontier.all().stream()
-            .filter(cursor -> cursor.getState() == LogCursor.State.STOPPED)
-            .collect(Collectors.groupingBy(Frontier::storeOf));
+    List<LogCursor> before = frontier.all();
     Optional<String> problem =
         frontier.find(CATALOG).isEmpty()
             ? Optional.empty()
             : follower.copyThrough(clock.millis(), lostStores(), PATIENCE_MILLIS);
-    for (Map.Entry<Long, List<LogCursor>> store : dropped.entrySet()) {
-      if (frontier.all().stream()
-          .anyMatch(c -> storeOf(c) == store.getKey() && c.getState() == LogCursor.State.RUNNING)) {
-        requireBase(store.getKey(), store.getValue());
-      }
+    if (hasBackup) {
+      requireBases(newest(ids.getLast()), before);
     }
     frontier.all().stream()
         .filter(cursor -> cursor.getState() != LogCursor.State.DELETED)
@@ -156,17 +150,49 @@ final class ArchiveRecord {
   /**
    * A recovered store that the newest backup has left out needs a new one. It would otherwise rest
    * on an older backup, which a prune may delete.
+   *
+   * @param before the cursors before this round
    */
-  private void requireBase(long storeId, List<LogCursor> whileDropped) throws IOException {
-    List<String> ids = repository.backupIds();
-    if (!ids.isEmpty()
-        && repository.backup(ids.getLast()).getLogEndsList().stream()
-            .noneMatch(end -> storeOf(end) == storeId)) {
-      var _ = frontier.removeIf(cursor -> storeOf(cursor) == storeId);
-      lost(
-          new LogFollower.Loss(
-              storeId, "a store was recovered that the newest backup lacks", whileDropped));
+  private void requireBases(BackupManifest backup, List<LogCursor> before) {
+    for (long storeId : backup.getLeftOutStoreIdsList()) {
+      if (frontier.all().stream()
+          .anyMatch(c -> storeOf(c) == storeId && c.getState() == LogCursor.State.RUNNING)) {
+        var _ = frontier.removeIf(cursor -> storeOf(cursor) == storeId);
+        List<LogCursor> ends =
+            before.stream()
+                .filter(cursor -> storeOf(cursor) == storeId)
+                .map(cursor -> whileDropped(cursor, backup))
+                .toList();
+        lost(
+            new LogFollower.Loss(
+                storeId, "a store was recovered that the newest backup lacks", ends));
+      }
     }
+  }
+
+  /** A store that already ran again is known to have been dropped only at the backup's time. */
+  private static LogCursor whileDropped(LogCursor cursor, BackupManifest backup) {
+    return cursor.getState() == LogCursor.State.RUNNING
+        ? cursor.toBuilder()
+            .setCompleteThroughMs(Math.min(cursor.getCompleteThroughMs(), backup.getTimeMs()))
+            .build()
+        : cursor;
+  }
+
+  /** Reads each manifest once. A damaged one must not stop the archive. */
+  private BackupManifest newest(String id) throws IOException {
+    if (!newest.getId().equals(id)) {
+      try {
+        newest = repository.backup(id).toBuilder().clearPartitions().clearLogEnds().build();
+      } catch (TargetException e) {
+        if (e.kind() != TargetException.Kind.DAMAGED) {
+          throw e;
+        }
+        LOG.warn("the archive of the log cannot read the newest backup: {}", e.getMessage());
+        newest = BackupManifest.newBuilder().setId(id).build();
+      }
+    }
+    return newest;
   }
 
   private boolean closesGap(String backupId) {

@@ -1,12 +1,15 @@
 package io.tideline.server.backup.archive;
 
 import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toCollection;
 
 import io.tideline.manager.PartitionDescriptor;
+import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.BackupManifest;
 import io.tideline.proto.internal.v1.LogCursor;
 import io.tideline.proto.internal.v1.PartitionBackup;
 import io.tideline.proto.internal.v1.PartitionLineage;
+import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.clock.MonotonicClock;
@@ -14,6 +17,7 @@ import io.tideline.server.cluster.ClusterLogs;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -57,12 +61,14 @@ public final class LogCopier implements AutoCloseable {
    * @param ends where each log ends
    * @param ended the last entries of partitions that were split or merged, by id
    * @param losses by store id, why its log could not be had; store 0 is the catalog
+   * @param leftOut ids of the dropped stores that have no log here
    * @param storedBytes what the copier has added to the target
    */
   public record Copied(
       List<LogCursor> ends,
       Map<Long, LogCursor> ended,
       Map<Long, String> losses,
+      List<Long> leftOut,
       long storedBytes) {
 
     /** The stores that need new snapshots. */
@@ -95,10 +101,11 @@ public final class LogCopier implements AutoCloseable {
               .forEach(due::add);
         }
       }
-      manifest.clearLogEnds().addAllLogEnds(ends);
+      manifest.clearLogEnds().addAllLogEnds(ends).addAllLeftOutStoreIds(leftOut);
     }
   }
 
+  private final Catalog catalog;
   private final InstantSource clock;
   private final long startMillis;
   private final LogHold hold;
@@ -114,6 +121,7 @@ public final class LogCopier implements AutoCloseable {
   private LogHold.Marks copied;
 
   private LogCopier(ClusterLogs logs, Catalog catalog, Repository repository, InstantSource clock) {
+    this.catalog = catalog;
     this.clock = clock;
     this.startMillis = clock.millis();
     this.follower =
@@ -181,6 +189,13 @@ public final class LogCopier implements AutoCloseable {
   public Copied finish(long timeMillis) throws IOException, InterruptedException {
     lock.lockInterruptibly();
     try {
+      // Before the copy, which follows each of them that is live by then.
+      List<Long> leftOut =
+          catalog.image().stores().stream()
+              .filter(
+                  store -> store.state() == StoreState.LIVE || store.state() == StoreState.DROPPED)
+              .map(StoreDescriptor::storeId)
+              .collect(toCollection(ArrayList::new));
       Optional<String> problem =
           follower.copyThrough(timeMillis, Set.copyOf(losses.keySet()), PATIENCE_MILLIS);
       if (problem.isPresent()) {
@@ -195,7 +210,9 @@ public final class LogCopier implements AutoCloseable {
                   losses.putIfAbsent(storeId, "the snapshots do not cover the store exactly once");
                 }
               });
-      return new Copied(ends, Map.copyOf(ended), Map.copyOf(losses), follower.storedBytes());
+      leftOut.removeAll(follower.frontier().storeIds());
+      return new Copied(
+          ends, Map.copyOf(ended), Map.copyOf(losses), leftOut, follower.storedBytes());
     } finally {
       lock.unlock();
     }

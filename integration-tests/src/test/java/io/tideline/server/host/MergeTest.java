@@ -204,10 +204,11 @@ class MergeTest {
     Catalog catalog = cluster.host(0).catalog();
     StoreDescriptor apart =
         HostFixture.done(
-            cluster
-                .host(0)
-                .controller()
-                .createStore(HostFixture.creation("apart", HostFixture.DENSE, "m")));
+            () ->
+                cluster
+                    .host(0)
+                    .controller()
+                    .createStore(HostFixture.creation("apart", HostFixture.DENSE, "m")));
     PartitionDescriptor staying = apart.partitions().getFirst();
     String full = staying.replicas().getFirst();
     int room = CatalogImage.NODE_PARTITIONS_MAX - catalog.image().on(full).size();

@@ -17,7 +17,11 @@ import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandResult;
 import io.tideline.server.host.ReplicaHost;
 import io.tideline.server.replica.WriteOutcome;
+import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** The steps of a merge one by one, as of a node that stops after any of them. */
@@ -33,8 +37,14 @@ public final class MergeSteps {
     this.merge = merge;
   }
 
-  /** Plans a merge, and no more. */
+  /**
+   * Plans a merge, and no more. First it awaits leaders of both partitions: the catalog's leader
+   * takes a merge over that has to wait for an election.
+   */
   public static MergeSteps plan(ReplicaHost host, BeginMerge request) throws Exception {
+    for (long id : List.of(request.getLeftPartitionId(), request.getRightPartitionId())) {
+      awaitLeader(host, id);
+    }
     StoreDescriptor store = record(host, CatalogChange.newBuilder().setBeginMerge(request));
     PartitionDescriptor left = store.partition(request.getLeftPartitionId()).orElseThrow();
     return new MergeSteps(host, store, Objects.requireNonNull(left.merge()));
@@ -45,16 +55,18 @@ public final class MergeSteps {
     var _ = record(host, CatalogChange.newBuilder().setBeginSplit(request));
   }
 
+  /** Records a new store, and leaves it in the making. */
+  public static StoreDescriptor register(ReplicaHost host, CreateStore request) {
+    return record(host, CatalogChange.newBuilder().setCreateStore(request));
+  }
+
   /** Makes a store that was dropped, of which no partition has been opened. */
   public static void createDropped(ReplicaHost host, CreateStore request) throws Exception {
-    StoreDescriptor store = done(change(host, CatalogChange.newBuilder().setCreateStore(request)));
-    var _ = done(change(host, CatalogChange.newBuilder().setStoreReady(store.storeId())));
-    var _ =
-        done(
-            change(
-                host,
-                CatalogChange.newBuilder()
-                    .setDropStore(DropStore.newBuilder().setName(request.getName()))));
+    // The ids make it safe to repeat each change.
+    DropStore.Builder drop = DropStore.newBuilder().setName(request.getName()).setRequestId("drop");
+    StoreDescriptor store = register(host, request.toBuilder().setRequestId("create").build());
+    var _ = record(host, CatalogChange.newBuilder().setStoreReady(store.storeId()));
+    var _ = record(host, CatalogChange.newBuilder().setDropStore(drop));
   }
 
   /** Names the merge, and the partition to come. */
@@ -64,13 +76,8 @@ public final class MergeSteps {
 
   /** Seals one of the partitions, and answers what its log does. */
   public CommandResult seal(long partitionId) throws Exception {
-    WriteOutcome<CommandResult> outcome =
-        host.router()
-            .routed(store.partition(partitionId).orElseThrow())
-            .execute(new Command.Seal(merge.id()))
-            .get(10, TimeUnit.SECONDS);
-    assertThat(outcome).isInstanceOf(WriteOutcome.Applied.class);
-    return ((WriteOutcome.Applied<CommandResult>) outcome).result();
+    PartitionDescriptor partition = store.partition(partitionId).orElseThrow();
+    return applied(() -> host.router().routed(partition).execute(new Command.Seal(merge.id())));
   }
 
   /** Records that the merged partition takes the place of both. */
@@ -85,25 +92,30 @@ public final class MergeSteps {
                         .setMergedPartitionId(merge.id())));
   }
 
-  /** Asks until the change is recorded: a node that was just stopped may have led the catalog. */
+  private static void awaitLeader(ReplicaHost host, long partitionId) {
+    PartitionDescriptor partition =
+        await()
+            .atMost(1, TimeUnit.MINUTES)
+            .pollDelay(0, TimeUnit.MILLISECONDS)
+            .until(() -> host.catalog().image().partition(partitionId), Optional::isPresent)
+            .orElseThrow();
+    var _ = applied(() -> host.router().routed(partition).execute(new Command.Flush()));
+  }
+
   private static StoreDescriptor record(ReplicaHost host, CatalogChange.Builder change) {
-    return done(
+    Changed changed = applied(() -> host.controller().change(change.clone()));
+    assertThat(changed.store()).as("%s", changed.outcome()).isPresent();
+    return changed.store().orElseThrow();
+  }
+
+  /** Repeats a write until it is applied: a group may be new, or its leader was just stopped. */
+  private static <R> R applied(Callable<CompletableFuture<WriteOutcome<R>>> write) {
+    WriteOutcome<R> outcome =
         await()
             .atMost(1, TimeUnit.MINUTES)
             .pollDelay(0, TimeUnit.MILLISECONDS)
             .pollInterval(20, TimeUnit.MILLISECONDS)
-            .until(() -> change(host, change.clone()), WriteOutcome.Applied.class::isInstance));
-  }
-
-  private static WriteOutcome<Changed> change(ReplicaHost host, CatalogChange.Builder change)
-      throws Exception {
-    return host.controller().change(change).get();
-  }
-
-  private static StoreDescriptor done(WriteOutcome<Changed> outcome) {
-    assertThat(outcome).isInstanceOf(WriteOutcome.Applied.class);
-    Changed changed = ((WriteOutcome.Applied<Changed>) outcome).result();
-    assertThat(changed.store()).as("%s", changed.outcome()).isPresent();
-    return changed.store().orElseThrow();
+            .until(() -> write.call().get(), WriteOutcome.Applied.class::isInstance);
+    return ((WriteOutcome.Applied<R>) outcome).result();
   }
 }

@@ -280,12 +280,18 @@ public final class CatalogImage {
 
   /**
    * Partitions of live stores that are being split, merged or moved, or that others have taken the
-   * place of, or of which a node has yet to delete a copy or to renew one. By id.
+   * place of, or of which a node has yet to delete a copy or to renew one. Of dropped stores, only
+   * those with a renewal. By id.
    */
   public List<PartitionDescriptor> changing() {
     return partitions(index.changing())
-        .filter(p -> find(p.storeId()).filter(s -> s.state() == StoreState.LIVE).isPresent())
+        .filter(p -> find(p.storeId()).filter(store -> goesOn(store, p)).isPresent())
         .toList();
+  }
+
+  private static boolean goesOn(StoreDescriptor store, PartitionDescriptor changing) {
+    return store.state() == StoreState.LIVE
+        || (store.state() == StoreState.DROPPED && !changing.members().renewing().isEmpty());
   }
 
   /** Those in use or kept; not those to come. */

@@ -38,7 +38,7 @@ final class DiskChanges {
     if (known.equals(told.getReplaces()) && !known.equals(disk.getDataId())) {
       edit.setNodes(with(edit.nodes(), Stream.concat(others(edit.nodes(), node), Stream.of(disk))));
       if (!known.isEmpty()) {
-        edit.image().on(node).stream()
+        neededOn(node)
             .filter(partition -> isRenewed(partition, node))
             .forEach(one -> edit.put(one.with(one.members().beginRenewal(node)), false));
       }
@@ -51,13 +51,24 @@ final class DiskChanges {
     PartitionMembers members = partition.members();
     StoreDescriptor store = edit.store(partition.storeId()).orElseThrow();
     return members.renewing().contains(node)
-        || (store.state() == StoreState.LIVE
+        || ((store.state() == StoreState.LIVE || store.state() == StoreState.DROPPED)
             && members.nodes().size() >= COPIES_MIN
             && members.nodes().contains(node)
             && members.move() == null
             && partition.split() == null
             && partition.merge() == null
             && !store.isYetToBeMade(partition.partitionId()));
+  }
+
+  /** From 0.3 on a dropped store can be recovered, and nodes run its partitions for a renewal. */
+  private Stream<PartitionDescriptor> neededOn(String node) {
+    CatalogImage image = edit.image();
+    boolean recovers = image.activeVersion().isAtLeast(ClusterVersion.V0_3);
+    return Stream.concat(
+        image.on(node).stream(),
+        image.stores().stream()
+            .filter(store -> recovers && store.state() == StoreState.DROPPED)
+            .flatMap(store -> store.partitions().stream()));
   }
 
   CatalogOutcome renewed(CopyRenewed told) {

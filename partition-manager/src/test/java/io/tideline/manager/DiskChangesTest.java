@@ -71,6 +71,19 @@ final class DiskChangesTest {
   }
 
   @Test
+  void copiesOfADroppedStoreAreRenewedOnceItCanBeRecovered() {
+    done("drop_store { name: 'chat' }");
+    disk("a", "b");
+    assertThat(members(1).renewing()).as("as the nodes of 0.2 apply it").isEmpty();
+
+    done("activate_version { version: %d }".formatted(ClusterVersion.V0_3.number()));
+    disk("b", "c");
+    assertThat(members(1).renewing()).containsExactly("n1");
+    renewed(1, 2);
+    assertThat(image.changing()).hasSize(4);
+  }
+
+  @Test
   void splitsMergesAndACopyLessWait() {
     disk("a", "b");
     done("alter_store { name: 'chat' options { replicas: 2 } update_fields: 'replicas' }");

@@ -98,7 +98,7 @@ public final class OwnDisk {
     LOG.warn(
         "this node has a new disk: {} of its {} copies become new members of their groups",
         renewing,
-        log.stored().on(nodeId).size());
+        log.stored().countOn(nodeId));
     return true;
   }
 

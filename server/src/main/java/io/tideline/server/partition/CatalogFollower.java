@@ -148,7 +148,10 @@ public final class CatalogFollower {
     for (StoreDescriptor store : image.stores()) {
       switch (store.state()) {
         case CREATING, RESTORING, LIVE -> open.add(store);
-        case DROPPED -> close(store);
+        case DROPPED -> {
+          close(store);
+          open.add(store);
+        }
         case PURGING -> delete.addAll(here(store));
       }
     }
@@ -174,7 +177,9 @@ public final class CatalogFollower {
         PartitionOptions options = optionsOf(store);
         boolean isCreating = store.state() == StoreState.CREATING;
         boolean isSinceStart = store.storeId() >= firstSinceStart;
-        if (!isSinceStart && !youngerThanDisk.contains(store.storeId())) {
+        if (!isSinceStart
+            && store.state() != StoreState.DROPPED
+            && !youngerThanDisk.contains(store.storeId())) {
           expectLostSuccessors(store);
         }
         for (PartitionDescriptor partition : due(store)) {
@@ -240,11 +245,18 @@ public final class CatalogFollower {
           successors.contains(id)
               || partition.members().isGivenUpOn(nodeId)
               || store.state() == StoreState.RESTORING;
-      if (partition.members().isPlacedOn(nodeId) && (!mustBeHere || partitions.has(id))) {
+      if (runs(store, partition)
+          && partition.members().isPlacedOn(nodeId)
+          && (!mustBeHere || partitions.has(id))) {
         due.add(partition);
       }
     }
     return due;
+  }
+
+  /** A partition of a dropped store runs only until a new disk has its copy. */
+  private static boolean runs(StoreDescriptor store, PartitionDescriptor partition) {
+    return store.state() != StoreState.DROPPED || !partition.members().renewing().isEmpty();
   }
 
   /**
@@ -276,10 +288,13 @@ public final class CatalogFollower {
     return new PartitionOptions(store.options(), store.optionsRevision(), store.clusterVersion());
   }
 
-  /** Stops this node's partitions of a store, all at once. */
+  /** Stops this node's partitions of a dropped store, all at once, unless they are renewed. */
   public void close(StoreDescriptor store) {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      store.allPartitions().forEach(p -> threads.execute(() -> close(p.partitionId())));
+      store
+          .allPartitions()
+          .filter(p -> !runs(store, p))
+          .forEach(p -> threads.execute(() -> close(p.partitionId())));
     }
   }
 

@@ -94,6 +94,7 @@ class UnsafeRecoveryTest {
               "Surviving nodes: n1. Fenced: n2, n3.",
               "The catalog goes on from n1",
               "REVOCATIONS",
+              "Nodes that joined later are fenced too",
               "Store chat: 2 of 2 partitions go on from one copy. Writes after 20",
               "nothing was changed");
       assertThat(starting).isNotDone();
@@ -221,6 +222,31 @@ class UnsafeRecoveryTest {
       assertThat(timelines).allMatch(timeline -> append(node, "sole", timeline) > 1);
       cluster.start(3, 4);
       awaitHealthy(cluster, 0);
+    }
+  }
+
+  @Test
+  void aNodeThatJoinedWhileTheAskedOneWasDownIsNotFenced() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 3, null, SHORT_ELECTIONS)) {
+      // From the first join on, the catalog lists the nodes.
+      cluster.join(0, SHORT_ELECTIONS).createStore("early", copies(1));
+      cluster.stop(0);
+      TestNode newcomer = cluster.join(1, SHORT_ELECTIONS);
+      newcomer.createStore("late", copies(3));
+      lose(cluster, 1, 2, 3);
+      Future<TestNode> behind = cluster.beginStart(0);
+
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () ->
+                  assertThat(recover(cluster, 0, "--lost", "n2,n3,n4").text())
+                      .contains("Surviving nodes: n1, n5.", "The catalog goes on from n5"));
+      awaitRecovery(cluster, 0, "--lost", "n2,n3,n4");
+
+      assertThat(append(behind.get(PATIENCE.toSeconds(), TimeUnit.SECONDS), "late", "a"))
+          .isPositive();
+      assertThat(scanned(newcomer, "late", "a")).isEqualTo(1);
     }
   }
 

@@ -54,6 +54,7 @@ final class RecoveryChanges {
     RecoveryRecord earlier = edit.nodes().getRecovery();
     // A node carries its part out when it opens the partition, which may be much later.
     earlier.getGroupsList().forEach(group -> forced.put(group.getPartitionId(), group));
+    recovery.getSplitsList().forEach(new LostSplits(edit)::plan);
     fence();
     finalizeVersion();
     if (recovery.getForcesCatalog()) {

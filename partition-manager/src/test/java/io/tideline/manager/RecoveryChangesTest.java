@@ -11,6 +11,7 @@ import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.CreateStore;
 import io.tideline.proto.internal.v1.ForcedGroup;
 import io.tideline.proto.internal.v1.LeaderlessPartition;
+import io.tideline.proto.internal.v1.LostSplit;
 import io.tideline.proto.internal.v1.PartitionRecord;
 import io.tideline.proto.internal.v1.PlannedMerge;
 import io.tideline.proto.internal.v1.Survivor;
@@ -99,6 +100,34 @@ class RecoveryChangesTest {
   }
 
   @Test
+  void aLostSplitIsEndedIfItsSuccessorsHaveSurvivedAndUndoneOtherwise() {
+    recover(
+        Map.of(1L, ON_A, 2L, ON_A, 5L, ON_A, 6L, ON_A, 7L, NONE, 8L, NONE),
+        lost(1, "f", 5),
+        lost(2, "t", 7));
+
+    assertThat(inUse()).containsExactly(5L, 6L, 2L);
+    assertThat(forced()).containsExactly(2L, 5L, 6L);
+    assertThat(image.changing()).isEmpty();
+    assertThat(image.nextPartitionId()).isEqualTo(100_009);
+  }
+
+  @Test
+  void aLostSplitWithAMajorityIsPlannedAgainInThePlaceOfAMerge() {
+    apply(
+        CatalogChange.newBuilder()
+            .setBeginMerge(BeginMerge.newBuilder().setLeftPartitionId(1).setRightPartitionId(2)));
+
+    recover(Map.of(), lost(1, "f", 4));
+
+    assertThat(partition(1).successors())
+        .extracting(PartitionDescriptor::partitionId)
+        .containsExactly(4L, 5L);
+    assertThat(partition(2).successors()).isEmpty();
+    assertThat(image.storeOf(3)).isEmpty();
+  }
+
+  @Test
   void aSplitWithAMajorityGoesOnByItself() {
     split(true);
 
@@ -151,12 +180,21 @@ class RecoveryChangesTest {
     }
   }
 
+  private static LostSplit lost(long partitionId, String point, long firstId) {
+    LostSplit.Builder lost = LostSplit.newBuilder().setPartitionId(partitionId);
+    lost.getSplitBuilder()
+        .addSplitPoints(ByteString.copyFromUtf8(point))
+        .setFirstPartitionId(firstId);
+    return lost.build();
+  }
+
   /** Also checks that a node which starts from the records finds the same store. */
-  private void recover(Map<Long, List<String>> copies) {
+  private void recover(Map<Long, List<String>> copies, LostSplit... splits) {
     UnsafeRecovery.Builder recovery =
         UnsafeRecovery.newBuilder()
             .setTimeMs(NOW)
             .setForcesCatalog(true)
+            .addAllSplits(List.of(splits))
             .addAllLostNodes(List.of("b", "c"));
     for (String node : List.of("a", "b", "c", "d")) {
       recovery.addPresent(ClusterNode.newBuilder().setNodeId(node).setIncarnation(1));

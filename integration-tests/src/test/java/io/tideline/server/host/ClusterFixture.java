@@ -260,7 +260,7 @@ final class ClusterFixture implements AutoCloseable {
         new HostSettings(
             data,
             raftAddresses.get(i),
-            new Members("cluster", members.get(i), members),
+            new Members("cluster", members.get(i), members, new IncarnationBook()),
             electionTimeout,
             EngineOptions.DEFAULTS
                 .withMemtableBytes(256 << 10)

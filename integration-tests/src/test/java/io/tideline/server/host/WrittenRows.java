@@ -29,6 +29,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** What was acknowledged by a store: there must be all of it, once. */
@@ -114,7 +115,12 @@ final class WrittenRows {
   }
 
   /** One more row to each; its key makes it safe to try again. */
-  synchronized void write(int node, String... timelines) {
+  void write(int node, String... timelines) {
+    write(timeline -> partition(node, timeline), timelines);
+  }
+
+  /** As above, to the partition that is named for a timeline at each attempt. */
+  synchronized void write(Function<String, Partition> partitions, String... timelines) {
     for (String timeline : timelines) {
       int next = written.getOrDefault(timeline, 0) + 1;
       await()
@@ -122,7 +128,8 @@ final class WrittenRows {
           .pollInterval(Duration.ofMillis(5))
           .until(
               () ->
-                  partition(node, timeline)
+                  partitions
+                      .apply(timeline)
                       .append(HostFixture.append(timeline, timeline + next, "value " + next))
                       .get(30, TimeUnit.SECONDS),
               outcome ->

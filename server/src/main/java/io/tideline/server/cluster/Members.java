@@ -8,12 +8,15 @@ import io.tideline.server.replica.GroupMembers;
 import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +33,9 @@ public final class Members {
 
   private static final int PORT_MAX = 65_535;
 
+  /** Bounds the memory for names that callers give. */
+  private static final int STRANGERS_MAX = 16;
+
   private final String clusterId;
   private final Member self;
   private final MemberBook book;
@@ -41,6 +47,9 @@ public final class Members {
 
   /** The last one that has called and is not known; null if there is none. */
   private final AtomicReference<@Nullable Member> stranger = new AtomicReference<>();
+
+  /** Those that were not known when they last called, the latest last. Guarded by this. */
+  private final SequencedMap<String, Member> strangers = new LinkedHashMap<>();
 
   /**
    * @param clusterId names the cluster; the same on all its nodes and on those of no other
@@ -229,6 +238,10 @@ public final class Members {
       Optional<Member> known = byId(member.nodeId());
       if (known.isEmpty() && !member.equals(self)) {
         stranger.set(member);
+        strangers.putLast(member.nodeId(), member);
+        if (strangers.size() > STRANGERS_MAX) {
+          strangers.pollFirstEntry();
+        }
       }
       if (member.equals(self) || known.isEmpty() || known.get().isWhere(member)) {
         return;
@@ -244,6 +257,11 @@ public final class Members {
    */
   public Optional<Member> takeStranger() {
     return Optional.ofNullable(stranger.getAndSet(null));
+  }
+
+  /** As {@link #others}, and the nodes that have called lately and are not known here. */
+  public synchronized List<Member> othersAndStrangers() {
+    return Stream.concat(others().stream(), strangers.values().stream()).distinct().toList();
   }
 
   private static boolean isAddress(String text) {

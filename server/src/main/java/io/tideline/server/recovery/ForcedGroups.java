@@ -13,6 +13,7 @@ import io.tideline.server.raft.storage.StoredGroup;
 import io.tideline.server.replica.GroupMembers;
 import java.io.IOException;
 import java.util.List;
+import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -79,15 +80,7 @@ public final class ForcedGroups implements PartitionHost.Preparation {
 
   /** A split that this copy has not carried out is undone. No write follows it in the log. */
   private static long beforeSplit(StoredGroup stored) throws IOException {
-    long last = stored.last().index();
-    for (long index = stored.durable().position().index() + 1; index <= last; index++) {
-      if (stored
-          .commands(index)
-          .filter(batch -> batch.commands().getFirst() instanceof Command.Split)
-          .isPresent()) {
-        return index - 1;
-      }
-    }
-    return last;
+    OptionalLong split = stored.splitIndex(0);
+    return split.isPresent() ? split.getAsLong() - 1 : stored.last().index();
   }
 }

@@ -1,5 +1,6 @@
 package io.tideline.server.recovery;
 
+import com.google.protobuf.ByteString;
 import io.tideline.lsm.EngineState;
 import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.fs.FileSystem;
@@ -7,8 +8,11 @@ import io.tideline.lsm.inspect.EngineInspector;
 import io.tideline.proto.internal.v1.GroupCopy;
 import io.tideline.proto.internal.v1.Incarnation;
 import io.tideline.proto.internal.v1.NodeCopies;
+import io.tideline.proto.internal.v1.PartitionSplit;
 import io.tideline.server.catalog.CatalogReplica;
 import io.tideline.server.cluster.Members;
+import io.tideline.server.command.Command;
+import io.tideline.server.command.CommandBatch;
 import io.tideline.server.log.GroupLog;
 import io.tideline.server.log.LogGroup;
 import io.tideline.server.partition.PartitionHost;
@@ -18,6 +22,7 @@ import io.tideline.server.replica.PartitionReplica;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -78,7 +83,31 @@ public record LocalCopies(
     StoredGroup.Voters voters = stored.voters();
     voters.now().forEach(name -> copy.addVoters(toProto(name)));
     voters.before().forEach(name -> copy.addOldVoters(toProto(name)));
+    if (id != PartitionHost.CATALOG_PARTITION) {
+      split(stored, running.map(LocalCopies::unsplitThrough).orElse(0L)).ifPresent(copy::setSplit);
+    }
     return copy.build();
+  }
+
+  /** The index up to which the log need not be searched for a split. */
+  private static long unsplitThrough(PartitionReplica replica) {
+    long applied = replica.status().appliedIndex();
+    return replica.isSplit() ? 0 : applied;
+  }
+
+  private static Optional<PartitionSplit> split(StoredGroup stored, long after) throws IOException {
+    OptionalLong index = stored.splitIndex(after);
+    Optional<CommandBatch> batch =
+        index.isPresent() ? stored.commands(index.getAsLong()) : Optional.empty();
+    if (batch.isEmpty() || !(batch.get().commands().getFirst() instanceof Command.Split split)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        PartitionSplit.newBuilder()
+            .addAllSplitPoints(split.splitPoints().stream().map(ByteString::copyFrom).toList())
+            .setFirstPartitionId(split.firstPartitionId())
+            .setBeginTimeMs(batch.get().timeMillis())
+            .build());
   }
 
   private boolean isUnopened(long partitionId) {

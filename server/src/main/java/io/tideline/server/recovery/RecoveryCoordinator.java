@@ -102,7 +102,17 @@ public final class RecoveryCoordinator {
     // While the catalog takes changes, the best copy is another one from moment to moment.
     if (!best.nodeId().equals(members.self().nodeId())
         && !(request.getPassedOn() && survivors.catalogHasMajority())) {
-      return passOn(request, nodes, best.nodeId());
+      ClusterNode node =
+          nodes.stream()
+              .filter(one -> one.getNodeId().equals(best.nodeId()))
+              .findFirst()
+              .orElseThrow();
+      return passOn(request, member(node));
+    }
+    Optional<Member> newcomer =
+        survivors.catalogHasMajority() ? Optional.empty() : newcomerAhead(nodes, survivors);
+    if (newcomer.isPresent()) {
+      return passOn(request, newcomer.get());
     }
     requireLostAsNamed(request.getLostNodesList(), nodes, silent);
     RecoveryPlan plan = new RecoveryPlan(image, nodes, survivors, clock.millis());
@@ -181,6 +191,31 @@ public final class RecoveryCoordinator {
     return new Survivors(reports);
   }
 
+  /**
+   * A node with a more advanced catalog that this catalog does not list. It has joined while this
+   * node was away, and a recovery from here would fence it.
+   */
+  private Optional<Member> newcomerAhead(List<ClusterNode> nodes, Survivors survivors)
+      throws InterruptedException {
+    Map<Member, CompletableFuture<NodeCopies>> asked = new LinkedHashMap<>();
+    for (Member member : members.othersAndStrangers()) {
+      if (nodes.stream().noneMatch(node -> node.getNodeId().equals(member.nodeId()))) {
+        asked.put(member, peers.copies(member));
+      }
+    }
+    List<NodeCopies> reports = new ArrayList<>(survivors.nodes());
+    for (Map.Entry<Member, CompletableFuture<NodeCopies>> one : asked.entrySet()) {
+      try {
+        reports.add(one.getValue().get());
+      } catch (ExecutionException e) {
+        LOG.info("{} is not in this node's catalog, and does not answer", one.getKey().nodeId(), e);
+      }
+    }
+    String best =
+        new Survivors(reports).copies(PartitionHost.CATALOG_PARTITION).getFirst().nodeId();
+    return asked.keySet().stream().filter(member -> member.nodeId().equals(best)).findFirst();
+  }
+
   private Member member(ClusterNode node) {
     return members
         .byId(node.getNodeId())
@@ -188,15 +223,13 @@ public final class RecoveryCoordinator {
             () -> new Member(node.getNodeId(), node.getRaftAddress(), node.getGrpcAddress()));
   }
 
-  private RecoverResponse passOn(RecoverRequest request, List<ClusterNode> nodes, String nodeId)
+  private RecoverResponse passOn(RecoverRequest request, Member to)
       throws StatusException, InterruptedException {
     if (request.getPassedOn()) {
-      throw refusal(nodeId + " has the most advanced catalog; run the command there");
+      throw refusal(to.nodeId() + " has the most advanced catalog; run the command there");
     }
-    ClusterNode node =
-        nodes.stream().filter(one -> one.getNodeId().equals(nodeId)).findFirst().orElseThrow();
     try {
-      return peers.recover(member(node), request.toBuilder().setPassedOn(true).build()).get();
+      return peers.recover(to, request.toBuilder().setPassedOn(true).build()).get();
     } catch (ExecutionException e) {
       throw Status.fromThrowable(e.getCause()).asException();
     }

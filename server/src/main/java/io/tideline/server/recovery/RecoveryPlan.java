@@ -3,12 +3,14 @@ package io.tideline.server.recovery;
 import static java.util.stream.Collectors.toMap;
 
 import io.tideline.manager.CatalogImage;
+import io.tideline.manager.LostSplits;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.ForcedGroup;
 import io.tideline.proto.internal.v1.LeaderlessPartition;
+import io.tideline.proto.internal.v1.LostSplit;
 import io.tideline.proto.internal.v1.NodeCopies;
 import io.tideline.proto.internal.v1.RecoverResponse;
 import io.tideline.proto.internal.v1.RecoveryRecord;
@@ -35,6 +37,9 @@ final class RecoveryPlan {
   private final CatalogImage after;
   private final List<StoreLoss> losses;
 
+  /** The catalog before, with the splits that only the partitions' logs have. */
+  private final CatalogImage completed;
+
   /**
    * @param before the most advanced catalog
    * @param nodes all of the cluster; those that are not among the survivors are lost
@@ -43,7 +48,10 @@ final class RecoveryPlan {
     this.before = before;
     this.survivors = survivors;
     this.forcedBefore = forced(before);
-    this.recovery = recovery(nodes, nowMillis);
+    List<LostSplit> splits =
+        survivors.catalogHasMajority() ? List.of() : survivors.splitsFrom(before.nextPartitionId());
+    this.completed = LostSplits.plannedIn(before, splits);
+    this.recovery = recovery(nodes, splits, nowMillis);
     this.after = before.apply(change(), nowMillis).image();
     Map<Long, ForcedGroup> forced = forced(after);
     this.losses = after.stores().stream().flatMap(one -> loss(one, forced).stream()).toList();
@@ -54,11 +62,12 @@ final class RecoveryPlan {
         .collect(toMap(ForcedGroup::getPartitionId, group -> group));
   }
 
-  private UnsafeRecovery recovery(List<ClusterNode> nodes, long nowMillis) {
+  private UnsafeRecovery recovery(List<ClusterNode> nodes, List<LostSplit> splits, long nowMillis) {
     UnsafeRecovery.Builder planned =
         UnsafeRecovery.newBuilder()
             .setTimeMs(nowMillis)
             .addAllPresent(nodes)
+            .addAllSplits(splits)
             .setForcesCatalog(!survivors.catalogHasMajority());
     nodes.stream()
         .map(ClusterNode::getNodeId)
@@ -71,9 +80,8 @@ final class RecoveryPlan {
               .setDataId(node.getDataId())
               .setHasData(survivors.hasData(node.getNodeId())));
     }
-    // Other stores have no acknowledged writes, or none that anybody can get back.
-    before.stores().stream()
-        .filter(store -> store.state() == StoreState.LIVE || store.state() == StoreState.DROPPED)
+    completed.stores().stream()
+        .filter(this::mayHaveWrites)
         .flatMap(StoreDescriptor::allPartitions)
         .filter(partition -> !hasMajority(partition))
         .map(PartitionDescriptor::partitionId)
@@ -85,6 +93,13 @@ final class RecoveryPlan {
                         .addAllCopies(survivors.copies(id).stream().map(Copy::nodeId).toList())
                         .setTerm(survivors.nextTerm(id))));
     return planned.build();
+  }
+
+  /** A store may have gone live by a change that the catalog has lost. */
+  private boolean mayHaveWrites(StoreDescriptor store) {
+    return store.state() == StoreState.LIVE
+        || store.state() == StoreState.DROPPED
+        || (store.state() == StoreState.CREATING && !survivors.catalogHasMajority());
   }
 
   private boolean hasMajority(PartitionDescriptor partition) {
@@ -167,6 +182,10 @@ final class RecoveryPlan {
     if (forcesCatalog()) {
       Copy catalog = survivors.copies(PartitionHost.CATALOG_PARTITION).getFirst();
       plan.setCatalogNode(catalog.nodeId()).setCatalogTimeMs(catalog.state().getTimeMs());
+      // Only a damaged copy of the catalog can have told a node of them.
+      survivors.groupIds().stream()
+          .filter(id -> id >= before.nextPartitionId() && completed.storeOf(id).isEmpty())
+          .forEach(plan::addUnknownPartitions);
     }
     RecoveryRecord last = before.nodes().getRecovery();
     if (last.getGeneration() > 0

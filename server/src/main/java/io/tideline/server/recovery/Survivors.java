@@ -2,6 +2,7 @@ package io.tideline.server.recovery;
 
 import io.tideline.proto.internal.v1.GroupCopy;
 import io.tideline.proto.internal.v1.Incarnation;
+import io.tideline.proto.internal.v1.LostSplit;
 import io.tideline.proto.internal.v1.NodeCopies;
 import io.tideline.server.partition.PartitionHost;
 import java.util.ArrayList;
@@ -69,6 +70,29 @@ final class Survivors {
                 .thenComparing(ADVANCED_FIRST)
                 .thenComparing(Copy::nodeId))
         .toList();
+  }
+
+  /** The ids of all groups that have a copy, ascending. */
+  List<Long> groupIds() {
+    return groups.keySet().stream().sorted().toList();
+  }
+
+  /** The splits in the copies' logs whose successors have ids from one on, oldest first. */
+  List<LostSplit> splitsFrom(long partitionId) {
+    SortedMap<Long, LostSplit> splits = new TreeMap<>();
+    for (NodeCopies node : nodes.values()) {
+      for (GroupCopy copy : node.getCopiesList()) {
+        if (copy.hasSplit()) {
+          splits.putIfAbsent(
+              copy.getSplit().getFirstPartitionId(),
+              LostSplit.newBuilder()
+                  .setPartitionId(copy.getPartitionId())
+                  .setSplit(copy.getSplit())
+                  .build());
+        }
+      }
+    }
+    return List.copyOf(splits.tailMap(partitionId).values());
   }
 
   /** The term in which a group goes on if it is forced. */

@@ -132,7 +132,7 @@ public final class TestCluster implements AutoCloseable {
    *
    * @param settings of the new node, beside its ports
    */
-  TestNode join(int asked, String... settings) throws Exception {
+  public TestNode join(int asked, String... settings) throws Exception {
     String name = "n" + (configs.size() + 1);
     configs.add(
         TestNode.config(directory.resolve(name))

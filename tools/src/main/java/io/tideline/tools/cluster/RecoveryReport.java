@@ -35,6 +35,13 @@ record RecoveryReport(RecoverResponse plan) {
           "- The catalog goes on from %s. Changes %s may be lost:"
               .formatted(plan.getCatalogNode(), after(plan.getCatalogTimeMs())));
       lines.add("  stores, options, accounts, REVOCATIONS and erasures. Repeat them.");
+      lines.add(
+          "  Nodes that joined later are fenced too. If one has its disk, start it and run this there.");
+    }
+    if (plan.getUnknownPartitionsCount() > 0) {
+      lines.add(
+          "- That catalog does not know partitions %s. The survivors DELETE them; copy their data directories first."
+              .formatted(plan.getUnknownPartitionsList()));
     }
     plan.getStoresList().forEach(store -> describe(store, lines));
     if (plan.getFinalizes()) {
@@ -76,6 +83,7 @@ record RecoveryReport(RecoverResponse plan) {
     ObjectNode json = Json.object().put("state", state).put("finalizes", plan.getFinalizes());
     plan.getSurvivorsList().forEach(json.putArray("survivors")::add);
     plan.getLostNodesList().forEach(json.putArray("fenced")::add);
+    plan.getUnknownPartitionsList().forEach(json.putArray("unknown_partitions")::add);
     if (forcesCatalog()) {
       json.putObject("catalog")
           .put("node_id", plan.getCatalogNode())

@@ -3,6 +3,7 @@ package io.tideline.server.raft.storage;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.tideline.lsm.EngineState;
 import io.tideline.lsm.LogPosition;
+import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
 import io.tideline.server.command.CommandFormat;
 import io.tideline.server.log.GroupLog;
@@ -13,6 +14,7 @@ import io.tideline.server.replica.GroupMembers;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * What a member has of its group, read past JRaft: its log, and the tables that the log continues.
@@ -86,6 +88,24 @@ public record StoredGroup(LogGroup log, EngineState durable) {
     return entry == null || entry.tag() != 0 || entry.payload().length == 0
         ? Optional.empty()
         : Optional.of(CommandFormat.decode(entry.payload()));
+  }
+
+  /**
+   * The index of the entry that splits the partition, committed or not. The tables never have it,
+   * so the log keeps it for as long as the partition exists.
+   *
+   * @param after an index up to which there is none
+   */
+  public OptionalLong splitIndex(long after) throws IOException {
+    long last = last().index();
+    for (long index = Math.max(after, durable.position().index()) + 1; index <= last; index++) {
+      if (commands(index)
+          .filter(batch -> batch.commands().getFirst() instanceof Command.Split)
+          .isPresent()) {
+        return OptionalLong.of(index);
+      }
+    }
+    return OptionalLong.empty();
   }
 
   /** The time of the last entry with commands, milliseconds since the epoch; 0 if there is none. */

@@ -46,12 +46,14 @@ final class Layout {
     return ERASURES + "/" + word(name);
   }
 
+  /** A file without a fingerprint is named by its checksum. */
   static String table(SnapshotFile file) {
     HexFormat hex = HexFormat.of();
+    int sum = file.getFingerprint() != 0 ? file.getFingerprint() : file.getCrc32C();
     return TABLES
         + ("/" + hex.formatHex(file.getEngineId().toByteArray()))
         + ("-" + file.getFileId() + "-" + file.getSize())
-        + ("-" + hex.toHexDigits(file.getFingerprint()));
+        + ("-" + hex.toHexDigits(sum));
   }
 
   static String lineage(long partitionId) {

@@ -161,6 +161,11 @@ public final class TidelineClient implements AutoCloseable {
         core.caller(), settings, (spec, deadline) -> withDeadline(deadline).syncAsync(spec));
   }
 
+  /** Writes timelines as another store had them, with their ids, times and revisions. */
+  public HistoryClient history() {
+    return new HistoryClient(core.caller(), settings);
+  }
+
   /** Looks at nodes and partitions. */
   public AdminClient admin() {
     return new AdminClient(core.caller(), settings);

@@ -1,6 +1,8 @@
 package io.tideline.client;
 
 import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -14,6 +16,9 @@ import java.util.OptionalLong;
  * @param epoch rises by one when the timeline is deleted, and by more when it is restored
  * @param lastAppendTime when the newest entry was accepted; the epoch of time if there is none
  * @param exists false if the timeline never had an entry
+ * @param trimmedUntil no trimmed entry was appended after this time; empty if that is not known, or
+ *     nothing was trimmed
+ * @param skippedIds in rising order, one for each restore or recovery after which it went on
  */
 public record TimelineHead(
     TimelineKey timeline,
@@ -23,4 +28,35 @@ public record TimelineHead(
     long appendedCount,
     long epoch,
     Instant lastAppendTime,
-    boolean exists) {}
+    boolean exists,
+    Optional<Instant> trimmedUntil,
+    List<SkippedIds> skippedIds) {
+
+  /** Copies the list. */
+  public TimelineHead {
+    skippedIds = List.copyOf(skippedIds);
+  }
+
+  /** Of a timeline without {@link #skippedIds}, whose {@link #trimmedUntil} is not known. */
+  public TimelineHead(
+      TimelineKey timeline,
+      long lastSequenceId,
+      long firstRetainedSequenceId,
+      OptionalLong trimmedThroughSequenceId,
+      long appendedCount,
+      long epoch,
+      Instant lastAppendTime,
+      boolean exists) {
+    this(
+        timeline,
+        lastSequenceId,
+        firstRetainedSequenceId,
+        trimmedThroughSequenceId,
+        appendedCount,
+        epoch,
+        lastAppendTime,
+        exists,
+        Optional.empty(),
+        List.of());
+  }
+}

@@ -7,6 +7,7 @@ import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.SyncPosition;
 import io.tideline.proto.v1.SyncRequest;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -84,7 +85,13 @@ final class WireEntries {
         head.getAppendedCount(),
         head.getEpoch(),
         Instant.ofEpochMilli(head.getLastAppendTimeMs()),
-        head.getExists());
+        head.getExists(),
+        head.hasTrimmedUntilTimeMs()
+            ? Optional.of(Instant.ofEpochMilli(head.getTrimmedUntilTimeMs()))
+            : Optional.empty(),
+        head.getSkippedIdsList().stream()
+            .map(ids -> new SkippedIds(ids.getAfter(), ids.getThrough()))
+            .toList());
   }
 
   /**

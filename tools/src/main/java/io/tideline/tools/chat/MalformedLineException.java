@@ -1,7 +1,7 @@
 package io.tideline.tools.chat;
 
 /** Why a line of a chat log is not a message. */
-public final class MalformedLineException extends Exception {
+public class MalformedLineException extends Exception {
   private static final long serialVersionUID = 1L;
 
   private final String reason;

@@ -5,26 +5,23 @@ import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
-import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeFormatterBuilder;
-import java.time.format.ResolverStyle;
-import java.time.temporal.ChronoField;
-import java.time.temporal.TemporalAccessor;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * How the times of a log are read: numbers since 1970, also in quotes, or dates of ISO 8601 and RFC
- * 1123. What is ambiguous is refused, with the option that settles it.
+ * How the times of a log are read: numbers since 1970, also in quotes, or a {@link WrittenTime}.
+ * What is ambiguous is refused, with the option that settles it.
  *
  * @param unit of numbers. If empty they are milliseconds, unless their size suggests another unit
  * @param zone of dates without an offset. If empty such dates are refused
+ * @param order of dates such as 01/02/2024. If empty they are refused, unless only one order fits
  */
-public record TimeFormat(Optional<Unit> unit, Optional<ZoneId> zone) {
+public record TimeFormat(Optional<Unit> unit, Optional<ZoneId> zone, Optional<DateOrder> order) {
   /** Nothing is said about the log. */
   public static final TimeFormat UNKNOWN = new TimeFormat(Optional.empty(), Optional.empty());
 
@@ -42,18 +39,17 @@ public record TimeFormat(Optional<Unit> unit, Optional<ZoneId> zone) {
   private static final Pattern NUMBER =
       Pattern.compile("[-+]?\\d{1,30}(\\.\\d{1,30})?([eE][-+]?\\d{1,2})?");
 
-  /** Databases and logs write a blank for the T, and some a comma for the point. */
-  private static final DateTimeFormatter ISO =
-      new DateTimeFormatterBuilder()
-          .parseCaseInsensitive()
-          .appendPattern("[uuuu-MM-dd][uuuu/MM/dd][['T'][ ]HH:mm[:ss")
-          .optionalStart()
-          .appendFraction(ChronoField.NANO_OF_SECOND, 1, 9, true)
-          .optionalEnd()
-          .appendPattern("]][ ]['UTC']['GMT'][XXX][XX][X]['['VV']']")
-          .parseDefaulting(ChronoField.HOUR_OF_DAY, 0)
-          .toFormatter(Locale.ROOT)
-          .withResolverStyle(ResolverStyle.STRICT);
+  /** The orders of day, month and year, named as on the command line. */
+  public enum DateOrder {
+    DMY,
+    MDY,
+    YMD;
+
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
 
   /** The units of numbers, named as on the command line. */
   public enum Unit {
@@ -85,30 +81,47 @@ public record TimeFormat(Optional<Unit> unit, Optional<ZoneId> zone) {
     }
   }
 
+  /** Nothing is said about the order of day and month. */
+  public TimeFormat(Optional<Unit> unit, Optional<ZoneId> zone) {
+    this(unit, zone, Optional.empty());
+  }
+
   /** This format, with what it leaves open taken from {@code other}. */
   public TimeFormat or(TimeFormat other) {
-    return new TimeFormat(unit.or(other::unit), zone.or(other::zone));
+    return new TimeFormat(unit.or(other::unit), zone.or(other::zone), order.or(other::order));
   }
 
-  /** Milliseconds since 1970, rounded down. */
   long millis(JsonNode time) throws MalformedLineException {
+    return millis(ChatFormat.TIME_MILLIS, time);
+  }
+
+  /**
+   * Milliseconds since 1970, rounded down.
+   *
+   * @param field names the value in errors
+   * @throws OpenQuestionException if it takes an option to read the value
+   */
+  public long millis(String field, JsonNode time) throws MalformedLineException {
     if (time.isNumber()) {
-      return ofNumber(time, time.decimalValue());
+      return ofNumber(field, time, time.decimalValue());
     }
     String text = time.asText().strip();
-    return NUMBER.matcher(text).matches()
-        ? ofNumber(time, new BigDecimal(text))
-        : ofDate(time, text);
+    if (NUMBER.matcher(text).matches()) {
+      return ofNumber(field, time, new BigDecimal(text));
+    }
+    return ofDate(field, time, WrittenTime.of(text).orElseThrow(() -> notATime(field, time)));
   }
 
-  private long ofNumber(JsonNode time, BigDecimal number) throws MalformedLineException {
+  private long ofNumber(String field, JsonNode time, BigDecimal number)
+      throws MalformedLineException {
     if (unit.isEmpty()) {
       Unit likely =
           Arrays.stream(Unit.values()).filter(u -> u.isLikely(number)).findAny().orElse(Unit.MS);
       if (likely != Unit.MS) {
-        throw new MalformedLineException(
-            "'ts_ms' is %s, which looks like %s (%s): say so with --time-unit %s, or insist with"
+        throw new OpenQuestionException(
+            "'%s' is %s, which looks like %s (%s): say so with --time-unit %s, or insist with"
                     .formatted(
+                        field,
                         number.toPlainString(),
                         likely.plural,
                         Instant.ofEpochMilli(likely.toMillis(number).longValue()),
@@ -118,44 +131,58 @@ public record TimeFormat(Optional<Unit> unit, Optional<ZoneId> zone) {
     }
     BigDecimal millis = unit.orElse(Unit.MS).toMillis(number);
     if (millis.signum() < 0 || millis.compareTo(MILLIS_MAX) > 0) {
-      throw notATime(time);
+      throw notATime(field, time);
     }
     return millis.setScale(0, RoundingMode.FLOOR).longValueExact();
   }
 
-  private long ofDate(JsonNode time, String text) throws MalformedLineException {
+  private long ofDate(String field, JsonNode time, WrittenTime written)
+      throws MalformedLineException {
     try {
-      long millis = instant(time, text).toEpochMilli();
+      LocalDateTime local = written.clock().atDate(day(field, time, written));
+      Optional<ZoneId> where = written.zone().or(this::zone);
+      if (where.isEmpty()) {
+        throw new OpenQuestionException(
+            "'%s' is %s, which has no offset: name its zone with --time-zone, for example UTC"
+                .formatted(field, ChatFormat.shorten(time)));
+      }
+      long millis = local.atZone(where.get()).toInstant().toEpochMilli();
       if (millis < 0) {
-        throw notATime(time);
+        throw notATime(field, time);
       }
       return millis;
-    } catch (DateTimeException | ArithmeticException notADate) {
-      throw notATime(time);
+    } catch (DateTimeException notADate) {
+      throw notATime(field, time);
     }
   }
 
-  private Instant instant(JsonNode time, String text) throws MalformedLineException {
-    if (!text.matches("\\d{4}.*")) {
-      return DateTimeFormatter.RFC_1123_DATE_TIME.parse(text, Instant::from);
+  private LocalDate day(String field, JsonNode time, WrittenTime written)
+      throws MalformedLineException {
+    if (order.isEmpty() && written.isAmbiguous()) {
+      throw new OpenQuestionException(
+          "'%s' is %s, which is %s with --date-order dmy and %s with --date-order mdy: say which"
+              .formatted(
+                  field,
+                  ChatFormat.shorten(time),
+                  written.date(DateOrder.DMY),
+                  written.date(DateOrder.MDY)));
     }
-    TemporalAccessor date = ISO.parse(text.replace(',', '.').replaceFirst("(?i)(UTC|GMT)$", "Z"));
-    if (date.isSupported(ChronoField.INSTANT_SECONDS)) {
-      return Instant.from(date);
-    }
-    LocalDateTime local = LocalDateTime.from(date);
-    if (zone.isEmpty()) {
+    DateOrder chosen = order.or(written::provenOrder).orElse(DateOrder.DMY);
+    try {
+      return written.date(chosen);
+    } catch (DateTimeException noSuchDay) {
+      if (order.isEmpty() || !written.needsOrder()) {
+        throw noSuchDay;
+      }
       throw new MalformedLineException(
-          "'ts_ms' is "
-              + ChatFormat.shorten(time)
-              + ", which has no offset: name its zone with --time-zone, for example UTC");
+          "'%s' is %s, which is no date in the order %s: see --date-order"
+              .formatted(field, ChatFormat.shorten(time), chosen));
     }
-    return local.atZone(zone.get()).toInstant();
   }
 
-  private static MalformedLineException notATime(JsonNode time) {
+  private static MalformedLineException notATime(String field, JsonNode time) {
     return new MalformedLineException(
-        "'ts_ms' must be milliseconds since 1970, or a time since then such as"
+        "'%s' must be milliseconds since 1970, or a time since then such as".formatted(field)
             + " 2026-01-05T09:00:00Z, found "
             + ChatFormat.shorten(time));
   }

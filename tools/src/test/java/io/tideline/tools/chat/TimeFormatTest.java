@@ -4,9 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.time.Instant;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -55,7 +59,12 @@ class TimeFormatTest {
           1709209800250000       | --time-unit us,
           1709209800250000000    | --time-unit ns,
           "2024-02-29 12:30:00"  | --time-zone
-          "01/02/2024 12:30"     | must be milliseconds
+          "01/02/2024 12:30"     | 2024-02-01 with --date-order dmy and 2024-01-02 with --date-order mdy
+          "13/13/2024 12:30Z"    | must be milliseconds
+          "2024-02-29 12:30 CET" | must be milliseconds
+          "2024-02-29 13:30 AM"  | must be milliseconds
+          "2024-02-29 24:30Z"    | must be milliseconds
+          "29 Foo 2024"          | must be milliseconds
           "2023-02-29T12:30:00Z" | must be milliseconds
           "1969-12-31T23:59:59Z" | must be milliseconds
           ""                     | must be milliseconds
@@ -66,6 +75,54 @@ class TimeFormatTest {
     assertThatThrownBy(() -> parse(json, TimeFormat.UNKNOWN))
         .isInstanceOf(MalformedLineException.class)
         .hasMessageContaining(reason);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          03/04/2024 15:30                        | DMY | 2024-04-03T15:30:00Z
+          03/04/2024 15:30                        | MDY | 2024-03-04T15:30:00Z
+          24/03/04 15:30                          | YMD | 2024-03-04T15:30:00Z
+          2024-03-04 15:30                        | DMY | 2024-03-04T15:30:00Z
+          4/4/99                                  |     | 1999-04-04T00:00:00Z
+          03-24-2024 10:07:09PM                   |     | 2024-03-24T22:07:09Z
+          3/24/24, 12:05\u202fAM                  |     | 2024-03-24T00:05:00Z
+          24/3/2024, 12:05 p.\u00a0m.             |     | 2024-03-24T12:05:00Z
+          3/24/2024 3:30:00 PM +01:00             |     | 2024-03-24T14:30:00Z
+          3/24/2024 3:30 PM UTC                   |     | 2024-03-24T15:30:00Z
+          24.3.2024 klo 15.30.09                  |     | 2024-03-24T15:30:09Z
+          24.03.24 à 15:30                        |     | 2024-03-24T15:30:00Z
+          24.03.24, 3:30 nachm.                   |     | 2024-03-24T15:30:00Z
+          24/03/2024 11:30 da noite               |     | 2024-03-24T23:30:00Z
+          24/03/2024 12:30 da noite               |     | 2024-03-24T00:30:00Z
+          2024/3/24 中午12:30                     |     | 2024-03-24T12:30:00Z
+          2024年3月24日 下午3:30                  |     | 2024-03-24T15:30:00Z
+          2024. 3. 24. 오후 3:30                  |     | 2024-03-24T15:30:00Z
+          ٢٤\u200f/٣\u200f/٢٠٢٤، ٣:٣٠ م           |     | 2024-03-24T15:30:00Z
+          4 Mar 2024 15:30                        |     | 2024-03-04T15:30:00Z
+          04-MAR-24 03.30.00.250000 PM            |     | 2024-03-04T15:30:00.250Z
+          March 4th, 2024 at 3:30 pm              |     | 2024-03-04T15:30:00Z
+          Mon Mar 04 2024 16:30:00 GMT+0100 (CET) |     | 2024-03-04T15:30:00Z
+          2024-03-04 16:30:00 +0100 CET           |     | 2024-03-04T15:30:00Z
+          """)
+  void spellingsOfSpreadsheetsAndPhonesAreRead(
+      String text, TimeFormat.@Nullable DateOrder order, Instant expected)
+      throws MalformedLineException {
+    TimeFormat times =
+        new TimeFormat(Optional.empty(), Optional.of(ZoneOffset.UTC), Optional.ofNullable(order));
+
+    assertThat(times.millis("sent", TextNode.valueOf(text))).isEqualTo(expected.toEpochMilli());
+  }
+
+  @Test
+  void dateAgainstTheGivenOrderIsRefused() {
+    TimeFormat monthFirst =
+        new TimeFormat(Optional.empty(), Optional.empty(), Optional.of(TimeFormat.DateOrder.MDY));
+
+    assertThatThrownBy(() -> monthFirst.millis("sent", TextNode.valueOf("24/03/2024 15:30Z")))
+        .hasMessageContainingAll("'sent'", "24/03/2024", "no date in the order mdy");
   }
 
   private static ChatMessage parse(String json, TimeFormat times) throws MalformedLineException {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Not thread-safe.
  */
-final class PackedFiles implements Closeable {
+public final class PackedFiles implements Closeable {
   private static final int BUFFER_BYTES = 1 << 16;
   private static final int MAGIC_BYTES = 4;
   private static final String GZIP = "1f8b";
@@ -74,11 +74,24 @@ final class PackedFiles implements Closeable {
   }
 
   /** As what the Finder adds to its archives. */
-  private static boolean isHidden(String name) {
+  public static boolean isHidden(String name) {
     return Arrays.stream(name.split("/")).anyMatch(part -> part.matches("__MACOSX|\\.[^.].*"));
   }
 
   private Unpacked unpack(String name, PushbackInputStream content) throws IOException {
+    InputStream unpacked = unpacked(content);
+    if (unpacked instanceof GZIPInputStream) {
+      gzip = unpacked;
+    }
+    return new Unpacked(name, unpacked);
+  }
+
+  /** What gzip has packed in {@code source}, or else its own bytes. */
+  public static InputStream unpacked(InputStream source) throws IOException {
+    PushbackInputStream content =
+        source instanceof PushbackInputStream own
+            ? own
+            : new PushbackInputStream(source, MAGIC_BYTES);
     String magic = magic(content);
     NOT_READ.forEach(
         (start, packer) -> {
@@ -89,11 +102,7 @@ final class PackedFiles implements Closeable {
                 "Unpack it first: only gzip and zip are read.");
           }
         });
-    if (!magic.startsWith(GZIP)) {
-      return new Unpacked(name, content);
-    }
-    gzip = new GZIPInputStream(content, BUFFER_BYTES);
-    return new Unpacked(name, gzip);
+    return magic.startsWith(GZIP) ? new GZIPInputStream(content, BUFFER_BYTES) : content;
   }
 
   private static String magic(PushbackInputStream in) throws IOException {

@@ -1,0 +1,91 @@
+package io.tideline.tools.formats;
+
+import io.tideline.tools.chat.LogReader;
+import io.tideline.tools.chat.LogRecord;
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.ToolException;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.zip.ZipException;
+
+/** Tells the format of an export by the beginnings of its files. */
+final class Detection {
+  /** A log may begin with a title, or with lines that {@code --skip-bad} skips. */
+  private static final int LOG_RECORDS_MAX = 20;
+
+  private static final int FILES_MAX = 200;
+
+  /** People share such files in chats, so an export may have them as attachments. */
+  private static final Set<ExportFormat> TABLES = EnumSet.of(ExportFormat.CSV, ExportFormat.TSV);
+
+  private Detection() {}
+
+  static ExportFormat of(Path export, Map<ExportFormat, ExportReader> readers) throws IOException {
+    boolean isDirectory = Files.isDirectory(export);
+    if (!isDirectory && (!Files.isRegularFile(export) || isLog(export))) {
+      return ExportFormat.TIDELINE;
+    }
+    Set<ExportFormat> fitting = EnumSet.noneOf(ExportFormat.class);
+    try (ExportFiles files = ExportFiles.open(export)) {
+      for (ExportFile file : candidates(files.list())) {
+        String head = file.head();
+        readers.forEach(
+            (format, reader) -> {
+              if (reader.recognizes(file, head)) {
+                fitting.add(format);
+              }
+            });
+      }
+    } catch (EOFException | ZipException broken) {
+      throw Exports.broken(broken);
+    }
+    if (!TABLES.containsAll(fitting)) {
+      fitting.removeAll(TABLES);
+    }
+    if (fitting.size() > 1) {
+      throw new ToolException(
+          ExitCode.USAGE,
+          export
+              + " could be "
+              + fitting.stream().map(ExportFormat::description).collect(Collectors.joining(" or ")),
+          fitting.stream()
+              .map(format -> "--format " + format)
+              .collect(Collectors.joining(" or ", "Say which with ", ".")));
+    }
+    return fitting.stream().findAny().orElse(ExportFormat.TIDELINE);
+  }
+
+  private static List<ExportFile> candidates(List<ExportFile> files) {
+    return files.stream()
+        .filter(
+            file ->
+                files.size() == 1
+                    || file.name().matches("(?is).*\\.(\\w*json\\w?|txt|[ct]sv)(\\.gz)?"))
+        .limit(FILES_MAX)
+        .toList();
+  }
+
+  private static boolean isLog(Path file) throws IOException {
+    try (LogReader log = LogReader.open(file)) {
+      LogRecord record;
+      while (log.count() < LOG_RECORDS_MAX && (record = log.next()) != null) {
+        String text = new String(record.bytes(), StandardCharsets.UTF_8);
+        if (JsonShape.of(text).has("ts_ms")) {
+          return true;
+        }
+      }
+      return false;
+    } catch (ToolException brokenBeforeAnyMessage) {
+      // The reader of whatever format it has meets the same fault, and knows its place.
+      return false;
+    }
+  }
+}

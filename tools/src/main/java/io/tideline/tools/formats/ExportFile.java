@@ -1,0 +1,50 @@
+package io.tideline.tools.formats;
+
+import io.tideline.server.text.TextInput;
+import io.tideline.tools.chat.PackedFiles;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * One file of an export. It can be read any number of times.
+ *
+ * @param path within the zip or the directory, with "/"; else the file's name
+ * @param isMember whether it lies in a zip or a directory
+ */
+record ExportFile(String path, boolean isMember, Bytes bytes) {
+  private static final int HEAD_BYTES = 1 << 16;
+
+  /** Opens the bytes as they are stored. */
+  interface Bytes {
+    InputStream open() throws IOException;
+  }
+
+  /** The last part of the path. */
+  String name() {
+    return path.substring(path.lastIndexOf('/') + 1);
+  }
+
+  /** The text as {@link TextInput#asUtf8} gives it, unpacked if it is gzip. */
+  InputStream open() throws IOException {
+    InputStream stored = bytes.open();
+    try {
+      return TextInput.asUtf8(PackedFiles.unpacked(stored));
+    } catch (IOException | RuntimeException failed) {
+      stored.close();
+      throw failed;
+    }
+  }
+
+  /** The beginning of the text, with U+FFFD for bytes that are not text. */
+  String head() throws IOException {
+    try (InputStream in = open()) {
+      return new String(in.readNBytes(HEAD_BYTES), StandardCharsets.UTF_8);
+    }
+  }
+
+  /** Where people find a line of this file. */
+  String place(long line) {
+    return (isMember ? path + ", line " : "line ") + line;
+  }
+}

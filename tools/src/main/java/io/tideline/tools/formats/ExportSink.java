@@ -1,0 +1,29 @@
+package io.tideline.tools.formats;
+
+import io.tideline.tools.chat.ChatMessage;
+import java.io.IOException;
+
+/**
+ * Takes what a reader finds, in the order of the file. A place is where people find a record, for
+ * example "garden/2026-01-05.json, line 7". Any method may throw to end the reading.
+ */
+public interface ExportSink {
+  /** A message that has passed the checks of {@link io.tideline.tools.chat.ChatFormat}. */
+  void message(ChatMessage message, String place) throws IOException;
+
+  /**
+   * A record that is in order, but no message.
+   *
+   * @param reason a plural that follows a count, such as {@link #EVENTS}; never text of the file
+   */
+  void leftOut(String reason) throws IOException;
+
+  /** A malformed record. The reader goes on with the next one. */
+  void bad(String place, String cause) throws IOException;
+
+  /** Joins, pins, calls and the like. */
+  String EVENTS = "events";
+
+  /** Messages that were deleted or recalled. */
+  String DELETED = "deleted messages";
+}

@@ -197,7 +197,7 @@ class MixedVersionsIT {
         new JavaLaunch(
             here.java(),
             here.jvmOptions(),
-            PreviousRelease.toolsJar().toString(),
+            PreviousRelease.V0_2.toolsJar().toString(),
             here.mainClass());
     List<String> arguments = new ArrayList<>(List.of("server", "--data", data.toString()));
     Stream.concat(

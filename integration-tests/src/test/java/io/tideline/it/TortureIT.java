@@ -49,7 +49,7 @@ class TortureIT {
         run(
             "--seconds 10 --faults kill,pause,split,merge --seed 56",
             "--upgrade-from",
-            PreviousRelease.distribution().toString());
+            PreviousRelease.V0_2.distribution().toString());
 
     var _ = figures(run);
     assertThat(run.output())

@@ -10,36 +10,48 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The distribution of the previous release. It is built from the checkout's history once, and kept
- * in {@code target}. {@code -Dtideline.previous=DIR} names one that is unpacked elsewhere.
+ * The distribution of an earlier version. It is built from the checkout's history once, and kept in
+ * {@code target}. A system property names one that is unpacked elsewhere.
  */
-public final class PreviousRelease {
+public enum PreviousRelease {
+  V0_1("0.1.0-SNAPSHOT", "17b7109fca181e8d2a62dcf34ca886ee7578b02d", "tideline.release.0.1.0"),
+  V0_2("0.2.0", "448ef821f471944c137293943684cb10b2a339ec", "tideline.previous");
 
-  private static final String VERSION = "0.2.0";
-  private static final String COMMIT = "448ef821f471944c137293943684cb10b2a339ec";
   private static final Duration BUILD_MAX = Duration.ofMinutes(30);
 
-  /** The name that a run finds is given last, so half a build is never taken for a whole one. */
+  /**
+   * The name that a run finds is given last, so half a build is never taken for a whole one. Error
+   * Prone is left out, because it changes no class and takes much of the time.
+   */
   private static final String BUILD =
       """
       cd "$0"
       rm -rf source && mkdir source
       git -C "$1" archive --output "$PWD/source.tar" "$2"
       tar -xf source.tar -C source
+      sed -i '/<arg>-Xplugin:ErrorProne -XepDisableAllWarnings .*<.arg>/d' source/pom.xml
       (cd source && mvn -B -q -DskipTests -Dtideline.dist.keep=true package -pl tools -am)
       mv source/tools/target/dist dist
       rm -rf source source.tar
       """;
 
-  private PreviousRelease() {}
+  private final String version;
+  private final String commit;
+  private final String property;
+
+  PreviousRelease(String version, String commit, String property) {
+    this.version = version;
+    this.commit = commit;
+    this.property = property;
+  }
 
   /** Skips the test if the checkout lacks the release's commit, as a shallow clone does. */
-  public static Path distribution() throws IOException {
-    String given = System.getProperty("tideline.previous", "");
+  public Path distribution() throws IOException {
+    String given = System.getProperty(property, "");
     if (!given.isEmpty()) {
       return Path.of(given);
     }
-    Path cache = Files.createDirectories(Path.of("target", "release-" + VERSION).toAbsolutePath());
+    Path cache = Files.createDirectories(Path.of("target", "release-" + version).toAbsolutePath());
     Path distribution = cache.resolve("dist");
     if (!Files.isDirectory(distribution)) {
       build(cache);
@@ -48,23 +60,28 @@ public final class PreviousRelease {
   }
 
   /** The jar that names all others. */
-  public static Path toolsJar() throws IOException {
-    return distribution().resolve("lib/tideline-tools-" + VERSION + ".jar");
+  public Path toolsJar() throws IOException {
+    return jar("tools");
   }
 
-  private static void build(Path cache) throws IOException {
+  /** The jar of a module, such as {@code client}. */
+  public Path jar(String module) throws IOException {
+    return distribution().resolve("lib/tideline-" + module + "-" + version + ".jar");
+  }
+
+  private void build(Path cache) throws IOException {
     String checkout = Path.of("..").toAbsolutePath().normalize().toString();
     var _ =
         new Programs(cache)
             .require(
-                "The history back to release " + VERSION + " (git fetch --unshallow)",
-                "git cat-file -e " + COMMIT + "^{commit}");
+                "The history back to release " + version + " (git fetch --unshallow)",
+                "git cat-file -e " + commit + "^{commit}");
     Path log = cache.resolve("build.log");
     Files.deleteIfExists(log);
     try (ChildProcess maven =
         ChildProcess.start(
-            "the build of " + VERSION,
-            List.of("sh", "-ec", BUILD, cache.toString(), checkout, COMMIT),
+            "the build of " + version,
+            List.of("sh", "-ec", BUILD, cache.toString(), checkout, commit),
             Map.of("JAVA_HOME", System.getProperty("java.home")),
             log)) {
       assertThat(maven.awaitExit(BUILD_MAX)).as(maven.output()).isZero();

@@ -3,9 +3,6 @@ package io.tideline.it.harness;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grpc.StatusRuntimeException;
-import io.grpc.health.v1.HealthCheckRequest;
-import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.tideline.server.FreePorts;
 import io.tideline.server.tls.TestCertificates;
 import java.io.IOException;
@@ -113,24 +110,13 @@ public final class ServerProcess implements AutoCloseable {
         .atMost(READY_TIMEOUT)
         .pollInterval(POLL_INTERVAL)
         .failFast(() -> assertThat(process.isAlive()).as(this::lastWords).isTrue())
-        .until(this::isServing);
+        .until(wire::isServing);
     startup = Duration.ofNanos(System.nanoTime() - start);
     return this;
   }
 
   private String lastWords() {
     return name + " ended while starting:\n" + process.tail(80);
-  }
-
-  private boolean isServing() {
-    try {
-      return wire.health().check(HealthCheckRequest.getDefaultInstance()).getStatus()
-          == ServingStatus.SERVING;
-    } catch (StatusRuntimeException notYet) {
-      // After a refused connection gRPC would wait longer and longer before it tries again.
-      wire.channel().resetConnectBackoff();
-      return false;
-    }
   }
 
   /** SIGKILL: as a power cut for the process, though not for the disk. */

@@ -6,6 +6,8 @@ import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.ClientCalls;
 import io.tideline.proto.v1.AdminServiceGrpc;
@@ -97,6 +99,17 @@ public final class Wire implements AutoCloseable {
 
   public HealthGrpc.HealthBlockingStub health() {
     return HealthGrpc.newBlockingStub(channel).withDeadlineAfter(DEADLINE);
+  }
+
+  boolean isServing() {
+    try {
+      return health().check(HealthCheckRequest.getDefaultInstance()).getStatus()
+          == ServingStatus.SERVING;
+    } catch (StatusRuntimeException notYet) {
+      // After a refused connection gRPC would wait longer and longer before it tries again.
+      channel().resetConnectBackoff();
+      return false;
+    }
   }
 
   public ManagedChannel channel() {

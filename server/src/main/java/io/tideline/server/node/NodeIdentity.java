@@ -78,6 +78,7 @@ record NodeIdentity(
   private static final int NEWEST_FORMAT = FIRST_FORMAT + ClusterVersion.NEWEST.number();
 
   private static final String MAGIC = "tideline-data";
+  private static final String MAGIC_OF_0_1 = "tideline-identity";
   private static final String CHECKSUM = "crc32c";
   private static final String MOUNTED = "mounted:";
   private static final String ADVICE =
@@ -247,6 +248,13 @@ record NodeIdentity(
   static NodeIdentity decode(byte[] bytes) throws IdentityException {
     String text = new String(bytes, StandardCharsets.UTF_8);
     List<String> lines = new ArrayList<>(text.lines().toList());
+    if (text.startsWith(MAGIC_OF_0_1 + " ")) {
+      throw new IdentityException(
+          "was written by Tideline 0.1, whose data this program cannot open. Start 0.1 on this"
+              + " directory and this program on an empty one, with other ports. Then run"
+              + " `tideline store copy STORE --from OLD_HOST:PORT --endpoint NEW_HOST:PORT` for"
+              + " each store; see docs/operating/upgrades.md");
+    }
     if (lines.isEmpty() || !lines.getFirst().startsWith(MAGIC + " ")) {
       throw new IdentityException("is not an identity file of this Tideline; " + ADVICE);
     }

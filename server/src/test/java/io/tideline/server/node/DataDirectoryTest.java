@@ -143,6 +143,15 @@ final class DataDirectoryTest {
   }
 
   @Test
+  void directoryOfVersion01IsRefusedWithTheWayOver() throws Exception {
+    Files.writeString(directory.resolve("IDENTITY"), "tideline-identity 1\nnode node-1\n");
+    assertThatThrownBy(() -> open(directory, "node-1", Optional.empty()))
+        .isInstanceOf(StartException.class)
+        .hasMessageContaining("was written by Tideline 0.1")
+        .hasMessageContaining("tideline store copy STORE --from");
+  }
+
+  @Test
   void foreignIdentityFileIsRefused() throws Exception {
     Files.writeString(directory.resolve("IDENTITY"), "PGDATA\n");
     assertThatThrownBy(() -> open(directory, "node-1", Optional.empty()))

@@ -6,7 +6,6 @@ import io.tideline.tools.cli.Humans;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
@@ -56,6 +55,12 @@ public final class ConnectionOptions {
     return CredentialFlags.client(login(), List.of(addresses));
   }
 
+  /** For the nodes of a login, with its credentials and this {@code --timeout}. */
+  public TidelineClientBuilder builder(Login login) {
+    TidelineClientBuilder client = CredentialFlags.client(login, login.endpoints());
+    return timeout == null ? client : client.deadline(timeout);
+  }
+
   /** Whether calls go in plain text, which only open nodes take. */
   public boolean isPlainText() {
     return !login().hasTls();
@@ -70,11 +75,10 @@ public final class ConnectionOptions {
   public TidelineClient connect() {
     Login login = resolve();
     resolved = login;
-    TidelineClientBuilder client = CredentialFlags.client(login, login.endpoints());
-    if (timeout != null) {
-      return client.deadline(timeout).build();
+    TidelineClientBuilder client = builder(login);
+    if (timeout == null) {
+      Reachability.requireAny(login.endpoints());
     }
-    Reachability.requireAny(login.endpoints());
     return client.build();
   }
 
@@ -83,19 +87,13 @@ public final class ConnectionOptions {
     return known == null ? resolve() : known;
   }
 
-  /** Who gives TLS gives all of his credentials; who gives only a token keeps the login's TLS. */
   private Login resolve() {
-    List<String> named = endpoints == null ? List.of() : List.of(endpoints);
-    Optional<Login> kept = Logins.of(environment).find(named);
+    Logins logins = Logins.of(environment);
     List<String> nodes =
-        named.isEmpty() ? kept.map(Login::endpoints).orElse(List.of("localhost:7420")) : named;
-    Login given = credentials.given(nodes, environment);
-    if (given.hasTls() || kept.isEmpty()) {
-      return given;
-    }
-    Login login = kept.get();
-    return new Login(
-        nodes, login.certs(), login.ca(), given.token().isEmpty() ? login.token() : given.token());
+        endpoints != null && endpoints.length > 0
+            ? List.of(endpoints)
+            : logins.find(List.of()).map(Login::endpoints).orElse(List.of("localhost:7420"));
+    return logins.complete(credentials.given(nodes, environment));
   }
 
   /** Reads durations such as {@code 14d}. */

@@ -47,17 +47,25 @@ public final class CredentialFlags {
     if (tokenFile == null) {
       return TextInput.withoutByteOrderMark(environment.getOrDefault("TIDELINE_TOKEN", "")).strip();
     }
+    return readToken(tokenFile, "--token-file");
+  }
+
+  /**
+   * @param option that named the file
+   * @throws ToolException if it has no token
+   */
+  public static String readToken(Path tokenFile, String option) {
     String token;
     try {
       token = TextInput.read(tokenFile, "a token", TOKEN_BYTES_MAX).strip();
     } catch (NotTextException wrong) {
       throw new ToolException(
-          ExitCode.DATA, "the file of --token-file " + wrong.getMessage(), NAME_A_FILE);
+          ExitCode.DATA, "the file of " + option + " " + wrong.getMessage(), NAME_A_FILE);
     } catch (IOException e) {
       // Without its name: that may be the token itself.
       throw new ToolException(
           ExitCode.NO_INPUT,
-          "the file of --token-file cannot be read (" + e.getClass().getSimpleName() + ")",
+          "the file of " + option + " cannot be read (" + e.getClass().getSimpleName() + ")",
           NAME_A_FILE);
     }
     if (token.isEmpty()) {

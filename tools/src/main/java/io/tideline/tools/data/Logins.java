@@ -87,6 +87,20 @@ public final class Logins {
         .findFirst();
   }
 
+  /**
+   * Adds what is kept for its endpoints to what a user gave. A user who gives TLS gives all of their
+   * credentials. One who gives only a token keeps the login's TLS.
+   */
+  public Login complete(Login given) {
+    Optional<Login> kept = find(given.endpoints());
+    if (given.hasTls() || kept.isEmpty()) {
+      return given;
+    }
+    Login login = kept.get();
+    String token = given.token().isEmpty() ? login.token() : given.token();
+    return new Login(given.endpoints(), login.certs(), login.ca(), token);
+  }
+
   /** Makes a login the newest, in place of those that have one of its endpoints. */
   public void add(Login login) throws IOException {
     List<Login> kept = new ArrayList<>(all());

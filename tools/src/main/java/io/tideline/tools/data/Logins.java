@@ -88,8 +88,8 @@ public final class Logins {
   }
 
   /**
-   * Adds what is kept for its endpoints to what a user gave. A user who gives TLS gives all of their
-   * credentials. One who gives only a token keeps the login's TLS.
+   * Adds what is kept for its endpoints to what a user gave. A user who gives TLS gives all of
+   * their credentials. One who gives only a token keeps the login's TLS.
    */
   public Login complete(Login given) {
     Optional<Login> kept = find(given.endpoints());

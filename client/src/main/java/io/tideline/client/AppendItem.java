@@ -17,23 +17,26 @@ public final class AppendItem {
   private final @Nullable String messageKey;
   private final @Nullable Long expectedLastSequenceId;
   private final @Nullable Instant firstAttemptTime;
+  private final @Nullable Instant appendTime;
 
   private AppendItem(
       TimelineKey timeline,
       Message message,
       @Nullable String messageKey,
       @Nullable Long expectedLastSequenceId,
-      @Nullable Instant firstAttemptTime) {
+      @Nullable Instant firstAttemptTime,
+      @Nullable Instant appendTime) {
     this.timeline = timeline;
     this.message = message;
     this.messageKey = messageKey;
     this.expectedLastSequenceId = expectedLastSequenceId;
     this.firstAttemptTime = firstAttemptTime;
+    this.appendTime = appendTime;
   }
 
   /** An append without conditions; the client may give it a message key of its own. */
   public static AppendItem of(TimelineKey timeline, Message message) {
-    return new AppendItem(timeline, message, null, null, null);
+    return new AppendItem(timeline, message, null, null, null, null);
   }
 
   /**
@@ -48,12 +51,13 @@ public final class AppendItem {
         message,
         MessageKeys.requireValid(messageKey),
         expectedLastSequenceId,
-        firstAttemptTime);
+        firstAttemptTime,
+        appendTime);
   }
 
   /** Append only if the timeline's last id is this one; 0: only if it never had an entry. */
   public AppendItem withExpectedLastSequenceId(long sequenceId) {
-    return new AppendItem(timeline, message, messageKey, sequenceId, firstAttemptTime);
+    return new AppendItem(timeline, message, messageKey, sequenceId, firstAttemptTime, appendTime);
   }
 
   /**
@@ -62,7 +66,29 @@ public final class AppendItem {
    * duplicate. By default the client notes the time of its own first attempt.
    */
   public AppendItem withFirstAttemptTime(Instant time) {
-    return new AppendItem(timeline, message, messageKey, expectedLastSequenceId, time);
+    return new AppendItem(timeline, message, messageKey, expectedLastSequenceId, time, appendTime);
+  }
+
+  /**
+   * Gives the entry its own time instead of the present, for history. The store's TTL counts from
+   * it. Times never fall within a timeline, so one before the last entry's is raised to that;
+   * {@link AppendResult#appendTime} is the time that was used.
+   *
+   * <p>Errors, of the whole batch: PERMISSION_DENIED without the right to manage the store,
+   * FEATURE_NOT_ACTIVE before cluster version 0.3, OUT_OF_RANGE for a time that is more than a
+   * minute ahead of the cluster's.
+   *
+   * @param time cut to milliseconds
+   * @throws IllegalArgumentException unless it is after the start of 1970
+   */
+  public AppendItem withAppendTime(Instant time) {
+    return new AppendItem(
+        timeline,
+        message,
+        messageKey,
+        expectedLastSequenceId,
+        firstAttemptTime,
+        AppendTimes.requireValid(time));
   }
 
   public TimelineKey timeline() {
@@ -87,6 +113,11 @@ public final class AppendItem {
     return Optional.ofNullable(firstAttemptTime);
   }
 
+  /** Empty if the entry is to bear the present time. */
+  public Optional<Instant> appendTime() {
+    return Optional.ofNullable(appendTime);
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof AppendItem that
@@ -94,7 +125,8 @@ public final class AppendItem {
         && message.equals(that.message)
         && messageKey().equals(that.messageKey())
         && expectedLastSequenceId().equals(that.expectedLastSequenceId())
-        && firstAttemptTime().equals(that.firstAttemptTime());
+        && firstAttemptTime().equals(that.firstAttemptTime())
+        && appendTime().equals(that.appendTime());
   }
 
   @Override
@@ -108,6 +140,7 @@ public final class AppendItem {
         + timeline
         + (messageKey == null ? "" : ", key=" + messageKey)
         + (expectedLastSequenceId == null ? "" : ", expectedLast=" + expectedLastSequenceId)
+        + (appendTime == null ? "" : ", time=" + appendTime)
         + ", "
         + message
         + "]";

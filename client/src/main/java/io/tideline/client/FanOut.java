@@ -22,6 +22,7 @@ public final class FanOut {
   private final String inboxStore;
   private final List<Identifier> inboxes;
   private final @Nullable Instant firstAttemptTime;
+  private final @Nullable Instant appendTime;
 
   private FanOut(Builder builder, String inboxStore) {
     this.message = builder.message;
@@ -30,6 +31,7 @@ public final class FanOut {
     this.inboxStore = inboxStore;
     this.inboxes = List.copyOf(builder.inboxes);
     this.firstAttemptTime = builder.firstAttemptTime;
+    this.appendTime = builder.appendTime;
   }
 
   public static Builder builder(Message message) {
@@ -62,9 +64,16 @@ public final class FanOut {
     return Optional.ofNullable(firstAttemptTime);
   }
 
+  /** Empty if the entries are to bear the present time. */
+  public Optional<Instant> appendTime() {
+    return Optional.ofNullable(appendTime);
+  }
+
   /** The append that this is to one of its timelines. */
   AppendItem item(TimelineKey timeline, String key, Instant firstAttempt) {
-    return AppendItem.of(timeline, message).withMessageKey(key).withFirstAttemptTime(firstAttempt);
+    AppendItem item =
+        AppendItem.of(timeline, message).withMessageKey(key).withFirstAttemptTime(firstAttempt);
+    return appendTime == null ? item : item.withAppendTime(appendTime);
   }
 
   @Override
@@ -88,6 +97,7 @@ public final class FanOut {
     private @Nullable TimelineKey conversation;
     private @Nullable String inboxStore;
     private @Nullable Instant firstAttemptTime;
+    private @Nullable Instant appendTime;
 
     private Builder(Message message) {
       this.message = Objects.requireNonNull(message, "message");
@@ -130,6 +140,12 @@ public final class FanOut {
     /** As {@link AppendItem#withFirstAttemptTime}. */
     public Builder firstAttemptTime(Instant time) {
       this.firstAttemptTime = time;
+      return this;
+    }
+
+    /** As {@link AppendItem#withAppendTime}, for each timeline. */
+    public Builder appendTime(Instant time) {
+      this.appendTime = AppendTimes.requireValid(time);
       return this;
     }
 

@@ -175,10 +175,14 @@ final class FanOutCall {
     FanOutRequest.Builder request =
         FanOutRequest.newBuilder()
             .setMessageKey(key)
-            .setMessage(message)
             .setInboxStore(fanOut.inboxStore())
             .setFirstAttemptTimeMs(firstAttempt.toEpochMilli())
             .setSendTimeMs(caller.clock().epochMillis());
+    fanOut
+        .appendTime()
+        .ifPresentOrElse(
+            time -> request.setTimedMessage(AppendTimes.toWire(message, time)),
+            () -> request.setMessage(message));
     for (int index : open) {
       int item = first + index;
       if (isConversation(item)) {

@@ -236,7 +236,11 @@ public final class TidelineClient implements AutoCloseable {
               return WireEntries.fromWire(response);
             });
     return Futures.mapFailure(
-        result, failure -> failure.failure().withAppendItem(sent).toException());
+        result,
+        failure ->
+            AppendTimes.explain(failure.failure(), List.of(sent))
+                .withAppendItem(sent)
+                .toException());
   }
 
   /**

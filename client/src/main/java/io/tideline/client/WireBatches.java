@@ -11,10 +11,12 @@ import static io.tideline.proto.v1.BatchAppendItem.EXPECTED_LAST_SEQUENCE_ID_FIE
 import static io.tideline.proto.v1.BatchAppendItem.FIRST_ATTEMPT_TIME_MS_FIELD_NUMBER;
 import static io.tideline.proto.v1.BatchAppendItem.MESSAGE_FIELD_NUMBER;
 import static io.tideline.proto.v1.BatchAppendItem.MESSAGE_KEY_FIELD_NUMBER;
+import static io.tideline.proto.v1.BatchAppendItem.TIMED_MESSAGE_FIELD_NUMBER;
 import static io.tideline.proto.v1.BatchAppendItem.TIMELINE_FIELD_NUMBER;
 import static io.tideline.proto.v1.BatchAppendRequest.ITEMS_FIELD_NUMBER;
 import static io.tideline.proto.v1.BatchAppendRequest.SEND_TIME_MS_FIELD_NUMBER;
 import static io.tideline.proto.v1.BatchAppendRequest.STORE_FIELD_NUMBER;
+import static io.tideline.proto.v1.TimedMessage.APPEND_TIME_MS_FIELD_NUMBER;
 import static io.tideline.proto.v1.Value.BOOL_VALUE_FIELD_NUMBER;
 import static io.tideline.proto.v1.Value.BYTES_VALUE_FIELD_NUMBER;
 import static io.tideline.proto.v1.Value.DOUBLE_VALUE_FIELD_NUMBER;
@@ -26,6 +28,7 @@ import com.google.protobuf.WireFormat;
 import io.grpc.MethodDescriptor;
 import io.tideline.proto.v1.BatchAppendResponse;
 import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.TimedMessage;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import java.io.ByteArrayInputStream;
@@ -109,9 +112,14 @@ final class WireBatches {
     long last = item.expectedLastSequenceId().orElse(0);
     int timelineSize = timelineSize(timeline);
     int messageSize = messageSize(fields);
+    long appendMillis = item.appendTime().orElse(Instant.EPOCH).toEpochMilli();
+    int timedSize =
+        appendMillis == 0
+            ? 0
+            : fieldSize(messageSize) + computeInt64Size(APPEND_TIME_MS_FIELD_NUMBER, appendMillis);
     int size =
         fieldSize(timelineSize)
-            + fieldSize(messageSize)
+            + fieldSize(appendMillis == 0 ? messageSize : timedSize)
             + (key.isEmpty() ? 0 : computeStringSize(MESSAGE_KEY_FIELD_NUMBER, key))
             + (hasLast ? computeSInt64Size(EXPECTED_LAST_SEQUENCE_ID_FIELD_NUMBER, last) : 0)
             + (firstMillis == 0
@@ -122,8 +130,10 @@ final class WireBatches {
     try {
       begin(out, TIMELINE_FIELD_NUMBER, timelineSize);
       writeTimeline(out, timeline);
-      begin(out, MESSAGE_FIELD_NUMBER, messageSize);
-      writeMessage(out, fields);
+      if (appendMillis == 0) {
+        begin(out, MESSAGE_FIELD_NUMBER, messageSize);
+        writeMessage(out, fields);
+      }
       if (!key.isEmpty()) {
         out.writeString(MESSAGE_KEY_FIELD_NUMBER, key);
       }
@@ -132,6 +142,12 @@ final class WireBatches {
       }
       if (firstMillis != 0) {
         out.writeInt64(FIRST_ATTEMPT_TIME_MS_FIELD_NUMBER, firstMillis);
+      }
+      if (appendMillis != 0) {
+        begin(out, TIMED_MESSAGE_FIELD_NUMBER, timedSize);
+        begin(out, TimedMessage.MESSAGE_FIELD_NUMBER, messageSize);
+        writeMessage(out, fields);
+        out.writeInt64(APPEND_TIME_MS_FIELD_NUMBER, appendMillis);
       }
     } catch (IOException e) {
       throw new AssertionError("writing to memory failed", e);

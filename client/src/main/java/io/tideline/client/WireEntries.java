@@ -101,8 +101,12 @@ final class WireEntries {
     AppendRequest.Builder out =
         AppendRequest.newBuilder()
             .setStore(item.timeline().store())
-            .setTimeline(WireValues.toWire(item.timeline().identifier()))
-            .setMessage(WireValues.toWire(item.message()));
+            .setTimeline(WireValues.toWire(item.timeline().identifier()));
+    io.tideline.proto.v1.Message message = WireValues.toWire(item.message());
+    item.appendTime()
+        .ifPresentOrElse(
+            time -> out.setTimedMessage(AppendTimes.toWire(message, time)),
+            () -> out.setMessage(message));
     item.messageKey().ifPresent(out::setMessageKey);
     item.expectedLastSequenceId().ifPresent(out::setExpectedLastSequenceId);
     item.firstAttemptTime()

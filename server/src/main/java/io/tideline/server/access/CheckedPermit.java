@@ -219,8 +219,8 @@ final class CheckedPermit implements Permit {
   }
 
   @Override
-  public void requireAlso(Need need) {
-    require(door.standingOf(caller), need, "");
+  public void requireAlso(Need need, String store) {
+    require(door.standingOf(caller), need, store);
   }
 
   @Override

@@ -33,7 +33,7 @@ final class OpenPermit implements Permit {
   public void requireStore(String store) {}
 
   @Override
-  public void requireAlso(Need need) {}
+  public void requireAlso(Need need, String store) {}
 
   @Override
   public boolean allows(Need need, String store) {

@@ -46,7 +46,12 @@ public interface Permit {
   void requireStore(String store);
 
   /** Requires a right on the cluster beside the method's own, because of what is asked. */
-  void requireAlso(Need need);
+  default void requireAlso(Need need) {
+    requireAlso(need, "");
+  }
+
+  /** As above, of a right on a store. */
+  void requireAlso(Need need, String store);
 
   /** Whether an answer may tell of a store what needs so much. */
   boolean allows(Need need, String store);

@@ -265,7 +265,7 @@ public final class UserPermit implements Permit {
   }
 
   @Override
-  public void requireAlso(Need need) {
+  public void requireAlso(Need need, String store) {
     throw notForUsers();
   }
 

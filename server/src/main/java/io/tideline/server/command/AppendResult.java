@@ -8,7 +8,7 @@ public sealed interface AppendResult extends CommandResult {
    *
    * @param sequenceId id given to the entry
    * @param previousSequenceId the timeline's last id before it, 0 if it is the first
-   * @param appendTimeMillis when the leader accepted it, milliseconds since the epoch
+   * @param appendTimeMillis the time that the entry bears, milliseconds since the epoch
    * @param duplicate true if this message key was appended before: the other fields tell of that
    *     append, and nothing was written now
    * @param dedupSinceMillis appends before this time are outside the dedup window; 0 without a

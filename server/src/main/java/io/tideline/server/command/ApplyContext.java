@@ -24,7 +24,7 @@ final class ApplyContext implements AutoCloseable {
   /**
    * What commands need of a timeline's head.
    *
-   * @param lastMillis what its newest entry bore before this log entry
+   * @param lastMillis the time of its last append
    */
   record Head(
       boolean exists, long lastSequenceId, long trimmedThrough, long epoch, long lastMillis) {
@@ -47,6 +47,11 @@ final class ApplyContext implements AutoCloseable {
           trimmedThrough,
           epoch,
           lastMillis);
+    }
+
+    /** After an append. */
+    Head withAppend(long sequenceId, long millis) {
+      return new Head(true, sequenceId, trimmedThrough, epoch, millis);
     }
 
     /** After the timeline was deleted: nothing up to its last id is left. */
@@ -111,6 +116,7 @@ final class ApplyContext implements AutoCloseable {
   private final Map<ByteKey, CursorRecord> cursors = new HashMap<>();
   private final Map<ByteKey, InsertCount> inserts = new HashMap<>();
   private final Map<ByteKey, SkippedIds> skipped = new HashMap<>();
+  private final Map<ByteKey, Long> oldestMillis = new HashMap<>();
 
   /**
    * The last change in {@link #out} of each row that has one, as far as {@link #rowChangesEnd}.
@@ -245,12 +251,19 @@ final class ApplyContext implements AutoCloseable {
     return Math.max(stamp, timeline.head.lastMillis());
   }
 
+  /** As below, at the present time. */
+  long append(Timeline timeline, int kind, byte[] value) throws IOException {
+    return append(timeline, stamp, kind, value);
+  }
+
   /**
    * Adds a row at the end of a timeline whose store gives ids.
    *
+   * @param wantedMillis its time, unless that is ahead of {@link #stamp} or behind the last row's.
+   *     The timeline's head then has the time that was used
    * @return the id given to it
    */
-  long append(Timeline timeline, int kind, byte[] value) throws IOException {
+  long append(Timeline timeline, long wantedMillis, int kind, byte[] value) throws IOException {
     Head head = timeline.head;
     long last = head.lastSequenceId();
     long erasedAtMillis = head.exists() ? 0 : erasedAtMillis(timeline.key);
@@ -268,8 +281,12 @@ final class ApplyContext implements AutoCloseable {
       skipped.put(new ByteKey(timeline.key), ids);
       out.putRecord(RecordTables.SKIPPED_IDS, timeline.key, ids.encode(), WriteBatch.NEVER);
     }
-    out.append(timeline.key, sequenceId, appendMillis(timeline), kind, value);
-    timeline.head = head.withLast(sequenceId);
+    long millis = Math.max(Math.min(wantedMillis, stamp), head.lastMillis());
+    if (head.lastMillis() == 0 && millis < stamp) {
+      OldestTime.note(this, timeline.key, millis);
+    }
+    out.append(timeline.key, sequenceId, millis, kind, value);
+    timeline.head = head.withAppend(sequenceId, millis);
     if (erasedAtMillis != 0) {
       // As after a deletion, readers are told that all before this entry is gone.
       out.trim(timeline.key, sequenceId - 1, sequenceId - 1);
@@ -278,6 +295,15 @@ final class ApplyContext implements AutoCloseable {
       TrimTime.note(this, timeline.key);
     }
     return sequenceId;
+  }
+
+  /** Whether a time is below the {@link OldestTime} of a timeline, which it then replaces. */
+  boolean lowerOldestMillis(byte[] timeline, long millis) throws IOException {
+    ByteKey key = new ByteKey(timeline);
+    Long known = oldestMillis.get(key);
+    long before = known == null ? OldestTime.read(view, timeline).millis() : known;
+    oldestMillis.put(key, Math.min(before, millis));
+    return millis < before;
   }
 
   /** As {@link ErasureMarks#erasedAtMillis}. */

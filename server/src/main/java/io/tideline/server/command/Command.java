@@ -25,6 +25,8 @@ public sealed interface Command {
    * @param kind the entry's kind as stored with the row
    * @param value the entry's content. Equal messages must give equal bytes (deterministic
    *     serialisation), or a retry from another process looks like a different message
+   * @param appendTimeMillis the entry's own time, {@link #PRESENT} for none. It is lowered to the
+   *     log entry's time, and raised to that of the timeline's last entry
    */
   record Append(
       byte[] timeline,
@@ -32,8 +34,30 @@ public sealed interface Command {
       OptionalLong expectedLastSequenceId,
       long firstAttemptTimeMillis,
       int kind,
-      byte[] value)
+      byte[] value,
+      long appendTimeMillis)
       implements Command {
+
+    /** The entry bears the time of its log entry. */
+    public static final long PRESENT = 0;
+
+    /** At the present time. */
+    public Append(
+        byte[] timeline,
+        byte[] messageKey,
+        OptionalLong expectedLastSequenceId,
+        long firstAttemptTimeMillis,
+        int kind,
+        byte[] value) {
+      this(
+          timeline,
+          messageKey,
+          expectedLastSequenceId,
+          firstAttemptTimeMillis,
+          kind,
+          value,
+          PRESENT);
+    }
 
     public Append {
       Objects.requireNonNull(timeline, "timeline");
@@ -55,17 +79,29 @@ public sealed interface Command {
    * @param messageKey as {@link Append#messageKey}, of each of the timelines; not empty
    * @param firstAttemptTimeMillis as {@link Append#firstAttemptTimeMillis}
    * @param timelines encoded identifiers, no two equal
+   * @param appendTimeMillis as {@link Append#appendTimeMillis}
    */
   record FanOut(
       byte[] messageKey,
       long firstAttemptTimeMillis,
       int kind,
       byte[] value,
-      List<byte[]> timelines)
+      List<byte[]> timelines,
+      long appendTimeMillis)
       implements Command {
 
     /** As many as one call can name: what it asks of one partition fits one command. */
     public static final int TIMELINES_MAX = 10_001;
+
+    /** At the present time. */
+    public FanOut(
+        byte[] messageKey,
+        long firstAttemptTimeMillis,
+        int kind,
+        byte[] value,
+        List<byte[]> timelines) {
+      this(messageKey, firstAttemptTimeMillis, kind, value, timelines, Append.PRESENT);
+    }
 
     public FanOut {
       Objects.requireNonNull(value, "value");

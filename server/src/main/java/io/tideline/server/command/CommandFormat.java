@@ -40,17 +40,20 @@ public final class CommandFormat {
   private static final int HAS_MESSAGE_KEY = 1;
   private static final int HAS_EXPECTED_LAST = 2;
   private static final int HAS_FIRST_ATTEMPT = 4;
-  private static final int APPEND_FLAGS = HAS_MESSAGE_KEY | HAS_EXPECTED_LAST | HAS_FIRST_ATTEMPT;
+  private static final int HAS_APPEND_TIME = 8;
+  private static final int APPEND_FLAGS =
+      HAS_MESSAGE_KEY | HAS_EXPECTED_LAST | HAS_FIRST_ATTEMPT | HAS_APPEND_TIME;
 
   // Flags of REPLACE_ENTRY and DELETE_ENTRY.
   private static final int HAS_ANNOUNCEMENT = 1;
   private static final int ANNOUNCE_ONCE = 2;
   private static final int HAS_REQUEST_ID = 4;
 
-  // Flag of FAN_OUT.
+  // Flags of FAN_OUT.
   private static final int FAN_OUT_HAS_FIRST_ATTEMPT = 1;
+  private static final int FAN_OUT_HAS_APPEND_TIME = 2;
 
-  /** Type, kind, flags, lengths of four arrays and two numbers fit in this. */
+  /** Type, kind, flags, lengths of four arrays and three numbers fit in this. */
   private static final int FIXED_BYTES = 48;
 
   private static final int LENGTH_BYTES_MAX = 5;
@@ -287,7 +290,8 @@ public final class CommandFormat {
     int flags =
         (c.hasMessageKey() ? HAS_MESSAGE_KEY : 0)
             | (c.expectedLastSequenceId().isPresent() ? HAS_EXPECTED_LAST : 0)
-            | (c.firstAttemptTimeMillis() != 0 ? HAS_FIRST_ATTEMPT : 0);
+            | (c.firstAttemptTimeMillis() != 0 ? HAS_FIRST_ATTEMPT : 0)
+            | (c.appendTimeMillis() != 0 ? HAS_APPEND_TIME : 0);
     out.putByte(APPEND).putByte(flags).putByte(c.kind()).putBytes(c.timeline());
     if (c.hasMessageKey()) {
       out.putBytes(c.messageKey());
@@ -297,6 +301,9 @@ public final class CommandFormat {
     }
     if (c.firstAttemptTimeMillis() != 0) {
       out.putLong(c.firstAttemptTimeMillis());
+    }
+    if (c.appendTimeMillis() != 0) {
+      out.putLong(c.appendTimeMillis());
     }
     out.putBytes(c.value());
   }
@@ -308,17 +315,23 @@ public final class CommandFormat {
         + (c.hasMessageKey() ? BinaryWriter.size(c.messageKey()) : 0)
         + (c.expectedLastSequenceId().isPresent() ? Long.BYTES : 0)
         + (c.firstAttemptTimeMillis() != 0 ? Long.BYTES : 0)
+        + (c.appendTimeMillis() != 0 ? Long.BYTES : 0)
         + BinaryWriter.size(c.value());
   }
 
   private static void writeFanOut(BinaryWriter out, Command.FanOut c) {
     boolean hasFirstAttempt = c.firstAttemptTimeMillis() != 0;
     out.putByte(FAN_OUT)
-        .putByte(hasFirstAttempt ? FAN_OUT_HAS_FIRST_ATTEMPT : 0)
+        .putByte(
+            (hasFirstAttempt ? FAN_OUT_HAS_FIRST_ATTEMPT : 0)
+                | (c.appendTimeMillis() != 0 ? FAN_OUT_HAS_APPEND_TIME : 0))
         .putByte(c.kind())
         .putBytes(c.messageKey());
     if (hasFirstAttempt) {
       out.putLong(c.firstAttemptTimeMillis());
+    }
+    if (c.appendTimeMillis() != 0) {
+      out.putLong(c.appendTimeMillis());
     }
     out.putBytes(c.value()).putLength(c.timelines().size());
     c.timelines().forEach(out::putBytes);
@@ -383,18 +396,20 @@ public final class CommandFormat {
     OptionalLong expectedLast =
         (flags & HAS_EXPECTED_LAST) != 0 ? OptionalLong.of(in.readLong()) : OptionalLong.empty();
     long firstAttempt = (flags & HAS_FIRST_ATTEMPT) != 0 ? in.readLong() : 0;
+    long appendTime = (flags & HAS_APPEND_TIME) != 0 ? in.readLong() : 0;
     return new Command.Append(
-        timeline, messageKey, expectedLast, firstAttempt, kind, in.readBytes());
+        timeline, messageKey, expectedLast, firstAttempt, kind, in.readBytes(), appendTime);
   }
 
   private static Command readFanOut(BinaryReader in) throws FormatException {
     int flags = in.readByte();
-    if ((flags & ~FAN_OUT_HAS_FIRST_ATTEMPT) != 0) {
+    if ((flags & ~(FAN_OUT_HAS_FIRST_ATTEMPT | FAN_OUT_HAS_APPEND_TIME)) != 0) {
       throw new FormatException("fan-out flags 0x%02x are unknown".formatted(flags));
     }
     int kind = in.readByte();
     byte[] messageKey = in.readBytes();
     long firstAttempt = (flags & FAN_OUT_HAS_FIRST_ATTEMPT) != 0 ? in.readLong() : 0;
+    long appendTime = (flags & FAN_OUT_HAS_APPEND_TIME) != 0 ? in.readLong() : 0;
     byte[] value = in.readBytes();
     int count = in.readLength();
     if (count > Command.FanOut.TIMELINES_MAX) {
@@ -404,7 +419,7 @@ public final class CommandFormat {
     for (int i = 0; i < count; i++) {
       timelines.add(in.readBytes());
     }
-    return new Command.FanOut(messageKey, firstAttempt, kind, value, timelines);
+    return new Command.FanOut(messageKey, firstAttempt, kind, value, timelines, appendTime);
   }
 
   private static Command readCommitCursors(BinaryReader in) throws FormatException {

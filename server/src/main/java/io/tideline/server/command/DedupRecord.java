@@ -12,7 +12,7 @@ import java.util.Arrays;
  *
  * @param sequenceId id the entry got
  * @param previousSequenceId the timeline's last id before it
- * @param appendTimeMillis when it was accepted
+ * @param appendTimeMillis the time that the entry bears
  * @param expiresAtMillis from when on the key is forgotten, milliseconds since the epoch
  * @param fingerprint {@link #fingerprint} of its content
  */

@@ -33,5 +33,8 @@ public final class RecordTables {
   /** Ids left out after writes were lost: timeline to {@link SkippedIds}. */
   public static final int SKIPPED_IDS = 8;
 
+  /** How far back history goes that came with its own times: timeline to {@link OldestTime}. */
+  public static final int OLDEST_TIME = 9;
+
   private RecordTables() {}
 }

@@ -267,7 +267,8 @@ public final class TimelineStateMachine implements StateMachine {
               OptionalLong.empty(),
               fanOut.firstAttemptTimeMillis(),
               fanOut.kind(),
-              fanOut.value());
+              fanOut.value(),
+              fanOut.appendTimeMillis());
       results.add(append(context, append, fingerprint));
     }
     return new FanOutResult(results);
@@ -296,13 +297,18 @@ public final class TimelineStateMachine implements StateMachine {
     if (expectedLast.isPresent() && expectedLast.getAsLong() != last) {
       return new AppendResult.ConditionFailed(expectedLast.getAsLong(), last);
     }
-    long appendMillis = context.appendMillis(timeline);
-    long sequenceId = context.append(timeline, append.kind(), append.value());
+    long wantedMillis =
+        append.appendTimeMillis() == Command.Append.PRESENT
+            ? context.stamp
+            : append.appendTimeMillis();
+    long sequenceId = context.append(timeline, wantedMillis, append.kind(), append.value());
+    long appendMillis = timeline.head().lastMillis();
     long dedupSince = 0;
     if (hasKey) {
       dedupSince = context.state().dedupSinceMillis(context.now);
-      // Still known when exactly the window has passed.
-      long expiresAt = appendMillis + context.state().options().store().getDedupWindowMs() + 1;
+      // Still known when exactly the window has passed, however old the entry's own time is.
+      long expiresAt =
+          context.appendMillis(timeline) + context.state().options().store().getDedupWindowMs() + 1;
       context.putDedup(
           dedupKey, new DedupRecord(sequenceId, last, appendMillis, expiresAt, fingerprint));
     }

@@ -23,7 +23,8 @@
  * 1 APPEND         := flags u8 | kind u8 | timeline bytes
  *                     [ messageKey bytes      if flags &amp; 1 ]
  *                     [ expectedLastId i64    if flags &amp; 2 ]
- *                     [ firstAttemptTime i64  if flags &amp; 4 ] | value bytes
+ *                     [ firstAttemptTime i64  if flags &amp; 4 ]
+ *                     [ appendTime i64        if flags &amp; 8 ] | value bytes
  * 2 PUT            := timeline bytes | sequenceId i64 | overwrite u8 | kind u8 | value bytes
  * 3 TRIM           := timeline bytes | throughSequenceId i64
  * 4 PUT_META       := timeline bytes | expectedVersion i64 | value bytes
@@ -39,6 +40,7 @@
  * 11 DELETE_TIMELINE := timeline bytes
  * announcement       := kind u8 | value bytes
  * 12 FAN_OUT         := flags u8 | kind u8 | messageKey bytes [ firstAttemptTime i64 if flags &amp; 1 ]
+ *                       [ appendTime i64 if flags &amp; 2 ]
  *                       | value bytes | count varint | timeline bytes * count
  * 13 COMMIT_CURSORS  := count varint | (timeline bytes | reader bytes | sequenceId i64) * count
  * 14 FLUSH           :=
@@ -101,6 +103,8 @@
  *            value format u8 | since i64 | rows i64 | valueBytes i64                              (little-endian)
  * TRIM_TIME  key timeline
  *            value format u8 | throughSequenceId i64 | newestTime i64                             (little-endian)
+ * OLDEST_TIME key timeline
+ *            value format u8 | time i64                                                           (little-endian)
  * INSERT_COUNT key timeline
  *            value format u8 | entries i64                                                        (little-endian)
  * </pre>

@@ -62,7 +62,12 @@ final class PartialWrite {
         yield left.isEmpty()
             ? null
             : new Command.FanOut(
-                c.messageKey(), c.firstAttemptTimeMillis(), c.kind(), c.value(), left);
+                c.messageKey(),
+                c.firstAttemptTimeMillis(),
+                c.kind(),
+                c.value(),
+                left,
+                c.appendTimeMillis());
       }
       default -> command;
     };

@@ -91,6 +91,7 @@ import io.tideline.server.service.user.UserTails;
 import io.tideline.server.service.validate.MessageValidator;
 import io.tideline.server.service.validate.MetaValidator;
 import io.tideline.server.service.validate.TimelineValidator;
+import io.tideline.server.service.write.AppendTimes;
 import io.tideline.server.service.write.BatchWrites;
 import io.tideline.server.service.write.FanOutWrites;
 import io.tideline.server.service.write.TimelineEdits;
@@ -310,6 +311,7 @@ public final class GrpcServices {
                 forwarding,
                 messages,
                 validator,
+                new AppendTimes(new VersionGate(catalog, stores), clock),
                 clock,
                 sync,
                 tails,
@@ -352,16 +354,17 @@ public final class GrpcServices {
       Forwarding forwarding,
       MessageValidator messages,
       TimelineValidator validator,
+      AppendTimes times,
       InstantSource clock,
       SyncReads sync,
       Tails tails,
       BatchReads batchReads,
       UserGate gate,
       CallRunner runner) {
-    TimelineWrites writes = new TimelineWrites(stores, validator, clock);
+    TimelineWrites writes = new TimelineWrites(stores, validator, times, clock);
     TimelineEdits edits = new TimelineEdits(stores, forwarding, validator, messages);
-    BatchWrites batches = new BatchWrites(stores, validator, clock);
-    FanOutWrites fanOuts = new FanOutWrites(stores, validator, clock);
+    BatchWrites batches = new BatchWrites(stores, validator, times, clock);
+    FanOutWrites fanOuts = new FanOutWrites(stores, validator, times, clock);
     TimelineReads reads = new TimelineReads(stores, forwarding, validator);
     ManyTimelineReads many = new ManyTimelineReads(stores, forwarding, validator);
     TimelineListing listing = new TimelineListing(stores, forwarding, validator);

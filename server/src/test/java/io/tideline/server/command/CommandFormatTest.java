@@ -121,6 +121,17 @@ final class CommandFormatTest {
         .endsWith("14" + "0201000000000000" + "0173" + "02" + "0161" + "026263");
   }
 
+  @Test
+  void bytesOfAnAppendAndAFanOutWithTheirOwnTimes() {
+    Command append =
+        new Command.Append(text("a"), new byte[0], OptionalLong.empty(), 5, 1, text("v"), 258);
+    Command fanOut = new Command.FanOut(text("k"), 5, 1, text("v"), List.of(text("a")), 259);
+    byte[] bytes = CommandFormat.encode(new CommandBatch(0x0203, List.of(append, fanOut)));
+    assertThat(HexFormat.of().formatHex(bytes, 0, bytes.length - Integer.BYTES))
+        .contains("010c01" + "0161" + "0500000000000000" + "0201000000000000" + "0176")
+        .endsWith("0c0301" + "016b" + "0500000000000000" + "0301000000000000" + "0176" + "010161");
+  }
+
   /** In the golden file both bytes are 1. */
   @Test
   void bytesOfAPutThatMayNotOverwrite() {
@@ -300,7 +311,8 @@ final class CommandFormatTest {
               random.nextBoolean() ? OptionalLong.of(random.nextLong()) : OptionalLong.empty(),
               random.nextBoolean() ? random.nextLong(1, Long.MAX_VALUE) : 0,
               random.nextInt(32),
-              bytes(random, 5_000));
+              bytes(random, 5_000),
+              random.nextBoolean() ? random.nextLong(1, Long.MAX_VALUE) : 0);
       case 1 ->
           new Command.Put(
               bytes(random, 40),
@@ -371,7 +383,8 @@ final class CommandFormatTest {
         random.nextBoolean() ? random.nextLong(1, Long.MAX_VALUE) : 0,
         random.nextInt(32),
         bytes(random, 300),
-        timelines);
+        timelines,
+        random.nextBoolean() ? random.nextLong(1, Long.MAX_VALUE) : 0);
   }
 
   private static Command.@Nullable Announcement announcement(Random random) {

@@ -91,6 +91,15 @@ final class RecordFormatsTest {
   }
 
   @Test
+  void oldestTimesHaveTheBytesOfTheirFormat() throws Exception {
+    OldestTime time = new OldestTime(258);
+    assertThat(HexFormat.of().formatHex(time.encode())).isEqualTo("01" + "0201000000000000");
+    assertThat(OldestTime.decode(time.encode())).isEqualTo(time);
+    assertThatThrownBy(() -> OldestTime.decode(newer(time.encode())))
+        .hasMessageContaining("version 2");
+  }
+
+  @Test
   void insertCountsHaveTheBytesOfTheirFormat() throws Exception {
     InsertCount count = new InsertCount(258);
     assertThat(HexFormat.of().formatHex(count.encode())).isEqualTo("01" + "0201000000000000");

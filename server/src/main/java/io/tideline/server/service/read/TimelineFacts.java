@@ -9,6 +9,7 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.command.IdFloor;
 import io.tideline.server.command.InsertCount;
+import io.tideline.server.command.OldestTime;
 import io.tideline.server.command.SkippedIds;
 import io.tideline.server.command.TrimTime;
 import java.io.IOException;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param firstRetained smallest readable id, {@code lastSequenceId + 1} if none is
  * @param trimmedThrough ids up to this one were trimmed; {@link TimelineHead#NOTHING_TRIMMED}
  * @param expireBeforeMillis entries that are older have expired
- * @param storeIsOlder whether the store had entries that could have expired by now
+ * @param storeIsOlder whether entries that are as old as the store have expired by now
  * @param head null if the timeline never had an entry
  */
 public record TimelineFacts(
@@ -104,7 +105,7 @@ public record TimelineFacts(
     if (head == null) {
       return false;
     }
-    if (mode == SequenceMode.SEQUENCE_MODE_MANUAL && storeIsOlder) {
+    if (mode == SequenceMode.SEQUENCE_MODE_MANUAL && mayHaveExpired()) {
       return from < to && from <= lastSequenceId;
     }
     long start = mode == SequenceMode.SEQUENCE_MODE_MANUAL ? from : Math.max(from, 1);
@@ -119,9 +120,15 @@ public record TimelineFacts(
     return trimmed
         || switch (mode) {
           case SEQUENCE_MODE_DENSE -> expireBeforeMillis > 0;
-          case SEQUENCE_MODE_MONOTONIC -> storeIsOlder && !isWhole(head);
+          case SEQUENCE_MODE_MONOTONIC -> mayHaveExpired() && !isWhole(head);
           case SEQUENCE_MODE_MANUAL, SEQUENCE_MODE_UNSPECIFIED, UNRECOGNIZED -> false;
         };
+  }
+
+  private boolean mayHaveExpired() throws IOException {
+    return storeIsOlder
+        || (expireBeforeMillis > 0
+            && expireBeforeMillis > OldestTime.read(view, timeline).millis());
   }
 
   /** Whether an entry that was appended at or after a time may be gone. Not in MANUAL stores. */

@@ -1,6 +1,7 @@
 package io.tideline.server.service.validate;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVERTED_RANGE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MALFORMED_REQUEST;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
 
 import com.google.common.base.Utf8;
@@ -14,6 +15,7 @@ import io.tideline.proto.v1.GetRequest;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.LatestRequest;
 import io.tideline.proto.v1.ListTimelinesRequest;
+import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.PutRequest;
 import io.tideline.proto.v1.ReadConsistency;
 import io.tideline.proto.v1.ReadOptions;
@@ -25,6 +27,7 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.SyncPosition;
 import io.tideline.proto.v1.SyncRequest;
 import io.tideline.proto.v1.TailRequest;
+import io.tideline.proto.v1.TimedMessage;
 import io.tideline.proto.v1.TrimRequest;
 import io.tideline.proto.v1.UpdateRequest;
 import io.tideline.server.service.call.SessionToken;
@@ -59,7 +62,12 @@ public final class TimelineValidator {
   // --- Writes ---
 
   public void validate(AppendRequest request) {
-    messages.validate(MESSAGE, request.hasMessage(), request.getMessage());
+    validateMessage(
+        FieldPath.ROOT,
+        request.hasMessage(),
+        request.getMessage(),
+        request.hasTimedMessage(),
+        request.getTimedMessage());
     validateAppend(
         FieldPath.ROOT,
         request.getMessageKey(),
@@ -75,7 +83,12 @@ public final class TimelineValidator {
     for (int i = 0; i < request.getItemsCount(); i++) {
       BatchAppendItem item = request.getItems(i);
       FieldPath path = ITEMS.index(i);
-      messages.validate(path.field("message"), item.hasMessage(), item.getMessage());
+      validateMessage(
+          path,
+          item.hasMessage(),
+          item.getMessage(),
+          item.hasTimedMessage(),
+          item.getTimedMessage());
       validateAppend(
           path,
           item.getMessageKey(),
@@ -96,7 +109,12 @@ public final class TimelineValidator {
         !request.getMessageKey().isEmpty(),
         FieldPath.of("message_key"),
         "give the fan-out a key, so that it can be repeated until every target has the message");
-    messages.validate(MESSAGE, request.hasMessage(), request.getMessage());
+    validateMessage(
+        FieldPath.ROOT,
+        request.hasMessage(),
+        request.getMessage(),
+        request.hasTimedMessage(),
+        request.getTimedMessage());
     validateAppend(FieldPath.ROOT, request.getMessageKey(), 0, request.getFirstAttemptTimeMs());
     validateSendTime(request.getSendTimeMs());
     Check.count(
@@ -140,6 +158,31 @@ public final class TimelineValidator {
 
   public void validate(DeleteTimelineRequest request) {
     validateRoute(request.getRoute());
+  }
+
+  /** The message of an append, which comes with a time or without. */
+  private void validateMessage(
+      FieldPath path, boolean hasPlain, Message plain, boolean hasTimed, TimedMessage timed) {
+    if (!hasTimed) {
+      messages.validate(path.field("message"), hasPlain, plain);
+      return;
+    }
+    FieldPath timedPath = path.field("timed_message");
+    if (hasPlain) {
+      throw Check.refuse(
+          ERROR_REASON_MALFORMED_REQUEST,
+          timedPath,
+          "",
+          "not beside message",
+          "is set beside message; give one of the two");
+    }
+    messages.validate(timedPath.field("message"), timed.hasMessage(), timed.getMessage());
+    Check.range(
+        timedPath.field("append_time_ms"),
+        timed.getAppendTimeMs(),
+        1,
+        Long.MAX_VALUE,
+        "give milliseconds since the Unix epoch, or use message for the present time");
   }
 
   private static void validateAppend(

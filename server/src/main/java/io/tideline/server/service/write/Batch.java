@@ -24,6 +24,9 @@ public sealed interface Batch permits Batch.Parsed, PlainBatch {
   /** Items. */
   int count();
 
+  /** The own time of an item, as {@link Command.Append#appendTimeMillis}. */
+  long appendMillis(int place);
+
   /** Refuses what is wrong whatever the store. */
   void validate(TimelineValidator validator);
 
@@ -53,6 +56,11 @@ public sealed interface Batch permits Batch.Parsed, PlainBatch {
     }
 
     @Override
+    public long appendMillis(int place) {
+      return request.getItems(place).getTimedMessage().getAppendTimeMs();
+    }
+
+    @Override
     public void validate(TimelineValidator validator) {
       validator.validate(request);
     }
@@ -63,13 +71,14 @@ public sealed interface Batch permits Batch.Parsed, PlainBatch {
       return TimelineWrites.command(
           Identifiers.encode(
               ITEMS.index(place).field("timeline"), item.hasTimeline(), item.getTimeline(), schema),
-          item.getMessage(),
+          item.hasTimedMessage() ? item.getTimedMessage().getMessage() : item.getMessage(),
           item.getMessageKey(),
           item.hasExpectedLastSequenceId()
               ? OptionalLong.of(item.getExpectedLastSequenceId())
               : OptionalLong.empty(),
           TimelineWrites.firstAttemptMillis(
-              clock, item.getFirstAttemptTimeMs(), request.getSendTimeMs()));
+              clock, item.getFirstAttemptTimeMs(), request.getSendTimeMs()),
+          appendMillis(place));
     }
   }
 }

@@ -35,11 +35,14 @@ public final class BatchWrites {
 
   private final Stores stores;
   private final TimelineValidator validator;
+  private final AppendTimes times;
   private final InstantSource clock;
 
-  public BatchWrites(Stores stores, TimelineValidator validator, InstantSource clock) {
+  public BatchWrites(
+      Stores stores, TimelineValidator validator, AppendTimes times, InstantSource clock) {
     this.stores = stores;
     this.validator = validator;
+    this.times = times;
     this.clock = clock;
   }
 
@@ -78,6 +81,7 @@ public final class BatchWrites {
     batch.validate(validator);
     StoreDescriptor store = stores.require(batch.store(), context);
     TimelineWrites.requireAppends(store);
+    requireTimes(batch, store, context);
     context.reserve(RESULT_BYTES * batch.count());
     context.refuseIfOver();
     Collection<Group> groups = group(batch, store);
@@ -126,6 +130,18 @@ public final class BatchWrites {
       throw refusals.getFirst().toException();
     }
     return reply.toReply();
+  }
+
+  private void requireTimes(Batch batch, StoreDescriptor store, CallContext context) {
+    int newest = 0;
+    for (int place = 1; place < batch.count(); place++) {
+      if (batch.appendMillis(place) > batch.appendMillis(newest)) {
+        newest = place;
+      }
+    }
+    if (batch.appendMillis(newest) != Command.Append.PRESENT) {
+      times.require(store, Batch.ITEMS.index(newest), batch.appendMillis(newest), context);
+    }
   }
 
   /** What each partition gets, in the order of their first items. */

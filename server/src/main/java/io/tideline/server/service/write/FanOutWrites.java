@@ -5,6 +5,7 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.BatchAppendResult;
 import io.tideline.proto.v1.FanOutRequest;
 import io.tideline.proto.v1.FanOutResponse;
+import io.tideline.proto.v1.TimedMessage;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
@@ -55,11 +56,14 @@ public final class FanOutWrites {
 
   private final Stores stores;
   private final TimelineValidator validator;
+  private final AppendTimes times;
   private final InstantSource clock;
 
-  public FanOutWrites(Stores stores, TimelineValidator validator, InstantSource clock) {
+  public FanOutWrites(
+      Stores stores, TimelineValidator validator, AppendTimes times, InstantSource clock) {
     this.stores = stores;
     this.validator = validator;
+    this.times = times;
     this.clock = clock;
   }
 
@@ -71,7 +75,8 @@ public final class FanOutWrites {
   private record Target(int place, StoreDescriptor store, TimelineId timeline, byte[] key) {}
 
   /** What all targets get. */
-  private record Content(byte[] messageKey, long firstAttemptMillis, byte[] value) {
+  private record Content(
+      byte[] messageKey, long firstAttemptMillis, byte[] value, long appendMillis) {
 
     Command.FanOut to(List<Target> targets) {
       return new Command.FanOut(
@@ -79,20 +84,30 @@ public final class FanOutWrites {
           firstAttemptMillis,
           StoredEntry.KIND_MESSAGE,
           value,
-          targets.stream().map(Target::key).toList());
+          targets.stream().map(Target::key).toList(),
+          appendMillis);
     }
   }
 
   public Reply fanOut(FanOutRequest request, CallContext context) throws Exception {
     validator.validate(request);
     List<Target> targets = targets(request, context);
+    TimedMessage timed = request.getTimedMessage();
+    if (request.hasTimedMessage()) {
+      // The conversation comes first, and the inboxes share one store.
+      for (Target target : List.of(targets.getFirst(), targets.getLast())) {
+        times.require(target.store(), FieldPath.ROOT, timed.getAppendTimeMs(), context);
+      }
+    }
     context.reserve(RESULT_BYTES * targets.size());
     Content content =
         new Content(
             request.getMessageKey().getBytes(StandardCharsets.UTF_8),
             TimelineWrites.firstAttemptMillis(
                 clock, request.getFirstAttemptTimeMs(), request.getSendTimeMs()),
-            StoredEntry.ofMessage(request.getMessage()));
+            StoredEntry.ofMessage(
+                request.hasTimedMessage() ? timed.getMessage() : request.getMessage()),
+            timed.getAppendTimeMs());
     requireExpandedSize(content, targets);
 
     BatchAppendResult[] results = new BatchAppendResult[targets.size()];

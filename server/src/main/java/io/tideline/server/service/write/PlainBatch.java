@@ -9,6 +9,7 @@ import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.RouteHint;
+import io.tideline.proto.v1.TimedMessage;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.command.Command;
 import io.tideline.server.identifier.IdentifierCodec;
@@ -80,8 +81,7 @@ record PlainBatch(String store, List<Command.Append> commands, long sendMillis, 
     int outer = in.enter();
     require(in.takesBytes(BatchAppendItem.TIMELINE_FIELD_NUMBER));
     byte[] timeline = timeline(in, identifiers);
-    require(in.takesBytes(BatchAppendItem.MESSAGE_FIELD_NUMBER));
-    byte[] value = messages.read();
+    byte[] value = in.takesBytes(BatchAppendItem.MESSAGE_FIELD_NUMBER) ? messages.read() : null;
     byte[] messageKey = NO_KEY;
     if (in.takesBytes(BatchAppendItem.MESSAGE_KEY_FIELD_NUMBER)) {
       int start = in.skipText();
@@ -95,9 +95,25 @@ record PlainBatch(String store, List<Command.Append> commands, long sendMillis, 
       expectedLast = OptionalLong.of(last);
     }
     long firstMillis = in.optionalNumber(BatchAppendItem.FIRST_ATTEMPT_TIME_MS_FIELD_NUMBER);
+    long appendMillis = Command.Append.PRESENT;
+    if (value == null) {
+      require(in.takesBytes(BatchAppendItem.TIMED_MESSAGE_FIELD_NUMBER));
+      int item = in.enter();
+      require(in.takesBytes(TimedMessage.MESSAGE_FIELD_NUMBER));
+      value = messages.read();
+      appendMillis = in.optionalNumber(TimedMessage.APPEND_TIME_MS_FIELD_NUMBER);
+      require(appendMillis > 0);
+      in.leave(item);
+    }
     in.leave(outer);
     return new Command.Append(
-        timeline, messageKey, expectedLast, firstMillis, StoredEntry.KIND_MESSAGE, value);
+        timeline,
+        messageKey,
+        expectedLast,
+        firstMillis,
+        StoredEntry.KIND_MESSAGE,
+        value,
+        appendMillis);
   }
 
   private static byte[] timeline(PlainWire in, IdentifierWriter out) throws NotPlain {
@@ -154,6 +170,11 @@ record PlainBatch(String store, List<Command.Append> commands, long sendMillis, 
   }
 
   @Override
+  public long appendMillis(int place) {
+    return commands.get(place).appendTimeMillis();
+  }
+
+  @Override
   public void validate(TimelineValidator validator) {
     // It would not have been read.
   }
@@ -176,6 +197,7 @@ record PlainBatch(String store, List<Command.Append> commands, long sendMillis, 
             given.expectedLastSequenceId(),
             firstMillis,
             given.kind(),
-            given.value());
+            given.value(),
+            given.appendTimeMillis());
   }
 }

@@ -17,6 +17,7 @@ import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.PutRequest;
 import io.tideline.proto.v1.PutResponse;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.TimedMessage;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TrimRequest;
 import io.tideline.proto.v1.TrimResponse;
@@ -49,14 +50,17 @@ public final class TimelineWrites {
 
   private final Stores stores;
   private final TimelineValidator validator;
+  private final AppendTimes times;
   private final InstantSource clock;
 
   /**
    * @param clock by which entries are stamped
    */
-  public TimelineWrites(Stores stores, TimelineValidator validator, InstantSource clock) {
+  public TimelineWrites(
+      Stores stores, TimelineValidator validator, AppendTimes times, InstantSource clock) {
     this.stores = stores;
     this.validator = validator;
+    this.times = times;
     this.clock = clock;
   }
 
@@ -64,6 +68,10 @@ public final class TimelineWrites {
     validator.validate(request);
     StoreDescriptor store = stores.require(request.getStore(), context);
     requireAppends(store);
+    TimedMessage timed = request.getTimedMessage();
+    if (request.hasTimedMessage()) {
+      times.require(store, FieldPath.ROOT, timed.getAppendTimeMs(), context);
+    }
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));
@@ -74,13 +82,14 @@ public final class TimelineWrites {
             partition.append(
                 command(
                     key,
-                    request.getMessage(),
+                    request.hasTimedMessage() ? timed.getMessage() : request.getMessage(),
                     request.getMessageKey(),
                     request.hasExpectedLastSequenceId()
                         ? OptionalLong.of(request.getExpectedLastSequenceId())
                         : OptionalLong.empty(),
                     firstAttemptMillis(
-                        clock, request.getFirstAttemptTimeMs(), request.getSendTimeMs()))));
+                        clock, request.getFirstAttemptTimeMs(), request.getSendTimeMs()),
+                    timed.getAppendTimeMs())));
     return switch (applied.result()) {
       case AppendResult.Appended appended ->
           Reply.of(response(appended, token(partition, applied.position())));
@@ -119,14 +128,16 @@ public final class TimelineWrites {
       Message message,
       String messageKey,
       OptionalLong expectedLast,
-      long firstAttemptMillis) {
+      long firstAttemptMillis,
+      long appendMillis) {
     return new Command.Append(
         key,
         messageKey.getBytes(StandardCharsets.UTF_8),
         expectedLast,
         firstAttemptMillis,
         StoredEntry.KIND_MESSAGE,
-        StoredEntry.ofMessage(message));
+        StoredEntry.ofMessage(message),
+        appendMillis);
   }
 
   /** What a session has seen that wrote at a position of a partition's log. */

@@ -15,6 +15,7 @@ import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.RouteHint;
 import io.tideline.proto.v1.StringList;
+import io.tideline.proto.v1.TimedMessage;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.command.Command;
@@ -174,8 +175,17 @@ final class PlainBatchTest {
     if (!odd()) {
       item.setTimeline(timeline());
     }
-    if (!odd()) {
+    boolean isTimed = random.nextBoolean();
+    if (isTimed == odd()) {
       item.setMessage(message());
+    }
+    if (isTimed) {
+      TimedMessage.Builder timed =
+          item.getTimedMessageBuilder()
+              .setAppendTimeMs(odd() ? number() : 1L << random.nextInt(63));
+      if (!odd()) {
+        timed.setMessage(message());
+      }
     }
     if (random.nextBoolean()) {
       item.setMessageKey(text(Limits.MESSAGE_KEY_BYTES_MAX));

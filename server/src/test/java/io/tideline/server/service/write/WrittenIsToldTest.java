@@ -33,6 +33,7 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.records.CursorCalls;
 import io.tideline.server.service.routing.StoreProtos;
 import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.MessageValidator;
 import io.tideline.server.service.validate.TimelineValidator;
 import java.io.ByteArrayInputStream;
@@ -126,6 +127,7 @@ final class WrittenIsToldTest {
 
   private final TimelineValidator validator = new TimelineValidator(new MessageValidator(1 << 20));
   private final InstantSource clock = InstantSource.system();
+  private final AppendTimes times = new AppendTimes(new VersionGate(catalog, stores), clock);
 
   private <R> CompletableFuture<WriteOutcome<R>> written(R result) {
     others.reserve(2 * MEMORY_BYTES);
@@ -140,7 +142,7 @@ final class WrittenIsToldTest {
           BatchAppendItem.newBuilder().setTimeline(timeline("c" + i)).setMessage(message("m")));
     }
     Reply reply =
-        new BatchWrites(stores, validator, clock)
+        new BatchWrites(stores, validator, times, clock)
             .append(new Batch.Parsed(request.build()), context);
     assertThat(BatchAppendResponse.parseFrom(bytes(reply)).getResultsList())
         .hasSize(ITEMS)
@@ -158,7 +160,8 @@ final class WrittenIsToldTest {
     for (int i = 0; i < ITEMS; i++) {
       request.addInboxes(timeline("u" + i));
     }
-    Reply reply = new FanOutWrites(stores, validator, clock).fanOut(request.build(), context);
+    Reply reply =
+        new FanOutWrites(stores, validator, times, clock).fanOut(request.build(), context);
     assertThat(FanOutResponse.parseFrom(bytes(reply)).getInboxesList())
         .hasSize(ITEMS)
         .allMatch(result -> result.hasOk());

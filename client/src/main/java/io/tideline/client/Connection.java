@@ -155,7 +155,10 @@ final class Connection implements Caller.Channels, AutoCloseable {
 
   private static String userAgent(String application) {
     String version = Connection.class.getPackage().getImplementationVersion();
-    String own = "tideline-java/" + (version == null ? "dev" : version);
+    // Merged into an application's jar, the client has that one's version. Nodes would answer
+    // "0.1.0-SNAPSHOT" with the field numbers of Tideline 0.1.
+    boolean isKnown = version != null && !version.equals("0.1.0-SNAPSHOT");
+    String own = "tideline-java/" + (isKnown ? version : "dev");
     return application.isEmpty() ? own : application + " " + own;
   }
 

@@ -1,5 +1,6 @@
 package io.tideline.client;
 
+import java.util.stream.Collectors;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -19,13 +20,13 @@ public final class InboxSyncSpec {
   private final TimelineKey inbox;
   private final String conversationStore;
   private final Function<Entry, Optional<InboxReference>> reference;
-  private final Supplier<Map<Identifier, Membership>> conversations;
+  private final Supplier<? extends Map<Identifier, ?>> conversations;
   private final int limit;
 
   private InboxSyncSpec(
       Builder builder,
       Function<Entry, Optional<InboxReference>> reference,
-      Supplier<Map<Identifier, Membership>> conversations) {
+      Supplier<? extends Map<Identifier, ?>> conversations) {
     this.inbox = builder.inbox;
     this.conversationStore = builder.conversationStore;
     this.reference = reference;
@@ -60,7 +61,13 @@ public final class InboxSyncSpec {
   }
 
   Map<Identifier, Membership> conversations() {
-    return Map.copyOf(conversations.get());
+    return conversations.get().entrySet().stream()
+        .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, it -> membership(it.getValue())));
+  }
+
+  /** A program that was compiled against 0.1 passes ranges to the setter of memberships. */
+  private static Membership membership(Object given) {
+    return given instanceof ConversationRange range ? Membership.of(range) : (Membership) given;
   }
 
   TimelineKey conversation(Identifier conversation) {
@@ -72,7 +79,7 @@ public final class InboxSyncSpec {
     private final TimelineKey inbox;
     private final String conversationStore;
     private @Nullable Function<Entry, Optional<InboxReference>> reference;
-    private @Nullable Supplier<Map<Identifier, Membership>> conversations;
+    private @Nullable Supplier<? extends Map<Identifier, ?>> conversations;
     private int limit = LIMIT_DEFAULT;
 
     private Builder(TimelineKey inbox, String conversationStore) {
@@ -101,6 +108,19 @@ public final class InboxSyncSpec {
      * and what came before is never delivered.
      */
     public Builder conversations(Supplier<Map<Identifier, Membership>> conversations) {
+      this.conversations = conversations;
+      return this;
+    }
+
+    /**
+     * The same with one range for each conversation.
+     *
+     * @param none leave it out; it only tells this method from the other one, which the compiler
+     *     prefers
+     * @deprecated the form of 0.1; wrap each range in {@link Membership#of}
+     */
+    @Deprecated(since = "0.2")
+    public Builder conversations(Supplier<Map<Identifier, ConversationRange>> conversations, Void... none) {
       this.conversations = conversations;
       return this;
     }

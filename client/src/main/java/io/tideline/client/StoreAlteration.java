@@ -1,5 +1,6 @@
 package io.tideline.client;
 
+import java.time.Duration;
 import io.tideline.client.search.IndexKind;
 import io.tideline.client.search.IndexSchema;
 import java.util.EnumMap;
@@ -70,6 +71,38 @@ public final class StoreAlteration {
         throw new IllegalArgumentException("the alteration changes nothing; set an option");
       }
       return new StoreAlteration(this);
+    }
+
+    // Programs that were compiled against 0.1 link to these six with this return type.
+
+    @Override
+    public Builder ttl(Duration ttl) {
+      return super.ttl(ttl);
+    }
+
+    @Override
+    public Builder retentionMaxEntries(long entries) {
+      return super.retentionMaxEntries(entries);
+    }
+
+    @Override
+    public Builder retentionMaxBytes(long bytes) {
+      return super.retentionMaxBytes(bytes);
+    }
+
+    @Override
+    public Builder storageType(StorageType type) {
+      return super.storageType(type);
+    }
+
+    @Override
+    public Builder replicas(int count) {
+      return super.replicas(count);
+    }
+
+    @Override
+    public Builder dedupWindow(Duration window) {
+      return super.dedupWindow(window);
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.tideline.client;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -92,6 +93,38 @@ public final class StoreSpec {
             "store " + name + " has no identifier field; add 1.." + Identifier.FIELDS_MAX);
       }
       return new StoreSpec(this);
+    }
+
+    // Programs that were compiled against 0.1 link to these six with this return type.
+
+    @Override
+    public Builder ttl(Duration ttl) {
+      return super.ttl(ttl);
+    }
+
+    @Override
+    public Builder retentionMaxEntries(long entries) {
+      return super.retentionMaxEntries(entries);
+    }
+
+    @Override
+    public Builder retentionMaxBytes(long bytes) {
+      return super.retentionMaxBytes(bytes);
+    }
+
+    @Override
+    public Builder storageType(StorageType type) {
+      return super.storageType(type);
+    }
+
+    @Override
+    public Builder replicas(int count) {
+      return super.replicas(count);
+    }
+
+    @Override
+    public Builder dedupWindow(Duration window) {
+      return super.dedupWindow(window);
     }
   }
 }

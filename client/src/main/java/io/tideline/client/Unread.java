@@ -12,6 +12,17 @@ package io.tideline.client;
  */
 public record Unread(long count, long lastSequenceId, long cursorSequenceId, long uncheckedCount) {
 
+  /**
+   * An exact count.
+   *
+   * @deprecated the form of 0.1; give all components
+   */
+  @Deprecated(since = "0.2")
+  public Unread(long count, long lastSequenceId, long cursorSequenceId) {
+    this(count, lastSequenceId, cursorSequenceId, 0);
+  }
+
+
   /** Whether counting stopped before the end. Show {@link #atLeast} with a "+" then. */
   public boolean isCapped() {
     return uncheckedCount > 0;

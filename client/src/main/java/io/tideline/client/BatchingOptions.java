@@ -75,8 +75,23 @@ public record BatchingOptions(
    * @deprecated the form of 0.1; give all components
    */
   @Deprecated(since = "0.2")
-  public BatchingOptions(Duration linger, int maxBatchItems, int maxBatchBytes, int maxInFlight, long maxPendingBytes, Duration maxBlock, Duration deliveryTimeout) {
-    this(linger, maxBatchItems, maxBatchBytes, maxInFlight, maxPendingBytes, maxBlock, deliveryTimeout, false);
+  public BatchingOptions(
+      Duration linger,
+      int maxBatchItems,
+      int maxBatchBytes,
+      int maxInFlight,
+      long maxPendingBytes,
+      Duration maxBlock,
+      Duration deliveryTimeout) {
+    this(
+        linger,
+        maxBatchItems,
+        maxBatchBytes,
+        maxInFlight,
+        maxPendingBytes,
+        maxBlock,
+        deliveryTimeout,
+        false);
   }
 
   /**

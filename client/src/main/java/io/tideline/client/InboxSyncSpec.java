@@ -1,11 +1,11 @@
 package io.tideline.client;
 
-import java.util.stream.Collectors;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -120,7 +120,8 @@ public final class InboxSyncSpec {
      * @deprecated the form of 0.1; wrap each range in {@link Membership#of}
      */
     @Deprecated(since = "0.2")
-    public Builder conversations(Supplier<Map<Identifier, ConversationRange>> conversations, Void... none) {
+    public Builder conversations(
+        Supplier<Map<Identifier, ConversationRange>> conversations, Void... none) {
       this.conversations = conversations;
       return this;
     }

@@ -45,7 +45,21 @@ public record NodeInfo(
    * @deprecated the form of 0.1; give all components
    */
   @Deprecated(since = "0.2")
-  public NodeInfo(String nodeId, String grpcAddress, String raftAddress, String httpAddress, boolean alive) {
-    this(nodeId, grpcAddress, raftAddress, httpAddress, alive, List.of(), false, 0, 0, 0, "", "", List.of());
+  public NodeInfo(
+      String nodeId, String grpcAddress, String raftAddress, String httpAddress, boolean alive) {
+    this(
+        nodeId,
+        grpcAddress,
+        raftAddress,
+        httpAddress,
+        alive,
+        List.of(),
+        false,
+        0,
+        0,
+        0,
+        "",
+        "",
+        List.of());
   }
 }

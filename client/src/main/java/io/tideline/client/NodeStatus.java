@@ -48,7 +48,38 @@ public record NodeStatus(
    * @deprecated the form of 0.1; give all components
    */
   @Deprecated(since = "0.2")
-  public NodeStatus(String nodeId, String clusterId, String version, Instant startTime, Duration startup, long heapLimitBytes, long memtableBudgetBytes, long blockCacheBudgetBytes, long otherOffHeapBudgetBytes, int partitionCount, long tableBytes, long logBytes, long replayedEntries, int failedPartitionCount, int damagedTableCount) {
-    this(nodeId, clusterId, version, startTime, startup, heapLimitBytes, memtableBudgetBytes, blockCacheBudgetBytes, otherOffHeapBudgetBytes, partitionCount, tableBytes, logBytes, replayedEntries, failedPartitionCount, damagedTableCount, 0);
+  public NodeStatus(
+      String nodeId,
+      String clusterId,
+      String version,
+      Instant startTime,
+      Duration startup,
+      long heapLimitBytes,
+      long memtableBudgetBytes,
+      long blockCacheBudgetBytes,
+      long otherOffHeapBudgetBytes,
+      int partitionCount,
+      long tableBytes,
+      long logBytes,
+      long replayedEntries,
+      int failedPartitionCount,
+      int damagedTableCount) {
+    this(
+        nodeId,
+        clusterId,
+        version,
+        startTime,
+        startup,
+        heapLimitBytes,
+        memtableBudgetBytes,
+        blockCacheBudgetBytes,
+        otherOffHeapBudgetBytes,
+        partitionCount,
+        tableBytes,
+        logBytes,
+        replayedEntries,
+        failedPartitionCount,
+        damagedTableCount,
+        0);
   }
 }

@@ -1,8 +1,8 @@
 package io.tideline.client;
 
-import java.time.Duration;
 import io.tideline.client.search.IndexKind;
 import io.tideline.client.search.IndexSchema;
+import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;

@@ -22,7 +22,6 @@ public record Unread(long count, long lastSequenceId, long cursorSequenceId, lon
     this(count, lastSequenceId, cursorSequenceId, 0);
   }
 
-
   /** Whether counting stopped before the end. Show {@link #atLeast} with a "+" then. */
   public boolean isCapped() {
     return uncheckedCount > 0;

@@ -146,7 +146,7 @@ final class MonitoringTest {
 
   @Test
   void o1PromtoolTakesTheMetrics() throws Exception {
-    promtool(page, "check", "metrics");
+    promtool(DeprecatedNamesTest.currentPart(page), "check", "metrics");
   }
 
   @Test

@@ -47,8 +47,12 @@ public final class ChatFormat {
   }
 
   static ChatMessage parse(byte[] line, TimeFormat times) throws MalformedLineException {
+    return of(FlatJson.parse(decode(line)), times);
+  }
+
+  static String decode(byte[] line) throws MalformedLineException {
     try {
-      return of(FlatJson.parse(TextInput.decode(line)), times);
+      return TextInput.decode(line);
     } catch (NotTextException notUtf8) {
       throw new MalformedLineException("it " + notUtf8.getMessage());
     }

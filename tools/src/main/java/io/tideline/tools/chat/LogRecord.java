@@ -54,10 +54,19 @@ public final class LogRecord {
 
   /** Its message. */
   public ChatMessage parse(TimeFormat times) throws MalformedLineException {
+    return ChatFormat.parse(keptBytes(), times);
+  }
+
+  /** Its text, for a reader of another format. */
+  public String text() throws MalformedLineException {
+    return ChatFormat.decode(keptBytes());
+  }
+
+  private byte[] keptBytes() throws MalformedLineException {
     if (state == State.TOO_LONG) {
       throw new MalformedLineException(
           "it is longer than " + RecordSplitter.RECORD_BYTES_MAX + " bytes");
     }
-    return ChatFormat.parse(bytes, times);
+    return bytes;
   }
 }

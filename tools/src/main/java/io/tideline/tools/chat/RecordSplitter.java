@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Not thread-safe.
  */
-final class RecordSplitter {
+public final class RecordSplitter {
   /**
    * A bound on memory only, above the line of any message: a node takes at most 3 MiB, and JSON
    * writes a byte as at most six.
@@ -51,7 +51,7 @@ final class RecordSplitter {
   /**
    * @param placePrefix stands before "line 7" in the place of each record
    */
-  RecordSplitter(InputStream in, String placePrefix) throws IOException {
+  public RecordSplitter(InputStream in, String placePrefix) throws IOException {
     this.in = in;
     this.placePrefix = placePrefix;
     this.isJsonLines = !beginsWithArrayOrIndentedObject();
@@ -99,7 +99,7 @@ final class RecordSplitter {
    *
    * @throws EOFException if the text ends within an array or an indented object
    */
-  @Nullable LogRecord next(long number) throws IOException {
+  public @Nullable LogRecord next(long number) throws IOException {
     record = new ByteArrayOutputStream(256);
     return isJsonLines ? nextLine(number) : nextElement(number);
   }

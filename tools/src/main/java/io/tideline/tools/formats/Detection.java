@@ -1,5 +1,6 @@
 package io.tideline.tools.formats;
 
+import io.tideline.tools.chat.ChatFormat;
 import io.tideline.tools.chat.LogReader;
 import io.tideline.tools.chat.LogRecord;
 import io.tideline.tools.cli.ExitCode;
@@ -9,11 +10,13 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.ZipException;
 
 /** Tells the format of an export by the beginnings of its files. */
@@ -29,14 +32,17 @@ final class Detection {
   private Detection() {}
 
   static ExportFormat of(Path export, Map<ExportFormat, ExportReader> readers) throws IOException {
-    boolean isDirectory = Files.isDirectory(export);
-    if (!isDirectory && (!Files.isRegularFile(export) || isLog(export))) {
+    if (!Files.isDirectory(export) && !Files.isRegularFile(export)) {
       return ExportFormat.TIDELINE;
     }
     Set<ExportFormat> fitting = EnumSet.noneOf(ExportFormat.class);
     try (ExportFiles files = ExportFiles.open(export)) {
       for (ExportFile file : candidates(files.list())) {
         String head = file.head();
+        if (isLog(head)) {
+          fitting.add(ExportFormat.TIDELINE);
+          continue;
+        }
         readers.forEach(
             (format, reader) -> {
               if (reader.recognizes(file, head)) {
@@ -45,6 +51,10 @@ final class Detection {
             });
       }
     } catch (EOFException | ZipException broken) {
+      // A log is read as a stream, so what lies before the fault can be imported.
+      if (Files.isRegularFile(export) && beginsAsLog(export)) {
+        return ExportFormat.TIDELINE;
+      }
       throw Exports.broken(broken);
     }
     if (!TABLES.containsAll(fitting)) {
@@ -69,22 +79,30 @@ final class Detection {
             file ->
                 files.size() == 1
                     || file.name().matches("(?is).*\\.(\\w*json\\w?|txt|[ct]sv)(\\.gz)?"))
+        .sorted(Comparator.comparingInt(file -> file.path().split("/", -1).length))
         .limit(FILES_MAX)
         .toList();
   }
 
-  private static boolean isLog(Path file) throws IOException {
+  private static boolean isLog(String head) {
+    return Stream.concat(
+            Stream.of(head),
+            head.lines().limit(LOG_RECORDS_MAX).filter(line -> line.startsWith("{")))
+        .anyMatch(text -> JsonShape.of(text).has(ChatFormat.CONVERSATION, ChatFormat.TIME_MILLIS));
+  }
+
+  private static boolean beginsAsLog(Path file) throws IOException {
     try (LogReader log = LogReader.open(file)) {
       LogRecord record;
       while (log.count() < LOG_RECORDS_MAX && (record = log.next()) != null) {
         String text = new String(record.bytes(), StandardCharsets.UTF_8);
-        if (JsonShape.of(text).has("ts_ms")) {
+        if (isLog(text)) {
           return true;
         }
       }
       return false;
     } catch (ToolException brokenBeforeAnyMessage) {
-      // The reader of whatever format it has meets the same fault, and knows its place.
+      // The caller reports the fault.
       return false;
     }
   }

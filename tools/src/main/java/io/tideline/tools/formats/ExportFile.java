@@ -13,7 +13,7 @@ import java.nio.charset.StandardCharsets;
  * @param isMember whether it lies in a zip or a directory
  */
 record ExportFile(String path, boolean isMember, Bytes bytes) {
-  private static final int HEAD_BYTES = 1 << 16;
+  static final int HEAD_BYTES = 1 << 16;
 
   /** Opens the bytes as they are stored. */
   interface Bytes {

@@ -13,6 +13,17 @@ import java.util.zip.ZipException;
 public final class Exports {
   private static final Map<ExportFormat, ExportReader> READERS = new EnumMap<>(ExportFormat.class);
 
+  static {
+    READERS.put(ExportFormat.SLACK, new SlackReader());
+    READERS.put(ExportFormat.TELEGRAM, new TelegramReader());
+    READERS.put(ExportFormat.DISCORD, new DiscordReader());
+    READERS.put(ExportFormat.MATTERMOST, new MattermostReader());
+    READERS.put(ExportFormat.OPENIM, new OpenImReader());
+    READERS.put(ExportFormat.ROCKETCHAT, new RocketChatReader());
+    READERS.put(ExportFormat.OPENAI, AgentReader.OPENAI);
+    READERS.put(ExportFormat.SHAREGPT, AgentReader.SHAREGPT);
+  }
+
   private Exports() {}
 
   /**

@@ -20,6 +20,9 @@ public final class Fields {
   /** List of strings: paths, addresses or names of attached files, which are not imported. */
   public static final String ATTACHMENTS = "attachments";
 
+  /** String: the sender's id, where the sender is a name. */
+  public static final String SENDER_ID = "sender_id";
+
   /** String: the sender's display name, where the sender is an id. */
   public static final String SENDER_NAME = "sender_name";
 

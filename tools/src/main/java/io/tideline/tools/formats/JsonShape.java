@@ -1,6 +1,5 @@
 package io.tideline.tools.formats;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonStreamContext;
 import com.fasterxml.jackson.core.JsonToken;
@@ -12,24 +11,26 @@ import java.util.Set;
 /**
  * The names of the fields at the beginning of a JSON text, as paths such as {@code
  * messages.author.id}. Arrays add nothing to a path.
+ *
+ * @param isBroken whether the text is empty or stops being JSON, other than by the end of a head
  */
-record JsonShape(Set<String> paths) {
-  private static final JsonFactory JSON = new JsonFactory();
+record JsonShape(Set<String> paths, boolean isBroken) {
   private static final int DEPTH_MAX = 6;
 
   /** The shape of {@code head} as far as it is JSON. */
   static JsonShape of(String head) {
     Set<String> paths = new HashSet<>();
-    try (JsonParser parser = JSON.createParser(head)) {
+    try (JsonParser parser = JsonInput.JSON.createParser(head)) {
       for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
         JsonStreamContext context = parser.getParsingContext();
         if (token == JsonToken.FIELD_NAME && context.getNestingDepth() <= DEPTH_MAX) {
           paths.add(path(context));
         }
       }
-      return new JsonShape(paths);
+      return new JsonShape(paths, head.isBlank());
     } catch (IOException endOfWhatIsJson) {
-      return new JsonShape(paths);
+      // A character has at most four bytes, so a shorter head is the whole file.
+      return new JsonShape(paths, paths.isEmpty() || head.length() < ExportFile.HEAD_BYTES / 4);
     }
   }
 

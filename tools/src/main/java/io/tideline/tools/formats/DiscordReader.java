@@ -1,0 +1,68 @@
+package io.tideline.tools.formats;
+
+import io.tideline.tools.chat.MalformedLineException;
+import io.tideline.tools.chat.TimeFormat;
+import java.io.IOException;
+import java.util.Set;
+
+/** The JSON files of DiscordChatExporter, one for each channel or thread. */
+final class DiscordReader implements JsonReader {
+  /** The exporter writes Discord's number for a type that it has no name for. */
+  private static final Set<String> MESSAGE_TYPES =
+      Set.of("Default", "0", "Reply", "19", "ChatInputCommand", "20", "ContextMenuCommand", "23");
+
+  @Override
+  public boolean recognizes(JsonShape shape) {
+    return shape.has("guild.id", "channel.id")
+        || shape.has("messages.timestampEdited", "messages.author");
+  }
+
+  @Override
+  public void read(JsonInput input, ReadOptions options) throws IOException {
+    input.chats(
+        Set.of("channel"),
+        Set.of(),
+        (chat, message, place) -> {
+          String channel = chat.name("channel.id");
+          if (MESSAGE_TYPES.contains(message.name("type"))) {
+            input.sink().message(draft(channel, chat, message, options.times()).message(), place);
+          } else {
+            input.sink().leftOut(ExportSink.EVENTS);
+          }
+        });
+  }
+
+  private static Draft draft(String channel, Item chat, Item message, TimeFormat times)
+      throws MalformedLineException {
+    String id = message.first("id");
+    String text = message.text("content");
+    Draft draft =
+        new Draft(
+                channel,
+                message.name("author.name", "author.id"),
+                message.time("timestamp", times),
+                text.isEmpty() ? message.first("forwardedMessage.content") : text)
+            .with(Fields.SOURCE_ID, id)
+            .with(Fields.SENDER_ID, message.first("author.id"))
+            .with(Fields.CONVERSATION_NAME, chat.first("channel.name"))
+            .edited(message, "timestampEdited", times)
+            .with(Fields.ATTACHMENTS, message.each("attachments", "url", "fileName"))
+            .with(Fields.ATTACHMENTS, message.each("stickers", "sourceUrl", "name"))
+            .keep("embeds", message.at("embeds"));
+    // A thread is a channel with the id of the message that began it.
+    if (chat.first("channel.type").endsWith("Thread") && !id.equals(channel)) {
+      draft.with(Fields.THREAD, channel);
+    }
+    // Forwarded and cross-posted messages have references too.
+    if (Set.of("Reply", "19").contains(message.first("type"))) {
+      draft.with(Fields.REPLY_TO, message.first("reference.messageId"));
+    }
+    for (Item reaction : message.list("reactions")) {
+      draft.reaction(
+          reaction.name("emoji.name", "emoji.id"),
+          reaction.at("count").asLong(),
+          reaction.each("users", "name"));
+    }
+    return draft;
+  }
+}

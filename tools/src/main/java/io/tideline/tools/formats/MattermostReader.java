@@ -1,0 +1,106 @@
+package io.tideline.tools.formats;
+
+import io.tideline.tools.chat.MalformedLineException;
+import io.tideline.tools.chat.TimeFormat;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+
+/**
+ * A bulk export of Mattermost. The conversation is TEAM/CHANNEL, or "direct" and the sorted members
+ * between colons. Posts have no ids, so each gets one of its time and its sender.
+ */
+final class MattermostReader implements JsonReader {
+  @Override
+  public boolean recognizes(JsonShape shape) {
+    return (shape.has("type", "version")
+            && (shape.has("team.name")
+                || shape.has("info.generator")
+                || shape.has("user.username")))
+        || shape.has("type", "post.create_at")
+        || shape.has("type", "direct_post.create_at");
+  }
+
+  @Override
+  public void read(JsonInput input, ReadOptions options) throws IOException {
+    input.records(
+        (line, place) -> {
+          String type = line.name("type");
+          switch (type) {
+            case "post", "direct_post" ->
+                readThread(
+                    conversation(line, type), line.item(type), place, input, options.times());
+            case "version" -> {
+              if (!line.name("version").equals("1")) {
+                throw new MalformedLineException("'version' must be 1, the only one known");
+              }
+            }
+            default -> input.sink().leftOut("records of teams, channels, users and the like");
+          }
+        });
+  }
+
+  private static String conversation(Item line, String type) throws MalformedLineException {
+    if (type.equals("post")) {
+      return line.name("post.team") + "/" + line.name("post.channel");
+    }
+    TreeSet<String> members = new TreeSet<>(line.each("direct_post.channel_members", ""));
+    if (members.isEmpty()) {
+      throw new MalformedLineException("'direct_post.channel_members' names nobody");
+    }
+    return "direct:" + String.join(":", members);
+  }
+
+  private static void readThread(
+      String conversation, Item root, String place, JsonInput input, TimeFormat times)
+      throws IOException, MalformedLineException {
+    List<Item> replies = root.list("replies");
+    input.part(root, place, (post, at) -> readPost(conversation, post, "", at, input, times));
+    for (int i = 0; i < replies.size(); i++) {
+      input.part(
+          replies.get(i),
+          place + ", reply " + (i + 1),
+          (post, at) -> readPost(conversation, post, id(root), at, input, times));
+    }
+  }
+
+  private static void readPost(
+      String conversation,
+      Item post,
+      String thread,
+      String place,
+      JsonInput input,
+      TimeFormat times)
+      throws IOException, MalformedLineException {
+    if (post.first("type").startsWith("system_")) {
+      input.sink().leftOut(ExportSink.EVENTS);
+      return;
+    }
+    String text = post.text("message");
+    if (text.isEmpty() && post.at("props.attachments").isArray()) {
+      // Webhooks often say everything in cards.
+      text = String.join("\n", post.each("props.attachments", "fallback", "text", "title"));
+    }
+    Draft draft =
+        new Draft(conversation, post.name("user"), post.time("create_at", times), text)
+            .with(Fields.SOURCE_ID, id(post))
+            .with(Fields.THREAD, thread)
+            .edited(post, "edit_at", times)
+            .with(Fields.ATTACHMENTS, post.each("attachments", "path"));
+    Map<String, List<String>> reactions = new LinkedHashMap<>();
+    for (Item reaction : post.list("reactions")) {
+      reactions
+          .computeIfAbsent(reaction.name("emoji_name"), _ -> new ArrayList<>())
+          .add(reaction.name("user"));
+    }
+    reactions.forEach((emoji, users) -> draft.reaction(emoji, 0, users));
+    input.sink().message(draft.message(), place);
+  }
+
+  private static String id(Item post) {
+    return post.first("create_at") + ":" + post.first("user");
+  }
+}

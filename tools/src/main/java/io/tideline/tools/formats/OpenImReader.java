@@ -1,0 +1,89 @@
+package io.tideline.tools.formats;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import io.tideline.tools.chat.MalformedLineException;
+import io.tideline.tools.chat.TimeFormat;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * A {@code mongoexport} of OpenIM's collection {@code msg}. A document has slots for a hundred
+ * messages. Its {@code doc_id} is the conversation, a colon and a number.
+ */
+final class OpenImReader implements JsonReader {
+  private static final int TEXT = 101;
+  private static final int NOTIFICATIONS_BEGIN = 1000;
+  private static final int STATUS_DELETED = 4;
+
+  /** Notice of a recall, typing, and a reaction that is added or removed. */
+  private static final Set<Integer> SIGNALS = Set.of(111, 113, 121, 122);
+
+  /** Plain text, and text with mentions, a quote or markup. */
+  private static final Set<Integer> TEXTS = Set.of(TEXT, 106, 114, 117);
+
+  @Override
+  public boolean recognizes(JsonShape shape) {
+    return shape.has("doc_id", "msgs") || shape.has("msgs.msg.send_id");
+  }
+
+  @Override
+  public void read(JsonInput input, ReadOptions options) throws IOException {
+    input.records(
+        (document, place) -> {
+          String conversation = document.name("doc_id").replaceFirst(":\\d+$", "");
+          List<Item> slots = document.requiredList("msgs");
+          for (int i = 0; i < slots.size(); i++) {
+            if (slots.get(i).has("msg")) {
+              input.part(
+                  slots.get(i),
+                  place + ", slot " + (i + 1),
+                  (slot, at) -> readSlot(conversation, slot, at, input.sink(), options.times()));
+            }
+          }
+        });
+  }
+
+  private static void readSlot(
+      String conversation, Item slot, String place, ExportSink sink, TimeFormat times)
+      throws IOException, MalformedLineException {
+    int type = slot.at("msg.content_type").asInt(TEXT);
+    if (slot.has("revoke") || slot.at("msg.status").asInt() == STATUS_DELETED) {
+      sink.leftOut(ExportSink.DELETED);
+      return;
+    }
+    if (type >= NOTIFICATIONS_BEGIN || SIGNALS.contains(type)) {
+      sink.leftOut(ExportSink.EVENTS);
+      return;
+    }
+    String raw = slot.text("msg.content");
+    Item content = new Item(parsed(raw));
+    String text = content.first("content", "text", "description", "title");
+    // Early versions store a plain text as it is.
+    if (type == TEXT && !content.node().has("content")) {
+      text = raw;
+    }
+    String file = content.first("sourcePicture.url", "videoUrl", "sourceUrl", "fileName");
+    Draft draft =
+        new Draft(conversation, slot.name("msg.send_id"), slot.time("msg.send_time", times), text)
+            .with(Fields.SOURCE_ID, slot.first("msg.server_msg_id"))
+            .with(Fields.SENDER_NAME, slot.first("msg.sender_nickname"))
+            .with(Fields.REPLY_TO, content.first("quoteMessage.serverMsgID"))
+            .with(Fields.ATTACHMENTS, file.isEmpty() ? List.of() : List.of(file))
+            .with("deleted_for", slot.each("del_list", ""));
+    if (!TEXTS.contains(type)) {
+      draft.with("content_type", Integer.toString(type)).with("content", raw);
+    }
+    sink.message(draft.message(), place);
+  }
+
+  private static JsonNode parsed(String content) {
+    try {
+      return JsonInput.JSON.readTree(content);
+    } catch (JsonProcessingException plainText) {
+      return MissingNode.getInstance();
+    }
+  }
+}

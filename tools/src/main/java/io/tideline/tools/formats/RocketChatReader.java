@@ -1,0 +1,65 @@
+package io.tideline.tools.formats;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.tideline.tools.chat.MalformedLineException;
+import io.tideline.tools.chat.TimeFormat;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+
+/** A {@code mongoexport} of Rocket.Chat's collection {@code rocketchat_message}. */
+final class RocketChatReader implements JsonReader {
+  @Override
+  public boolean recognizes(JsonShape shape) {
+    // Subscriptions have the other three.
+    return shape.has("rid", "ts", "u", "msg");
+  }
+
+  @Override
+  public void read(JsonInput input, ReadOptions options) throws IOException {
+    ExportSink sink = input.sink();
+    input.records(
+        (message, place) -> {
+          String room = message.name("rid");
+          if (message.at("_hidden").asBoolean()) {
+            // With the history switched on, the server keeps these in the same collection.
+            sink.leftOut(message.has("parent") ? EARLIER_VERSIONS : ExportSink.DELETED);
+            return;
+          }
+          switch (message.first("t")) {
+            case "" -> sink.message(draft(room, message, options.times()).message(), place);
+            case "rm" -> sink.leftOut(ExportSink.DELETED);
+            case "e2e", "otr" -> sink.leftOut("encrypted messages");
+            default -> sink.leftOut(ExportSink.EVENTS);
+          }
+        });
+  }
+
+  private static Draft draft(String room, Item message, TimeFormat times)
+      throws MalformedLineException {
+    boolean hasOtherContent = message.has("attachments") || message.has("blocks");
+    String text = hasOtherContent ? message.optionalText("msg") : message.text("msg");
+    if (text.isEmpty()) {
+      // The caption of an upload, or the card of an integration.
+      text = String.join("\n", message.each("attachments", "description", "text"));
+    }
+    List<String> files = message.each("files", "name");
+    String onlyFile = message.first("file.name");
+    Draft draft =
+        new Draft(room, message.name("u.username", "u._id"), message.time("ts", times), text)
+            .with(Fields.SOURCE_ID, message.first("_id"))
+            .with(Fields.SENDER_ID, message.first("u._id"))
+            .with(Fields.THREAD, message.first("tmid"))
+            .edited(message, "editedAt", times)
+            .with(
+                Fields.ATTACHMENTS,
+                files.isEmpty() && !onlyFile.isEmpty() ? List.of(onlyFile) : files);
+    for (Map.Entry<String, JsonNode> reaction : message.at("reactions").properties()) {
+      draft.reaction(
+          reaction.getKey().replace(":", ""),
+          0,
+          new Item(reaction.getValue()).each("usernames", ""));
+    }
+    return draft;
+  }
+}

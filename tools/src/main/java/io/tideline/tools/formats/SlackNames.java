@@ -1,0 +1,60 @@
+package io.tideline.tools.formats;
+
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** The names of a Slack workspace's users and channels, and the markup that refers to them. */
+final class SlackNames {
+  private static final Set<String> LISTS =
+      Set.of("users.json", "org_users.json", "channels.json", "groups.json", "mpims.json");
+  private static final Pattern REFERENCE = Pattern.compile("<([^<>|\\s]++)(?:\\|([^<>]*+))?>");
+
+  /** By id. The ids of users and channels begin with different letters. */
+  private final Map<String, String> names = new HashMap<>();
+
+  static boolean isList(ExportFile file) {
+    return LISTS.contains(file.name());
+  }
+
+  void read(JsonInput list) throws IOException {
+    list.records((entry, place) -> names.put(entry.name("id"), entry.name("name", "id")));
+  }
+
+  Optional<String> user(String id) {
+    return Optional.ofNullable(names.get(id));
+  }
+
+  /** The text as people read it: mentions by name, links with their address, nothing escaped. */
+  String plain(String text) {
+    return REFERENCE
+        .matcher(text)
+        .replaceAll(found -> Matcher.quoteReplacement(spelled(found.group(1), found.group(2))))
+        .replace("&lt;", "<")
+        .replace("&gt;", ">")
+        .replace("&amp;", "&");
+  }
+
+  private String spelled(String target, @Nullable String given) {
+    String label = given == null ? "" : given;
+    String id = target.substring(1);
+    return switch (target.charAt(0)) {
+      case '@', '#' -> target.charAt(0) + names.getOrDefault(id, label.isEmpty() ? id : label);
+      case '!' -> label.isEmpty() ? "@" + id : label;
+      default -> {
+        if (label.isEmpty()) {
+          yield target;
+        }
+        // Slack makes a link of a bare domain or mail address, with what was typed as its label.
+        boolean isTyped =
+            target.equals(label) || target.endsWith("://" + label) || target.endsWith(":" + label);
+        yield isTyped ? label : label + " (" + target + ")";
+      }
+    };
+  }
+}

@@ -1,0 +1,126 @@
+package io.tideline.tools.formats;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.tideline.tools.chat.MalformedLineException;
+import io.tideline.tools.chat.TimeFormat;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Telegram Desktop's {@code result.json}, of one chat or of a whole account. */
+final class TelegramReader implements JsonReader {
+  private static final TimeFormat SECONDS =
+      new TimeFormat(Optional.of(TimeFormat.Unit.S), Optional.empty());
+
+  /** What a message may hold in place of a text. */
+  private static final List<String> KEPT =
+      List.of(
+          "forwarded_from",
+          "media_type",
+          "sticker_emoji",
+          "poll",
+          "todo_list",
+          "place_name",
+          "location_information",
+          "contact_information",
+          "rich_message");
+
+  @Override
+  public boolean recognizes(JsonShape shape) {
+    return shape.has("messages.id", "messages.type", "messages.date")
+        || (shape.has("id", "type", "messages") && !shape.has("messages.role"))
+        || shape.has("chats.list")
+        || shape.has("left_chats.list")
+        // An account's contacts come first, and may be longer than the head.
+        || shape.has("about", "personal_information")
+        || shape.has("about", "contacts.list");
+  }
+
+  @Override
+  public void read(JsonInput input, ReadOptions options) throws IOException {
+    TimeFormat times = options.times().or(SECONDS);
+    ExportSink sink = input.sink();
+    input.chats(
+        Set.of("id", "name"),
+        Set.of("chats", "left_chats", "list"),
+        (chat, message, place) -> {
+          switch (message.name("type")) {
+            case "service" -> sink.leftOut(ExportSink.EVENTS);
+            case "unsupported" -> sink.leftOut("messages that Telegram could not export");
+            default -> sink.message(draft(chat, message, times).message(), place);
+          }
+        });
+  }
+
+  private static Draft draft(Item chat, Item message, TimeFormat times)
+      throws MalformedLineException {
+    if (chat.first("id", "name").isEmpty()) {
+      throw new MalformedLineException("its chat has neither 'id' nor 'name'");
+    }
+    Draft draft =
+        new Draft(
+                chat.first("id", "name"),
+                message.name("from_id", "from"),
+                message.time(message.has("date_unixtime") ? "date_unixtime" : "date", times),
+                text(message))
+            .with(Fields.SOURCE_ID, message.first("id"))
+            .with(Fields.SENDER_NAME, message.first("from"))
+            .with(Fields.CONVERSATION_NAME, chat.first("name"))
+            .with(Fields.ATTACHMENTS, attachments(message));
+    // With a peer, the id is one of another chat.
+    if (!message.has("reply_to_peer_id")) {
+      draft.with(Fields.REPLY_TO, message.first("reply_to_message_id"));
+    }
+    // Old versions write the local time of second 0 for a message that was never edited.
+    String edited = message.first("edited");
+    if (!edited.startsWith("1970-") && !edited.startsWith("1969-")) {
+      draft.edited(message, message.has("edited_unixtime") ? "edited_unixtime" : "edited", times);
+    }
+    for (Item reaction : message.list("reactions")) {
+      draft.reaction(
+          reaction.name("emoji", "document_id", "type"),
+          reaction.at("count").asLong(),
+          reaction.each("recent", "from_id"));
+    }
+    if (message.at("text").isArray()) {
+      draft.with("links", message.each("text", "href"));
+    }
+    KEPT.forEach(field -> draft.keep(field, message.at(field)));
+    return draft;
+  }
+
+  private static String text(Item message) throws MalformedLineException {
+    if (message.has("rich_message")) {
+      List<String> texts = new ArrayList<>();
+      collectTexts(message.at("rich_message"), texts);
+      return String.join(" ", texts);
+    }
+    if (!message.at("text").isArray()) {
+      return message.text("text");
+    }
+    StringBuilder text = new StringBuilder();
+    for (Item part : message.list("text")) {
+      text.append(part.text(part.node().isObject() ? "text" : ""));
+    }
+    return text.toString();
+  }
+
+  private static void collectTexts(JsonNode node, List<String> texts) {
+    if (node.path("text").isTextual()) {
+      texts.add(node.path("text").asText().strip());
+    }
+    node.forEach(inner -> collectTexts(inner, texts));
+  }
+
+  /** In place of the path of a file that was not downloaded stands a sentence in brackets. */
+  private static List<String> attachments(Item message) {
+    String path = message.first("photo", "file");
+    if (!path.startsWith("(")) {
+      return path.isEmpty() ? List.of() : List.of(path);
+    }
+    String name = message.first("file_name", "media_type");
+    return List.of(!name.isEmpty() ? name : message.has("photo") ? "photo" : "file");
+  }
+}

@@ -1,0 +1,58 @@
+package io.tideline.tools.formats;
+
+import io.tideline.tools.chat.ChatMessage;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** All that a reader has found. */
+final class Found implements ExportSink {
+  final List<ChatMessage> messages = new ArrayList<>();
+  final List<String> places = new ArrayList<>();
+  final Map<String, Integer> leftOut = new TreeMap<>();
+  final List<String> bad = new ArrayList<>();
+
+  static Found in(Path export) throws IOException {
+    return in(export, Exports.detect(export), ReadOptions.NONE);
+  }
+
+  static Found in(Path export, ExportFormat format, ReadOptions options) throws IOException {
+    Found found = new Found();
+    Exports.read(export, format, options, found);
+    return found;
+  }
+
+  /** Conversation, sender, time, text and further fields, with ' for ". */
+  List<String> rows() {
+    return messages.stream()
+        .map(
+            m ->
+                String.join(
+                    "|",
+                    m.conversation(),
+                    m.sender(),
+                    Long.toString(m.timeMillis()),
+                    m.text(),
+                    m.extra().toString().replace('"', '\'')))
+        .toList();
+  }
+
+  @Override
+  public void message(ChatMessage message, String place) {
+    messages.add(message);
+    places.add(place);
+  }
+
+  @Override
+  public void leftOut(String reason) {
+    leftOut.merge(reason, 1, Integer::sum);
+  }
+
+  @Override
+  public void bad(String place, String cause) {
+    bad.add(place + ": " + cause);
+  }
+}

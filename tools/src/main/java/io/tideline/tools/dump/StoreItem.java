@@ -1,0 +1,58 @@
+package io.tideline.tools.dump;
+
+import io.tideline.client.Cursor;
+import io.tideline.client.Entry;
+import io.tideline.client.Identifier;
+import io.tideline.client.Meta;
+import io.tideline.client.TimelineHead;
+import java.util.List;
+
+/**
+ * A piece of a store's content, small enough to hold in memory.
+ *
+ * <p>Timelines come in the order of their identifiers. The items of one timeline come together: its
+ * head, its entries, its meta, its cursors. Each may be absent. A timeline that never had an entry
+ * has no head, and its only item is its meta. The store's name inside an item is the source's.
+ */
+public sealed interface StoreItem {
+
+  Identifier timeline();
+
+  /** The summary of a timeline. No entry or cursor that follows is beyond its last id. */
+  record Head(TimelineHead head) implements StoreItem {
+    @Override
+    public Identifier timeline() {
+      return head.timeline().identifier();
+    }
+  }
+
+  /**
+   * The next entries of a timeline. An id that no item has is gone, or was never given.
+   *
+   * @param entries 1 to 1,000, with ascending ids
+   */
+  record Entries(Identifier timeline, List<Entry> entries) implements StoreItem {
+    public Entries {
+      entries = List.copyOf(entries);
+    }
+  }
+
+  /** The meta of a timeline. */
+  record Metadata(Meta meta) implements StoreItem {
+    @Override
+    public Identifier timeline() {
+      return meta.timeline().identifier();
+    }
+  }
+
+  /**
+   * The next cursors of a timeline.
+   *
+   * @param cursors 1 to 1,000, by the bytes of their readers' names
+   */
+  record Cursors(Identifier timeline, List<Cursor> cursors) implements StoreItem {
+    public Cursors {
+      cursors = List.copyOf(cursors);
+    }
+  }
+}

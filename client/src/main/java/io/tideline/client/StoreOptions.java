@@ -21,6 +21,7 @@ import java.util.OptionalLong;
  * @param messageIndex what of the messages can be searched; empty for nothing
  * @param metaIndex the same of the meta
  * @param auditAll whether calls of services are audited too
+ * @param loading not empty while the store is being loaded, and so is incomplete
  */
 public record StoreOptions(
     SequenceMode sequenceMode,
@@ -32,7 +33,34 @@ public record StoreOptions(
     StorageType storageType,
     Optional<IndexSchema> messageIndex,
     Optional<IndexSchema> metaIndex,
-    boolean auditAll) {
+    boolean auditAll,
+    String loading) {
+
+  /** Of a store that is not being loaded. */
+  public StoreOptions(
+      SequenceMode sequenceMode,
+      Optional<Duration> ttl,
+      OptionalLong retentionMaxEntries,
+      OptionalLong retentionMaxBytes,
+      int replicas,
+      Duration dedupWindow,
+      StorageType storageType,
+      Optional<IndexSchema> messageIndex,
+      Optional<IndexSchema> metaIndex,
+      boolean auditAll) {
+    this(
+        sequenceMode,
+        ttl,
+        retentionMaxEntries,
+        retentionMaxBytes,
+        replicas,
+        dedupWindow,
+        storageType,
+        messageIndex,
+        metaIndex,
+        auditAll,
+        "");
+  }
 
   /** One of the two indexes; empty if the store does not have it. */
   public Optional<IndexSchema> index(IndexKind kind) {
@@ -54,7 +82,8 @@ public record StoreOptions(
         Optional.of(options.getMetaIndex())
             .filter(index -> options.hasMetaIndex())
             .map(WireIndexes::fromWire),
-        options.getAuditAll());
+        options.getAuditAll(),
+        options.getLoading());
   }
 
   private static OptionalLong positive(long value) {

@@ -53,6 +53,15 @@ public abstract sealed class StoreSettings<B extends StoreSettings<B>>
     return set("audit_all", all);
   }
 
+  /**
+   * Marks the store as incomplete while a program loads it.
+   *
+   * @param note what is loaded and how far, up to 256 bytes; empty removes the mark
+   */
+  public B loading(String note) {
+    return set("loading", note);
+  }
+
   /** Copies of each partition: 1, 3 or 5. */
   public B replicas(int count) {
     return set("replicas", count);

@@ -75,6 +75,13 @@ final class BadStoreRequests {
             "request_id",
             "129 bytes",
             "128 bytes"),
+        invalid(
+            "loading note of 257 bytes",
+            create(r -> r.setOptions(StoreOptions.newBuilder().setLoading("a".repeat(257)))),
+            ERROR_REASON_TOO_LARGE,
+            "options.loading",
+            "257 bytes",
+            "256 bytes"),
         missing(
             "describe without a name",
             w -> w.stores().describeStore(DescribeStoreRequest.getDefaultInstance()),
@@ -238,7 +245,7 @@ final class BadStoreRequests {
             ERROR_REASON_INVALID_NAME,
             "update_fields[0]",
             "sequence_mode",
-            "audit_all, dedup_window_ms, message_index, meta_index, replicas, retention_max_bytes, retention_max_entries, storage_type,"
+            "audit_all, dedup_window_ms, loading, message_index, meta_index, replicas, retention_max_bytes, retention_max_entries, storage_type,"
                 + " ttl_ms"));
   }
 

@@ -39,6 +39,14 @@ import picocli.CommandLine.Spec;
 public final class StoreCommands {
   private StoreCommands() {}
 
+  private static void warnIfIncomplete(StoreInfo store, Output output) {
+    String loading = store.options().loading();
+    if (!loading.isEmpty()) {
+      output.warn(
+          "Store " + store.name() + " is incomplete: loading has not finished (" + loading + ").");
+    }
+  }
+
   /** The group itself. */
   @Command(
       name = "store",
@@ -292,12 +300,12 @@ public final class StoreCommands {
       try (TidelineClient client = connection.connect()) {
         List<StoreInfo> stores =
             dropped ? client.stores().listWithDropped() : client.stores().list();
-        outputOptions
-            .output(context)
-            .list(
-                StoreJson.COLUMNS,
-                stores.stream().map(StoreJson::write),
-                "There is no store yet. Make one: tideline store create inbox --id user:string");
+        Output output = outputOptions.output(context);
+        output.list(
+            StoreJson.COLUMNS,
+            stores.stream().map(StoreJson::write),
+            "There is no store yet. Make one: tideline store create inbox --id user:string");
+        stores.forEach(store -> warnIfIncomplete(store, output));
       }
       return ExitCode.OK;
     }
@@ -335,6 +343,7 @@ public final class StoreCommands {
               description.partitions().stream().map(StoreJson::write),
               "");
         }
+        warnIfIncomplete(description.store(), output);
       }
       return ExitCode.OK;
     }

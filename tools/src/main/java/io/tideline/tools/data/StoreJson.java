@@ -76,6 +76,9 @@ final class StoreJson {
     json.put("dedup_window_ms", options.dedupWindow().toMillis());
     options.messageIndex().ifPresent(index -> json.put("message_index", SchemaText.write(index)));
     options.metaIndex().ifPresent(index -> json.put("meta_index", SchemaText.write(index)));
+    if (!options.loading().isEmpty()) {
+      json.put("loading", options.loading());
+    }
     json.put("create_time_ms", store.createTime().toEpochMilli());
     store.dropTime().ifPresent(time -> json.put("drop_time_ms", time.toEpochMilli()));
     return json;

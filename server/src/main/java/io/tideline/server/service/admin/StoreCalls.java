@@ -9,6 +9,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnsafeByteOperations;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.AlterStore;
 import io.tideline.proto.internal.v1.CatalogOutcome;
@@ -78,6 +79,7 @@ public final class StoreCalls {
   private final Stores stores;
   private final StoreProtos protos;
   private final ClusterNodes cluster;
+  private final VersionGate gate;
   private final StoredSchemas schemas;
 
   public StoreCalls(
@@ -93,11 +95,15 @@ public final class StoreCalls {
     this.stores = stores;
     this.protos = protos;
     this.cluster = cluster;
-    this.schemas = new StoredSchemas(new VersionGate(catalog, stores));
+    this.gate = new VersionGate(catalog, stores);
+    this.schemas = new StoredSchemas(gate);
   }
 
   public Reply create(CreateStoreRequest request, CallContext context) throws Exception {
     StoreValidator.validate(request);
+    if (!request.getOptions().getLoading().isEmpty()) {
+      gate.require(ClusterVersion.V0_3, "loading a store");
+    }
     StoreOptions options =
         schemas.of(settled(request.getOptions()), StoreOptions.getDefaultInstance());
     StoreValidator.validateReplicasFit(options.getReplicas(), catalog.placeable().size());
@@ -161,6 +167,9 @@ public final class StoreCalls {
 
   public Reply alter(AlterStoreRequest request, CallContext context) throws Exception {
     StoreValidator.validate(request);
+    if (request.getUpdateFieldsList().contains("loading")) {
+      gate.require(ClusterVersion.V0_3, "loading a store");
+    }
     StoreOptions indexes = presentIndexes(request);
     StoreOptions options = schemas.of(settled(named(request)), indexes);
     boolean isCountNew = request.getUpdateFieldsList().contains("replicas");

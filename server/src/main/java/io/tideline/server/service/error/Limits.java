@@ -73,6 +73,9 @@ public final class Limits {
    */
   public static final int MESSAGE_KEY_BYTES_MAX = 128;
 
+  /** Bytes of a store's option {@code loading}: room for a checksum and a position. */
+  public static final int LOADING_BYTES_MAX = 256;
+
   /** Bytes of the id of a request about a store: room for any random id in text. */
   public static final int REQUEST_ID_BYTES_MAX = 128;
 

@@ -241,6 +241,13 @@ public final class StoreValidator {
     if (named.contains("meta_index") && options.hasMetaIndex()) {
       IndexSchemas.validate(path.field("meta_index"), options.getMetaIndex());
     }
+    if (named.contains("loading")) {
+      Check.bytes(
+          path.field("loading"),
+          Utf8.encodedLength(options.getLoading()),
+          Limits.LOADING_BYTES_MAX,
+          "use a shorter note");
+    }
     if (named.contains("replicas")) {
       validateReplicas(path.field("replicas"), options.getReplicas());
     }

@@ -53,7 +53,7 @@ public final class WrittenTime {
 
   private static final String CLOCK =
       """
-      (?: (?: t | ,?\\x20? (?:(?:at|um|à|às|klo|kl\\.?|г\\.,?)\\x20)? )
+      (?: (?: t | \\x20?,?\\x20? (?:(?:at|um|à|às|klo|kl\\.?|г\\.,?)\\x20)? )
           (?: (?<before>\\p{L}{1,3}) \\x20? )?
           (?<hour>\\d{1,2}) [:.] (?<minute>\\d\\d)
           (?: [:.] (?<second>\\d\\d) (?: [.,] (?<fraction>\\d{1,9}) )? )?

@@ -14,6 +14,9 @@ public final class Exports {
   private static final Map<ExportFormat, ExportReader> READERS = new EnumMap<>(ExportFormat.class);
 
   static {
+    READERS.put(ExportFormat.CSV, new TableReader(ExportFormat.CSV));
+    READERS.put(ExportFormat.TSV, new TableReader(ExportFormat.TSV));
+    READERS.put(ExportFormat.WHATSAPP, new WhatsAppReader());
     READERS.put(ExportFormat.SLACK, new SlackReader());
     READERS.put(ExportFormat.TELEGRAM, new TelegramReader());
     READERS.put(ExportFormat.DISCORD, new DiscordReader());

@@ -14,6 +14,9 @@ public final class Fields {
   /** Number: the time of the last edit, in milliseconds since 1970. */
   public static final String EDITED_MILLIS = "edited_ms";
 
+  /** True: the message was edited, and the export does not say when. */
+  public static final String EDITED = "edited";
+
   /** List of strings: "EMOJI COUNT", then the users that the export names, all between blanks. */
   public static final String REACTIONS = "reactions";
 

@@ -1,0 +1,178 @@
+package io.tideline.tools.formats;
+
+import static io.tideline.tools.formats.TextRows.UTC;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tideline.tools.chat.TimeFormat.DateOrder;
+import io.tideline.tools.cli.ToolException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+class TableReaderTest {
+  private static final String HEADER = "room,author,sent_at,body\n";
+  private static final String TABLE =
+      HEADER + "crew,007,2021-06-30 08:00Z,Ahoi ⚓\ncrew,012,2021-06-30 08:01Z,\"a \"\"b\"\"\"\n";
+
+  @TempDir Path directory;
+
+  static Stream<String> layouts() {
+    return Stream.of(
+        TABLE,
+        TABLE.strip(),
+        "\uFEFF" + TABLE,
+        TABLE.replace("\n", "\r\n"),
+        TABLE.replace("\n", "\r"),
+        TABLE.replace(",", ";"),
+        TABLE.replace(",", "\t"),
+        TABLE.replace(",", "|"),
+        TABLE.replace(",", ", "),
+        TABLE.replace("\n", ",\n"),
+        TABLE.replace("\n", "\n\n,,,\n  \n"),
+        TABLE.replace("sent_at", "Sent At "),
+        "sep=;\n" + TABLE.replace(",", ";"),
+        "Messages, all rooms, \"June\n,,,\n# exported at noon\n" + TABLE);
+  }
+
+  @ParameterizedTest
+  @MethodSource("layouts")
+  void layoutChangesNoRow(String table) throws IOException {
+    List<String> expected =
+        List.of("crew|007|2021-06-30T08:00:00Z|Ahoi ⚓", "crew|012|2021-06-30T08:01:00Z|a \"b\"");
+
+    assertThat(read(table, UTC)).isEqualTo(expected);
+    assertThat(TextRows.of(Files.writeString(file(), table.replace("\uFEFF", ""), UTF_16), UTC))
+        .isEqualTo(expected);
+  }
+
+  @Test
+  void repliesEditsAndOtherColumnsAreFieldsAndDeletedRowsAreCounted() throws IOException {
+    String table =
+        """
+        id,room,author,ts,body,reply_to_id,thread_id,edited_at,deleted_at,mood,mood
+        1,crew,ana,1625040000000,NULL,NULL,1,\\N,NULL,,
+        2,crew,bo,1625040001000,"two
+        lines",1.0,1,2021-06-30 08:05Z,0000-00-00 00:00:00,calm,glad
+        3,crew,bo,1625040002000,oops,,,,2021-06-30 08:06Z,,
+        4,crew,bo,1625040003000,hm,,,,perhaps,,
+        """;
+
+    assertThat(read(table, UTC))
+        .containsExactly(
+            "crew|ana|2021-06-30T08:00:00Z|NULL|{source_id:1}",
+            "crew|bo|2021-06-30T08:00:01Z|two\nlines|{source_id:2,reply_to:1,thread:1,"
+                + "edited_ms:1625040300000,mood:calm,column_11:glad}",
+            "deleted messages",
+            "line 6: 'deleted_at' must be empty, true, false or a time to tell of a deletion, found"
+                + " \"perhaps\"");
+  }
+
+  @Test
+  void unclearColumnsAreAskedForAndTakenAsGiven() throws IOException {
+    String table = "Tag;Zeit;user;author;Inhalt;text\n30.06.2021;08:00;u1;Ana;Moin;x\n";
+
+    assertThatThrownBy(() -> read(table, UTC))
+        .hasMessageContaining("line 1: the header does not tell which column is 'conversation'")
+        .hasMessageContaining("it has Tag, Zeit, user, author, Inhalt, text")
+        .isInstanceOfSatisfying(
+            ToolException.class,
+            e ->
+                assertThat(e.nextStep())
+                    .contains("--column sender=NAME --column time=NAME.", "--conversation"));
+    assertThat(read(table, crew(Map.of("time", "Tag+Zeit", "sender", "author", "text", "inhalt"))))
+        .containsExactly("crew|Ana|2021-06-30T08:00:00Z|Moin|{user:u1,column_6:x}");
+    assertThatThrownBy(() -> read(table, crew(Map.of("time", "Datum"))))
+        .hasMessageContaining("exactly one column 'Datum'");
+    assertThatThrownBy(() -> read(table, crew(Map.of("Zeit", "time"))))
+        .hasMessageContaining("--column Zeit=time names no field");
+  }
+
+  @Test
+  void orderOfDayAndMonthIsProvenByAnyRowOrAskedFor() throws IOException {
+    String open = HEADER + "c,s,06/07/2021 08:00,a\n";
+
+    assertThat(read(open + "c,s,06/30/2021 08:00,b\nc,s,30/06/2021 08:00,c\n", UTC))
+        .containsExactly(
+            "c|s|2021-06-07T08:00:00Z|a",
+            "c|s|2021-06-30T08:00:00Z|b",
+            "line 4: 'sent_at' is \"30/06/2021 08:00\", which is no date in the order mdy: see"
+                + " --date-order");
+    assertThatThrownBy(() -> read(open, UTC)).hasMessageContainingAll("line 2", "--date-order");
+    assertThat(read(open, TextRows.ordered(DateOrder.DMY)))
+        .containsExactly("c|s|2021-07-06T08:00:00Z|a");
+  }
+
+  @Test
+  void zoneAndUnitAreAskedFor() {
+    assertThatThrownBy(() -> read(HEADER + "c,s,2021-06-30 08:00,a\n", ReadOptions.NONE))
+        .hasMessageContainingAll("line 2: 'sent_at'", "--time-zone");
+    assertThatThrownBy(() -> read(HEADER + "c,s,1625040000,a\n", UTC))
+        .hasMessageContaining("--time-unit s");
+    assertThatThrownBy(() -> read(HEADER + "c,s,44377.33,a\n", UTC))
+        .hasMessageContaining("spreadsheet's count of days");
+  }
+
+  @Test
+  void tabsComeWithBackslashesOrWithPlainText() throws IOException {
+    String start = HEADER.replace(',', '\t') + "c\ts\t2021-06-30\t";
+    String row = "c|s|2021-06-30T00:00:00Z|";
+
+    assertThat(read(start + "\"so\" he\\nsaid \\\\ $1\n", UTC))
+        .containsExactly(row + "\"so\" he\nsaid \\ $1");
+    assertThat(read(start + "C:\\Users\\new\n", UTC)).containsExactly(row + "C:\\Users\\new");
+    assertThat(read(start + "\"a\\n\tb\n\"\"c\"\"\"\n", UTC))
+        .containsExactly(row + "a\\n\tb\n\"c\"");
+  }
+
+  @Test
+  void badRowsAreNamedAndTheRestIsRead() throws IOException {
+    String table =
+        HEADER
+            + "c,s,2021-06-30,a, b\nc,,2021-06-30,a\nc,s,2021-06-30,é\nc,s,2021-06-30,ok\nc,s,20";
+
+    assertThat(TextRows.of(Files.writeString(file(), table, ISO_8859_1), UTC))
+        .satisfiesExactly(
+            row -> assertThat(row).startsWith("line 2: it has 5 values, but the header in line 1"),
+            row -> assertThat(row).isEqualTo("line 3: 'author' has no value"),
+            row -> assertThat(row).startsWith("line 4: it is not UTF-8"),
+            row -> assertThat(row).isEqualTo("c|s|2021-06-30T00:00:00Z|ok"),
+            row -> assertThat(row).startsWith("line 6: it has 3 values").contains("cut off"));
+  }
+
+  @Test
+  void fileThatEndsWithinQuotesIsRefused() {
+    assertThatThrownBy(() -> read(TABLE + "crew,007,2021-06-30,\"and\nthen", UTC))
+        .isInstanceOf(ToolException.class)
+        .hasMessageContainingAll("cut off", "line 4");
+  }
+
+  @Test
+  void proseWithCommasIsNoTable() throws IOException {
+    Files.writeString(file(), "Dear Ana, dear Bo, hello\nwell, well, well\n");
+
+    assertThat(Exports.detect(file())).isEqualTo(ExportFormat.TIDELINE);
+  }
+
+  private static ReadOptions crew(Map<String, String> columns) {
+    return new ReadOptions(UTC.times(), columns, Optional.of("crew"));
+  }
+
+  private List<String> read(String table, ReadOptions options) throws IOException {
+    return TextRows.of(Files.writeString(file(), table), options);
+  }
+
+  private Path file() {
+    return directory.resolve("table");
+  }
+}

@@ -1,0 +1,136 @@
+package io.tideline.tools.formats;
+
+import static io.tideline.tools.formats.TextRows.UTC;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tideline.tools.chat.TimeFormat.DateOrder;
+import io.tideline.tools.cli.ToolException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class WhatsAppReaderTest {
+  @TempDir Path directory;
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "6/30/21, 8:05\u202fPM - ",
+        "30/6/2021 8:05 p.\u00a0m. - ",
+        "30.06.21, 20:05 – ",
+        "30-06-2021 20:05 - ",
+        "2021-06-30, 8:05 p.m. - ",
+        "2021/6/30 晚上8:05 - ",
+        "\u200f٣٠\u200f/٦\u200f/٢٠٢١، ٨:٠٥ م - ",
+        "[30/06/2021, 20:05:00] ",
+        "[30.6.2021 klo 20.05.00] ",
+        "6/30/21, 8:05:00 PM: "
+      })
+  void everyLocaleGivesTheSameMessage(String start) throws IOException {
+    assertThat(read(start + "Ana-Li: Note: one - two\r\n\r\nthree\r\n\r\n", UTC))
+        .containsExactly("Crew|Ana-Li|2021-06-30T20:05:00Z|Note: one - two\n\nthree");
+  }
+
+  @Test
+  void androidTellsEventsDeletionsEditsAndFiles() throws IOException {
+    String chat =
+        """
+        6/7/21, 08:00 - Ana changed the subject to "Crew: June"
+        6/7/21, 08:02 - Bo "Bosun" Li: aye <This message was edited>
+        [6/7/21, 07:00:00] Cy: pasted
+        6/7/21, 08:01 - \u202a+1\u00a0555\u00a00142\u202c: IMG-1.jpg (file attached)
+        the mast
+        6/30/21, 08:03 - Ana: This message was deleted
+        """;
+
+    assertThat(read(chat, UTC))
+        .containsExactly(
+            "events",
+            "Crew|Bo \"Bosun\" Li|2021-06-07T08:02:00Z|aye <This message was edited>\n"
+                + "[6/7/21, 07:00:00] Cy: pasted",
+            "Crew|+1 555 0142|2021-06-07T08:01:00Z|IMG-1.jpg (file attached)\nthe mast"
+                + "|{attachments:[IMG-1.jpg]}",
+            "deleted messages");
+  }
+
+  @Test
+  void zipOfIosNeedsTheConversationsName() throws IOException {
+    String chat =
+        """
+        [30.06.21, 08:00:00] Crew: \u200eAna added Bo
+        \u200e[30.06.21, 08:00:01] Bo: \u200e<attached: 01-PHOTO.jpg>
+        [30.06.21, 08:00:02] Bo: aye \u200e<This message was edited>
+        [30.06.21, 08:00:03] Bo: \u200eLocation: 54.3,10.1
+        [30.06.21, 08:00:04] Ana: \u200eYou deleted this message.
+        """;
+    Path zip = directory.resolve("export.zip");
+    try (ZipOutputStream out = new ZipOutputStream(Files.newOutputStream(zip))) {
+      out.putNextEntry(new ZipEntry("_chat.txt"));
+      out.write(chat.getBytes(UTF_8));
+      out.putNextEntry(new ZipEntry("02-notes.txt"));
+      out.write("rope\n".getBytes(UTF_8));
+    }
+
+    assertThatThrownBy(() -> TextRows.of(zip, UTC))
+        .isInstanceOfSatisfying(
+            ToolException.class, e -> assertThat(e.nextStep()).contains("--conversation"));
+    assertThat(TextRows.of(zip, new ReadOptions(UTC.times(), Map.of(), Optional.of("c"))))
+        .containsExactly(
+            "events",
+            "c|Bo|2021-06-30T08:00:01Z|<attached: 01-PHOTO.jpg>|{attachments:[01-PHOTO.jpg]}",
+            "c|Bo|2021-06-30T08:00:02Z|aye|{edited:true}",
+            "c|Bo|2021-06-30T08:00:03Z|Location: 54.3,10.1",
+            "deleted messages");
+  }
+
+  @Test
+  void orderAndZoneAreAskedFor() throws IOException {
+    String open = "06.07.21, 08:00 - Ana: a\n";
+    String yearFirst = "21/6/7 08:00 - Ana: a\n";
+
+    assertThatThrownBy(() -> read(open, UTC)).hasMessageContainingAll("line 1", "--date-order");
+    assertThat(read(open, TextRows.ordered(DateOrder.DMY)))
+        .containsExactly("Crew|Ana|2021-07-06T08:00:00Z|a");
+    assertThatThrownBy(() -> read(yearFirst.replace("/7", "/07"), UTC))
+        .hasMessageContaining("--date-order ymd");
+    assertThat(read(yearFirst, TextRows.ordered(DateOrder.YMD)))
+        .containsExactly("Crew|Ana|2021-06-07T08:00:00Z|a");
+    assertThatThrownBy(() -> read("30.06.21, 08:00 - Ana: a", ReadOptions.NONE))
+        .hasMessageContaining("--time-zone");
+  }
+
+  @Test
+  void badRecordsAreNamedAndOtherTextIsRefused() throws IOException {
+    Files.writeString(
+        file(), "Title\n30.06.21, 08:00 - Ana: é\n31.06.21, 08:00 - Ana: a\n", ISO_8859_1);
+
+    assertThat(TextRows.of(file(), UTC))
+        .satisfiesExactly(
+            row -> assertThat(row).isEqualTo("lines before the first message"),
+            row -> assertThat(row).startsWith("line 2: it is not UTF-8"),
+            row -> assertThat(row).startsWith("line 3: 'time' is \"31.06.21, 08:00\""));
+    Files.writeString(file(), "rope\n");
+    assertThatThrownBy(() -> TextRows.of(file(), ExportFormat.WHATSAPP, UTC))
+        .hasMessageContaining("line 1: a WhatsApp chat begins with a time");
+  }
+
+  private List<String> read(String chat, ReadOptions options) throws IOException {
+    return TextRows.of(Files.writeString(file(), chat), options);
+  }
+
+  private Path file() {
+    return directory.resolve("WhatsApp-Chat mit Crew.txt");
+  }
+}

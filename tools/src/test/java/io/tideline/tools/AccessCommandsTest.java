@@ -122,7 +122,8 @@ class AccessCommandsTest {
     run("mover", ExitCode.OK, "import " + first + options);
 
     assertThat(run("mover", ExitCode.OK, "import " + later + options))
-        .contains("may not read store moved", "\"duplicates\":1", "\"new_messages\":1");
+        .contains("may not read store moved", "\"duplicates\":1", "\"new_messages\":1")
+        .contains("time of the import", "append and manage on store moved", "\"own_times\":false");
     admin(ExitCode.OK, "account drop mover");
     admin(ExitCode.OK, "store drop moved --yes");
   }

@@ -45,6 +45,7 @@ class ImportExportTest {
   private volatile Duration elapsed = Duration.ZERO;
   private final InstantSource clock = () -> Instant.now().plus(elapsed);
   private int logs;
+  private InputStream input = InputStream.nullInputStream();
 
   @BeforeEach
   void start() throws Exception {
@@ -86,7 +87,7 @@ class ImportExportTest {
     assertThat(texts("conversations", "a")).containsExactly("one", "ok", "ok", "ok", "end");
     assertThat(texts("conversations", "b")).containsExactly("x", "y", "z");
     assertThat(texts("inbox", "ana"))
-        .containsExactly("one", "ok", "x", "y", "ok", "z", "ok", "end");
+        .containsExactly("one", "x", "ok", "y", "ok", "ok", "z", "end");
     assertThat(summary).contains("\"messages\":6", "\"new_messages\":3");
   }
 
@@ -105,10 +106,12 @@ class ImportExportTest {
 
   @Test
   void expiredCopiesStayOutOfTheInboxes() throws Exception {
-    run(ExitCode.OK, "import", log("a 1 one"), "--inbox-ttl", "2d");
+    String first = "a " + daysAgo(1) + " one";
+    run(ExitCode.OK, "import", log(first), "--inbox-ttl", "2d");
+    assertThat(texts("inbox", "ana")).containsExactly("one");
     passTheDedupWindow();
 
-    run(ExitCode.OK, "import", log("a 1 one", "a 2 two"));
+    run(ExitCode.OK, "import", log(first, "a " + daysAgo(1) + " two"));
 
     assertThat(texts("inbox", "ana")).containsExactly("two");
   }
@@ -290,10 +293,118 @@ class ImportExportTest {
   }
 
   @Test
-  void fallingTimesAreAWarningWithinAConversationOnly() throws Exception {
-    assertThat(run(ExitCode.OK, "import", log("a 5 x", "b 1 y"))).doesNotContain("warning");
-    assertThat(run(ExitCode.OK, "import", log("c 2 x", "c 1 y", "a 4 z"), "-o", "json"))
-        .contains("times fall", "2 (first: line 2)", "\"out_of_order\":2");
+  void aFileIsSortedAndItsEntriesBearItsTimes() throws Exception {
+    String file = log("a 3 three", "b 2 two", "a 1 one", "a 3 again");
+
+    assertThat(run(ExitCode.OK, "import", file, "--index", "-o", "json"))
+        .contains("\"out_of_order\":0", "\"own_times\":true")
+        .doesNotContain("warning");
+
+    assertThat(texts("conversations", "a")).containsExactly("one", "three", "again");
+    assertThat(minutes("conversations", "a")).containsExactly(1L, 3L, 3L);
+    assertThat(minutes("inbox", "ana")).containsExactly(1L, 2L, 3L, 3L);
+    assertThat(run(ExitCode.OK, "search", "conversations", "time:2024-02")).contains("two");
+    assertThat(run(ExitCode.OK, "import", file)).contains("all 4 messages had been imported");
+    assertThat(client.head(TimelineKey.of("conversations", "import")).exists()).isFalse();
+  }
+
+  @Test
+  void aPipeKeepsItsOrderWithAWarning() throws Exception {
+    input = Files.newInputStream(Path.of(log("a 2 x", "b 1 y", "a 1 z")));
+
+    assertThat(run(ExitCode.OK, "import", "-")).contains("times fall", "1 (line 3)");
+
+    assertThat(minutes("conversations", "a")).containsExactly(2L, 2L);
+  }
+
+  @Test
+  void aMistakeInAnUnsortedFileStopsTheImportBeforeAnyWrite() throws Exception {
+    Path file = Path.of(log("a 2 two", "a 1 one"));
+    Files.writeString(file, Files.readString(file) + "{broken\n");
+
+    assertThat(run(ExitCode.DATA, "import", file.toString())).contains("line 3: not JSON");
+    assertThat(texts("conversations", "a")).isEmpty();
+    assertThat(run(ExitCode.OK, "import", file.toString(), "--skip-bad", "1"))
+        .contains("skipped line 3", "Left out: malformed records (1).");
+    assertThat(texts("conversations", "a")).containsExactly("one", "two");
+  }
+
+  @Test
+  void whatATtlWouldDropIsAnnouncedAndNeverWritten() throws Exception {
+    run(ExitCode.OK, "store", "create", "conversations", "--id", "name", "--ttl", "30d");
+    String[] lines = {
+      "gone 1 x",
+      "a " + daysAgo(40) + " old",
+      "a " + daysAgo(9) + " kept",
+      "a " + daysAgo(1) + " new"
+    };
+    String[] warnings = {"store conversations drops 2 of 4", "store inbox drops 1 of 4"};
+
+    assertThat(run(ExitCode.OK, "import", log(lines), "--inbox-ttl", "7d", "--dry-run"))
+        .contains(warnings);
+    assertThat(run(ExitCode.OK, "import", log(lines), "--inbox-ttl", "7d", "-o", "json"))
+        .containsSubsequence(warnings[0], warnings[1], "\"expired_messages\":2,")
+        .contains("\"expired_in_inboxes\":1,");
+    passTheDedupWindow();
+    run(ExitCode.OK, "import", log(lines));
+
+    assertThat(texts("conversations", "a")).containsExactly("kept", "new");
+    assertThat(client.head(TimelineKey.of("conversations", "a")).lastSequenceId()).isEqualTo(2);
+    assertThat(client.head(TimelineKey.of("inbox", "ana")).lastSequenceId()).isEqualTo(1);
+    assertThat(run(ExitCode.OK, "meta", "list", "conversations")).doesNotContain("gone");
+  }
+
+  @Test
+  void removedCopiesOfOldMessagesStayOutAfterTheKeysAreForgotten() throws Exception {
+    String[] lines = {"a 1 trimmed", "a 2 kept", "a 3 recalled", "a 4 deleted"};
+    run(ExitCode.OK, "import", log(lines));
+    TimelineKey inbox = TimelineKey.of("inbox", "ana");
+    client.trim(inbox, 1);
+    client.recall(inbox, 3, false);
+    client.delete(inbox, 4, false);
+    passTheDedupWindow();
+
+    run(ExitCode.OK, "import", log(lines));
+    input = Files.newInputStream(Path.of(log(lines)));
+    run(ExitCode.OK, "import", "-");
+
+    assertThat(texts("inbox", "ana")).containsExactly("kept");
+  }
+
+  @Test
+  void aMessageFromTheFutureIsWrittenOnce() throws Exception {
+    String line = "a " + daysAgo(-100) + " early";
+    assertThat(run(ExitCode.OK, "import", log(line))).contains("dated in the future: 1 (line 1)");
+    passTheDedupWindow();
+
+    run(ExitCode.OK, "import", log(line));
+
+    assertThat(minutes("conversations", "a")).singleElement().matches(at -> at <= daysAgo(0));
+    assertThat(texts("inbox", "ana")).containsExactly("early");
+  }
+
+  @Test
+  void aDryRunShowsTheFirstRowsAndLeavesNothingBehind() throws Exception {
+    String file = log("a 2 two", "b 1 one");
+
+    assertThat(run(ExitCode.OK, "import", file, "--dry-run"))
+        .containsSubsequence("CONVERSATION", "one", "two", "2 messages of 2 conversations");
+
+    assertThat(run(ExitCode.OK, "store", "list")).doesNotContain("conversations");
+    assertThat(Path.of(file + ".tideline-checkpoint")).doesNotExist();
+  }
+
+  /** As a minute for {@link #log}. */
+  private long daysAgo(int days) {
+    return (clock.millis() - Duration.ofDays(days).toMillis() - START_MILLIS) / 60_000;
+  }
+
+  private List<Long> minutes(String store, String name) {
+    List<Long> minutes = new ArrayList<>();
+    for (var entry : client.scan(ScanSpec.of(TimelineKey.of(store, name)))) {
+      minutes.add((entry.appendTime().toEpochMilli() - START_MILLIS) / 60_000);
+    }
+    return minutes;
   }
 
   /** A new file. Each line is a conversation, a minute and a word of the sender ana. */
@@ -323,7 +434,7 @@ class ImportExportTest {
     StringWriter printed = new StringWriter();
     ToolContext context =
         new ToolContext(
-            InputStream.nullInputStream(),
+            input,
             OutputStream.nullOutputStream(),
             new PrintWriter(printed, true),
             new PrintWriter(printed, true),

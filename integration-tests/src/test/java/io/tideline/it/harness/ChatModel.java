@@ -2,6 +2,7 @@ package io.tideline.it.harness;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,9 +11,9 @@ import java.util.Map;
  * What stores must hold once a chat log is imported: the lines of each timeline, in order. Written
  * from the importer's documentation, not from its code.
  *
- * <p>A conversation's timeline has its messages. A message also goes to the inboxes of those who
- * spoke in its conversation before or with it: of the {@code inboxCap} who spoke last, the sender
- * among them.
+ * <p>A conversation's timeline has its messages, oldest first. A message also goes to the inboxes
+ * of those who spoke in its conversation before or with it: of the {@code inboxCap} who spoke last,
+ * the sender among them.
  */
 public final class ChatModel {
 
@@ -24,7 +25,9 @@ public final class ChatModel {
   public static ChatModel of(ChatLog log, int inboxCap) {
     ChatModel model = new ChatModel();
     Map<String, List<String>> lastSpeakers = new LinkedHashMap<>();
-    for (ChatLog.Message message : log.messages()) {
+    List<ChatLog.Message> oldestFirst = new ArrayList<>(log.messages());
+    oldestFirst.sort(Comparator.comparingLong(ChatLog.Message::timeMillis));
+    for (ChatLog.Message message : oldestFirst) {
       add(model.conversations, message.conversation(), message.line());
       List<String> speakers =
           lastSpeakers.computeIfAbsent(message.conversation(), c -> new ArrayList<>());

@@ -102,6 +102,9 @@ public record TimeFormat(Optional<Unit> unit, Optional<ZoneId> zone, Optional<Da
    * @throws OpenQuestionException if it takes an option to read the value
    */
   public long millis(String field, JsonNode time) throws MalformedLineException {
+    if (time.isLong() && isPlainMillis(time.longValue())) {
+      return time.longValue();
+    }
     if (time.isNumber()) {
       return ofNumber(field, time, time.decimalValue());
     }
@@ -110,6 +113,13 @@ public record TimeFormat(Optional<Unit> unit, Optional<ZoneId> zone, Optional<Da
       return ofNumber(field, time, new BigDecimal(text));
     }
     return ofDate(field, time, WrittenTime.of(text).orElseThrow(() -> notATime(field, time)));
+  }
+
+  /** The usual case, which needs no decimal arithmetic. */
+  private boolean isPlainMillis(long number) {
+    return unit.orElse(Unit.MS) == Unit.MS
+        && number >= LIKELY_MILLIS_MIN.longValue()
+        && number < LIKELY_MILLIS_END.longValue();
   }
 
   private long ofNumber(String field, JsonNode time, BigDecimal number)

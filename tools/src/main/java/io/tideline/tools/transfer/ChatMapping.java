@@ -28,20 +28,31 @@ public final class ChatMapping {
 
   /** The message for its conversation's timeline. */
   public static Message forConversation(ChatMessage chat) {
-    return fields(chat).build();
+    return forConversation(chat, true);
+  }
+
+  /**
+   * @param isDated false if the message's time is unknown, and so is not stored
+   */
+  static Message forConversation(ChatMessage chat, boolean isDated) {
+    return fields(chat, isDated).build();
   }
 
   /** The message for an inbox. */
   public static Message forInbox(ChatMessage chat) {
-    return fields(chat).put(ChatFormat.CONVERSATION, chat.conversation()).build();
+    return forInbox(chat, true);
   }
 
-  private static Message.Builder fields(ChatMessage chat) {
-    Message.Builder fields =
-        Message.builder()
-            .put(ChatFormat.SENDER, chat.sender())
-            .put(ChatFormat.TIME_MILLIS, chat.timeMillis())
-            .put(ChatFormat.TEXT, chat.text());
+  static Message forInbox(ChatMessage chat, boolean isDated) {
+    return fields(chat, isDated).put(ChatFormat.CONVERSATION, chat.conversation()).build();
+  }
+
+  private static Message.Builder fields(ChatMessage chat, boolean isDated) {
+    Message.Builder fields = Message.builder().put(ChatFormat.SENDER, chat.sender());
+    if (isDated) {
+      fields.put(ChatFormat.TIME_MILLIS, chat.timeMillis());
+    }
+    fields.put(ChatFormat.TEXT, chat.text());
     chat.extra().properties().forEach(extra -> fields.put(extra.getKey(), value(extra.getValue())));
     return fields;
   }

@@ -77,7 +77,7 @@ public final class ChatStores {
     }
   }
 
-  private static void requireFit(StoreInfo store) {
+  static void requireFit(StoreInfo store) {
     List<IdentifierField> schema = store.identifierSchema();
     boolean oneString = schema.size() == 1 && schema.getFirst().type() == IdentifierType.STRING;
     if (!oneString || store.options().sequenceMode() != SequenceMode.DENSE) {

@@ -50,6 +50,7 @@ public final class ChatWriter {
 
   private final AppendSink sink;
   private final ChatTarget target;
+  private final EntryTimes times;
   private final LongSupplier nanoClock;
   private final int inFlightMax;
   private final long patienceNanos;
@@ -118,6 +119,8 @@ public final class ChatWriter {
   }
 
   /**
+   * A writer whose entries bear the time at which they are written.
+   *
    * @param start what is acknowledged from the beginning
    * @param inFlightMax writes on their way at most
    * @param patience how long to wait for an acknowledgement, of whatever write, before giving up
@@ -131,7 +134,28 @@ public final class ChatWriter {
       int inFlightMax,
       Duration patience,
       Runnable whileWaiting) {
+    this(
+        sink,
+        target,
+        EntryTimes.ofTheImport(true),
+        start,
+        nanoClock,
+        inFlightMax,
+        patience,
+        whileWaiting);
+  }
+
+  ChatWriter(
+      AppendSink sink,
+      ChatTarget target,
+      EntryTimes times,
+      Position start,
+      LongSupplier nanoClock,
+      int inFlightMax,
+      Duration patience,
+      Runnable whileWaiting) {
     this.sink = sink;
+    this.times = times;
     this.target = target;
     this.acknowledged = start;
     this.nanoClock = nanoClock;
@@ -180,10 +204,12 @@ public final class ChatWriter {
     long sentNanos = nanoClock.getAsLong();
     ChatMessage chat = line.submission.message();
     AppendItem item =
-        AppendItem.of(target.conversation(chat.conversation()), ChatMapping.forConversation(chat));
+        AppendItem.of(
+            target.conversation(chat.conversation()),
+            ChatMapping.forConversation(chat, times.isDated()));
     watch(
         line,
-        sink.append(item.withMessageKey(key)),
+        append(item.withMessageKey(key), chat),
         result -> {
           latencyMicros.recordValue(micros(sentNanos));
           if (!result.duplicate()) {
@@ -197,17 +223,21 @@ public final class ChatWriter {
 
   private void appendToInboxes(PendingLine line) {
     Submission submission = line.submission;
-    Message forInbox = ChatMapping.forInbox(submission.message());
+    Message forInbox = ChatMapping.forInbox(submission.message(), times.isDated());
     for (String recipient : submission.recipients()) {
       AppendItem copy = AppendItem.of(target.inbox(recipient), forInbox);
       watch(
           line,
-          sink.append(copy.withMessageKey(submission.inboxKey())),
+          append(copy.withMessageKey(submission.inboxKey()), submission.message()),
           result -> {
             inboxWrites.incrementAndGet();
             count(result);
           });
     }
+  }
+
+  private CompletableFuture<AppendResult> append(AppendItem item, ChatMessage chat) {
+    return sink.append(times.appendTime(chat).map(item::withAppendTime).orElse(item));
   }
 
   private long micros(long sentNanos) {

@@ -137,7 +137,9 @@ record Checkpoint(
       return new TimeFormat(
           json.optional("time_unit")
               .map(unit -> TimeFormat.Unit.valueOf(unit.asText().toUpperCase(Locale.ROOT))),
-          json.optional("time_zone").map(zone -> ZoneId.of(zone.asText())));
+          json.optional("time_zone").map(zone -> ZoneId.of(zone.asText())),
+          json.optional("date_order")
+              .map(order -> TimeFormat.DateOrder.valueOf(order.asText().toUpperCase(Locale.ROOT))));
     } catch (IllegalArgumentException | DateTimeException unknown) {
       throw unusable(file, "is damaged: " + unknown.getMessage());
     }
@@ -166,6 +168,7 @@ record Checkpoint(
     json.put("line_keys_through", lineKeysThrough);
     times.unit().ifPresent(unit -> json.put("time_unit", unit.toString()));
     times.zone().ifPresent(zone -> json.put("time_zone", zone.getId()));
+    times.order().ifPresent(order -> json.put("date_order", order.toString()));
     DurableFiles.replace(file, (Json.write(json) + "\n").getBytes(StandardCharsets.UTF_8));
   }
 }

@@ -3,22 +3,25 @@ package io.tideline.tools.transfer;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.access.CallerInfo;
-import io.tideline.tools.chat.LogReader;
 import io.tideline.tools.chat.TimeFormat;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.OutputOptions;
 import io.tideline.tools.cli.ToolContext;
-import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.data.ConnectionOptions;
+import io.tideline.tools.formats.ExportFormat;
+import io.tideline.tools.formats.ReadOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.ZoneId;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -33,10 +36,12 @@ import picocli.CommandLine.TypeConversionException;
 /** {@code tideline import}. */
 @Command(
     name = "import",
-    description = "Write a chat log into conversation timelines and inboxes; resumable.",
+    description = "Write a chat log or a chat export into conversations and inboxes; resumable.",
     footer = {
       "",
-      "The log is JSON Lines or a JSON array, in UTF-8, -16 or -32, and plain, gzip or zip:",
+      "The content of FILE tells its format. --dry-run shows how it is read.",
+      "",
+      "A log is JSON Lines or a JSON array, in UTF-8, -16 or -32, and plain, gzip or zip:",
       "  {\"conversation\":\"group:1\",\"sender\":\"ana\",\"ts_ms\":1767603600000,\"text\":\"hello\"}",
       "ts_ms may also be a time such as 2026-01-05T09:00:00Z. Further fields are kept unless they are",
       "null; objects and lists of anything but strings are kept as JSON text.",
@@ -45,7 +50,11 @@ import picocli.CommandLine.TypeConversionException;
           + " has",
       "spoken in that conversation so far, up to the --inbox-cap most recent speakers. The stores"
           + " are",
-      "created if they do not exist. Order per conversation is the order of the file.",
+      "created if they do not exist. A file is sorted by time, in TMPDIR if it is large. A log from a",
+      "pipe, a WhatsApp chat and messages without times keep their order.",
+      "",
+      "Entries bear the times of their messages if the account may manage the stores. Messages that a",
+      "store's TTL would drop are announced first, and left out.",
       "",
       "Only what the stores lack is written. A message is there if its conversation has one with the",
       "same sender, time and text; one that the log has twice is kept twice. So repeat the command to",
@@ -54,7 +63,8 @@ import picocli.CommandLine.TypeConversionException;
       "Last line with --output json:"
           + " {\"lines\",\"resumed_from_line\",\"conversations\",\"messages\",",
       "\"inbox_writes\",\"duplicates\",\"bad_lines\",\"elapsed_ms\",\"messages_per_second\",",
-      "\"inbox_writes_per_second\",\"p50_ms\",\"p99_ms\",\"new_messages\",\"removed_messages\",\"out_of_order\"}",
+      "\"inbox_writes_per_second\",\"p50_ms\",\"p99_ms\",\"new_messages\",\"removed_messages\",\"out_of_order\",",
+      "\"format\",\"own_times\",\"expired_messages\",\"expired_in_inboxes\",\"left_out\"}",
       "\"messages\" and \"inbox_writes\" include the \"duplicates\", which were there already.",
       "",
       "Examples:",
@@ -62,6 +72,9 @@ import picocli.CommandLine.TypeConversionException;
       "  tideline import chat.jsonl.gz --index && tideline search conversations lunch",
       "  tideline import chat.jsonl --inbox-ttl 14d --inbox-cap 50",
       "  tideline import chat.zip --time-unit s",
+      "  tideline import slack-export.zip --dry-run",
+      "  tideline import _chat.txt --conversation Choir --date-order dmy --time-zone Europe/Berlin",
+      "  tideline import messages.csv --column sender=author --column time=created",
       "  zcat logs/*.gz | tideline import - --no-inbox --output json",
     })
 public final class ImportCommand implements Callable<Integer> {
@@ -72,8 +85,36 @@ public final class ImportCommand implements Callable<Integer> {
   @Mixin private OutputOptions outputOptions;
   @Spec private CommandSpec spec;
 
-  @Parameters(paramLabel = "FILE", description = "The log; - for standard input.")
+  @Parameters(
+      paramLabel = "FILE",
+      description = "The log or export: a file, a zip or a directory; - for standard input.")
   private String file;
+
+  @Option(
+      names = "--format",
+      paramLabel = "FORMAT",
+      description =
+          "One of ${COMPLETION-CANDIDATES} (default: told by the content; tideline for a pipe).")
+  private @Nullable ExportFormat format;
+
+  @Option(
+      names = "--column",
+      paramLabel = "FIELD=NAME",
+      description =
+          "The column of a table that holds a field: conversation, sender, time, text, id, reply_to,"
+              + " thread, edited or deleted. Repeatable.")
+  private Map<String, String> columns = new LinkedHashMap<>();
+
+  @Option(
+      names = "--conversation",
+      paramLabel = "NAME",
+      description = "Name of the conversation, for an export that does not name its own.")
+  private @Nullable String conversation;
+
+  @Option(
+      names = "--dry-run",
+      description = "Read everything, show the first rows and the counts, and write nothing.")
+  private boolean dryRun;
 
   @Option(
       names = "--conversations",
@@ -156,6 +197,13 @@ public final class ImportCommand implements Callable<Integer> {
   private @Nullable ZoneId timeZone;
 
   @Option(
+      names = "--date-order",
+      paramLabel = "ORDER",
+      description =
+          "Whether 03/04/2026 begins with the day or the month: ${COMPLETION-CANDIDATES}.")
+  private TimeFormat.@Nullable DateOrder dateOrder;
+
+  @Option(
       names = "--restore",
       description =
           "Also append the messages that were deleted, recalled, edited or trimmed in the store.")
@@ -182,8 +230,15 @@ public final class ImportCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     ImportOptions asked = options();
     Output output = outputOptions.output(context);
-    try (LogReader reader = open(asked);
+    ReadOptions reading =
+        new ReadOptions(asked.times(), columns, Optional.ofNullable(conversation));
+    try (ImportFile input = new ImportFile(context, asked, Optional.ofNullable(format), reading);
         TidelineClient client = connection.connect()) {
+      requireFlagsFit(input.format());
+      if (dryRun) {
+        new DryRun(context, output, asked, input).run(client);
+        return ExitCode.OK;
+      }
       TidelineClient patient = client.withDeadline(retryFor);
       CallerInfo caller = patient.access().caller();
       StoreInfo conversationStore = ChatStores.conversations(patient, conversations);
@@ -200,11 +255,56 @@ public final class ImportCommand implements Callable<Integer> {
         ChatStores.index(patient, conversations);
       }
       Duration dedupWindow = inboxStore.orElse(conversationStore).options().dedupWindow();
+      EntryTimes times =
+          input.format().hasTimes()
+              ? times(patient, conversationStore, inboxStore, output)
+              : EntryTimes.ofTheImport(false);
       ImportSummary summary =
-          new ImportRun(context, output, client, options, caller.messageBytesMax(), dedupWindow)
-              .run(reader, target);
-      output.done(summary.sentence(), summary.toJson());
+          new ImportRun(
+                  context,
+                  output,
+                  client,
+                  options,
+                  caller.messageBytesMax(),
+                  dedupWindow,
+                  input,
+                  times)
+              .run(target);
+      output.done(summary.sentence(), summary.toJson(input.format()));
       return ExitCode.OK;
+    }
+  }
+
+  private EntryTimes times(
+      TidelineClient client, StoreInfo conversations, Optional<StoreInfo> inboxes, Output output) {
+    Optional<String> refusal =
+        StoreTimes.refusal(
+            client,
+            Stream.concat(Stream.of(conversations), inboxes.stream())
+                .map(StoreInfo::name)
+                .toList());
+    refusal.ifPresent(output::warn);
+    return refusal.isPresent()
+        ? EntryTimes.ofTheImport(true)
+        : EntryTimes.own(
+            conversations.options().ttl(),
+            inboxes.flatMap(store -> store.options().ttl()),
+            context.wallClock());
+  }
+
+  private void requireFlagsFit(ExportFormat found) {
+    if (!columns.isEmpty() && found != ExportFormat.CSV && found != ExportFormat.TSV) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "--column is for tables, but the input is read as "
+              + found.description()
+              + "; for a table, name --format csv or --format tsv");
+    }
+    if (conversation != null && found == ExportFormat.TIDELINE) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "--conversation does not apply to a chat log, whose lines name their conversations;"
+              + " --conversations names the store, and --format another format");
     }
   }
 
@@ -217,6 +317,9 @@ public final class ImportCommand implements Callable<Integer> {
     if (skipBad < 0) {
       throw new ParameterException(spec.commandLine(), "--skip-bad must be 0 or more");
     }
+    if (conversation != null && conversation.isEmpty()) {
+      throw new ParameterException(spec.commandLine(), "--conversation must not be empty");
+    }
     if (retryFor.isZero()) {
       throw new ParameterException(spec.commandLine(), "--retry-for must be more than 0");
     }
@@ -226,15 +329,21 @@ public final class ImportCommand implements Callable<Integer> {
         new ChatTarget(conversations, noInbox ? Optional.empty() : Optional.of(inbox)),
         noInbox ? 0 : inboxCap,
         Optional.ofNullable(inboxTtl),
-        checkpoint != null ? Optional.of(checkpoint) : source.map(this::checkpointBeside),
+        checkpoint != null
+            ? Optional.of(checkpoint)
+            : source.filter(any -> !dryRun).map(this::checkpointBeside),
         retryFor,
         skipBad,
-        new TimeFormat(Optional.ofNullable(timeUnit), Optional.ofNullable(timeZone)),
+        new TimeFormat(
+            Optional.ofNullable(timeUnit),
+            Optional.ofNullable(timeZone),
+            Optional.ofNullable(dateOrder)),
         restore);
   }
 
   /** Always the same place, whoever runs the import: without its checkpoint it would begin anew. */
-  private Path checkpointBeside(Path file) {
+  private Path checkpointBeside(Path named) {
+    Path file = Files.isDirectory(named) ? named.toAbsolutePath().normalize() : named;
     Path directory = file.toAbsolutePath().getParent();
     if (directory != null && Files.isDirectory(directory) && !Files.isWritable(directory)) {
       throw new ParameterException(
@@ -244,18 +353,6 @@ public final class ImportCommand implements Callable<Integer> {
               + " cannot be written; name a place with --checkpoint, the same for each run");
     }
     return file.resolveSibling(file.getFileName() + CHECKPOINT_SUFFIX);
-  }
-
-  private LogReader open(ImportOptions options) throws IOException {
-    if (options.file().isEmpty()) {
-      return new LogReader(context.in());
-    }
-    Path path = options.file().get();
-    if (Files.isDirectory(path)) {
-      throw new ToolException(
-          ExitCode.NO_INPUT, path + " is a directory", "Name one file, or pipe several into '-'.");
-    }
-    return LogReader.open(path);
   }
 
   private static ImportOptions withCheckpointOf(

@@ -2,7 +2,6 @@ package io.tideline.tools.transfer;
 
 import io.tideline.client.Message;
 import io.tideline.tools.chat.ChatMessage;
-import io.tideline.tools.chat.LogReader;
 import io.tideline.tools.chat.LogRecord;
 import io.tideline.tools.chat.MalformedLineException;
 import io.tideline.tools.chat.TimeFormat;
@@ -11,7 +10,6 @@ import io.tideline.tools.cli.Progress;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -35,8 +33,10 @@ final class ImportJob {
   private static final int BATCH_LINES_MAX = 1_000;
   private static final int BATCH_BYTES_MAX = 1 << 20;
 
-  /** Malformed lines shown; more are only counted. */
-  private static final int BAD_LINES_SHOWN = 20;
+  /** No message is this many times as long as its line. */
+  private static final int GROWTH_MAX = 16;
+
+  static final String NAME_THE_FORMAT = "If it is another program's export, name its --format.";
 
   /** Between this machine, which knows when it began to send, and the node that stamped entries. */
   private static final Duration CLOCKS_DIFFER_MAX = Duration.ofDays(1);
@@ -44,19 +44,21 @@ final class ImportJob {
   private final ToolContext context;
   private final ImportOptions options;
   private final Destination destination;
-  private final LogReader reader;
+  private final ImportInput reader;
   private final Checkpoint resumed;
   private final Progress progress;
-  private final long fileBytes;
   private final TimeFormat times;
   private final LineKeys keys = new LineKeys();
   private final Participants participants;
   private final ImportPlan plan;
   private final ChatWriter writer;
   private final List<ImportPlan.Line> batch = new ArrayList<>();
-  private final List<String> badLines = new ArrayList<>();
+  private final BadRecords bad;
+
+  /** The conversations whose last message is in the batch. */
+  private final List<String> ending = new ArrayList<>();
+
   private long batchBytes;
-  private long badLineCount;
   private Checkpoint saved;
   private long savedNanos;
 
@@ -70,9 +72,14 @@ final class ImportJob {
    * @param sink writes to them
    * @param messageBytesMax what the node allows a message, 0 if that is not known
    * @param dedupWindow how long they remember message keys
+   * @param times which time their entries get
    */
   record Destination(
-      TimelineSource source, AppendSink sink, int messageBytesMax, Duration dedupWindow) {}
+      TimelineSource source,
+      AppendSink sink,
+      int messageBytesMax,
+      Duration dedupWindow,
+      EntryTimes times) {}
 
   /** The log does not begin with the lines of the checkpoint. Nothing was written. */
   static final class OtherLog extends Exception {
@@ -86,10 +93,9 @@ final class ImportJob {
       ToolContext context,
       ImportOptions options,
       Destination destination,
-      LogReader reader,
+      ImportInput reader,
       Checkpoint resumed,
-      Progress progress)
-      throws IOException {
+      Progress progress) {
     this.context = context;
     this.options = options;
     this.destination = destination;
@@ -97,7 +103,7 @@ final class ImportJob {
     this.resumed = resumed;
     this.saved = resumed;
     this.progress = progress;
-    this.fileBytes = options.file().isPresent() ? Files.size(options.file().get()) : -1;
+    this.bad = reader.survey().bad();
     this.times = options.times().or(resumed.times());
     this.participants = new Participants(options.inboxCap());
     this.plan =
@@ -106,12 +112,15 @@ final class ImportJob {
             options.target(),
             options.restore(),
             resumed.isUnfinished(),
-            horizon());
+            horizon(),
+            destination.times(),
+            reader.isSorted());
     this.end = new ChatWriter.Position(resumed.line(), "", resumed.chain());
     this.writer =
         new ChatWriter(
             destination.sink(),
             options.target(),
+            destination.times(),
             end,
             context.nanoClock(),
             ChatWriter.IN_FLIGHT_MAX,
@@ -136,29 +145,38 @@ final class ImportJob {
    */
   ImportSummary run() throws IOException, InterruptedException, OtherLog {
     long startNanos = context.nanoClock().getAsLong();
+    long skipsLeft = options.skipBad() - bad.count();
     passOverWhatIsDone();
     try {
-      writeRest();
+      writeRest(skipsLeft);
       writer.drain();
     } catch (RuntimeException | IOException failure) {
       finishAfter(failure);
       throw failure;
     }
     save(end, 0, end.line());
+    ImportPlan.Findings findings = plan.findings();
     return new ImportSummary(
         reader.count(),
+        reader.unit(),
         resumed.line(),
-        plan.findings(),
+        findings,
         writer.counts(),
         writer.newMessages(),
-        badLineCount,
+        new LeftOut(
+            reader.survey().leftOut(),
+            bad.count(),
+            findings.expired(),
+            findings.withoutCopies(),
+            findings.removed().count()),
+        destination.times().areOwn(),
         Duration.ofNanos(context.nanoClock().getAsLong() - startNanos),
         writer.latencyMicros());
   }
 
   /** The first lines that were skipped, each with the reason; also after a run that failed. */
   List<String> badLines() {
-    return List.copyOf(badLines);
+    return bad.shown();
   }
 
   /** Also after a run that failed, for the next one passes over these lines. */
@@ -179,24 +197,37 @@ final class ImportJob {
       report();
     }
     if (!keys.chain().equals(resumed.chain())) {
-      badLines.clear();
       throw new OtherLog();
     }
   }
 
   private void passOver(LogRecord record) {
     try {
-      ChatMessage message = record.parse(times);
-      List<String> recipients = participants.speak(message.conversation(), message.sender());
-      checkSize(message);
+      ChatMessage message = reader.parse(record);
+      List<String> recipients = speak(message);
+      checkSize(record, message);
       plan.passOver(message, recipients, record.number() <= resumed.endLine());
     } catch (MalformedLineException skippedBefore) {
       noteBad(record, skippedBefore);
     }
+    forgetEnded();
   }
 
-  private void writeRest() throws IOException, InterruptedException {
-    long skipsLeft = options.skipBad();
+  private List<String> speak(ChatMessage message) {
+    if (reader.survey().countDown(message.conversation())) {
+      ending.add(message.conversation());
+    }
+    return participants.speak(message.conversation(), message.sender());
+  }
+
+  private void forgetEnded() {
+    ending.forEach(participants::forget);
+    ending.forEach(plan::forget);
+    ending.clear();
+  }
+
+  private void writeRest(long skipsMax) throws IOException, InterruptedException {
+    long skipsLeft = skipsMax;
     for (LogRecord record = next(); record != null; record = next()) {
       String lineKey = keys.next(record.bytes());
       ChatWriter.Position position =
@@ -237,10 +268,10 @@ final class ImportJob {
 
   private void add(LogRecord record, ChatWriter.Position position, String lineKey)
       throws MalformedLineException {
-    ChatMessage message = record.parse(times);
+    ChatMessage message = reader.parse(record);
     // First: a resumed import knows who takes part, but not what the limit was at that time.
-    List<String> recipients = participants.speak(message.conversation(), message.sender());
-    checkSize(message);
+    List<String> recipients = speak(message);
+    checkSize(record, message);
     Optional<String> sentKey =
         record.number() <= resumed.lineKeysThrough() ? Optional.of(lineKey) : Optional.empty();
     batch.add(new ImportPlan.Line(position, message, recipients, sentKey));
@@ -252,6 +283,7 @@ final class ImportJob {
       return;
     }
     List<ChatWriter.Submission> submissions = plan.plan(batch);
+    forgetEnded();
     batch.clear();
     batchBytes = 0;
     if (!saved.isUnfinished()) {
@@ -266,38 +298,39 @@ final class ImportJob {
   }
 
   private void report() {
-    double fraction = fileBytes <= 0 ? -1 : (double) reader.sourceBytes() / fileBytes;
     progress.update(
-        writer.counts().messages() + plan.findings().presentMessages(), Math.min(1, fraction));
+        writer.counts().messages() + plan.findings().presentMessages(), reader.fraction());
   }
 
   private void noteBad(LogRecord record, MalformedLineException malformed) {
-    if (badLineCount++ < BAD_LINES_SHOWN) {
-      badLines.add(
-          record.place()
-              + ": "
-              + malformed.reason()
-              + (record.isOpen() ? " (unfinished: the next run reads it again)" : ""));
-    }
+    bad.add(
+        record.place(),
+        malformed.reason() + (record.isOpen() ? " (unfinished: the next run reads it again)" : ""));
   }
 
-  private static ToolException stopAt(LogRecord record, MalformedLineException malformed) {
+  private ToolException stopAt(LogRecord record, MalformedLineException malformed) {
     return new ToolException(
         ExitCode.DATA,
         record.place() + ": " + malformed.reason(),
-        "Correct it, or skip up to N malformed lines with --skip-bad N. The lines before it are"
-            + " written; the next run continues there.",
+        "Correct it, or skip up to N malformed lines with --skip-bad N. "
+            + (plan.findings().conversations() == 0
+                ? NAME_THE_FORMAT
+                : "The messages before it are written; the next run continues there."),
         malformed);
   }
 
   /** Refuses a line that the node would refuse, so that it can be skipped like any bad line. */
-  private void checkSize(ChatMessage chat) throws MalformedLineException {
+  private void checkSize(LogRecord record, ChatMessage chat) throws MalformedLineException {
+    int bytesMax = destination.messageBytesMax();
+    if (bytesMax == 0 || (long) record.bytes().length * GROWTH_MAX < bytesMax) {
+      return;
+    }
+    boolean isDated = destination.times().isDated();
     Message largest =
         options.target().inboxes().isPresent()
-            ? ChatMapping.forInbox(chat)
-            : ChatMapping.forConversation(chat);
-    int bytesMax = destination.messageBytesMax();
-    if (bytesMax != 0 && largest.encodedBytes() > bytesMax) {
+            ? ChatMapping.forInbox(chat, isDated)
+            : ChatMapping.forConversation(chat, isDated);
+    if (largest.encodedBytes() > bytesMax) {
       throw new MalformedLineException(
           "its message takes "
               + largest.encodedBytes()

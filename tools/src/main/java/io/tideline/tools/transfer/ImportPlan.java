@@ -25,11 +25,16 @@ import org.jspecify.annotations.Nullable;
  * their conversation since the <em>horizon</em>, and the first new ones. For older messages the
  * inboxes are left alone, since their copies may have expired.
  *
- * <p>A message whose inboxes are not compared is taken to have a copy in each of them. A later
- * equal message must not count those as its own, so {@link SettledMessages} remembers them.
+ * <p>An entry that bears its message's own time does not tell when it was written. But no copy is
+ * older than its message. So such a message is compared with each inbox that has nothing newer, and
+ * with all inboxes after an interruption or in an unsorted log. It gets a copy only where no
+ * removed entry can have been one.
+ *
+ * <p>A message is taken to have a copy in each inbox that is not compared. A later equal message
+ * must not count those as its own, so {@link SettledMessages} remembers them.
  *
  * <p>Memory: 8 to 16 bytes for each entry that is read, and as much for each line that needs no
- * write. Not thread-safe.
+ * write, until their conversation has had its last message. Not thread-safe.
  */
 final class ImportPlan {
   private final TimelineSource source;
@@ -37,9 +42,18 @@ final class ImportPlan {
   private final boolean restore;
   private final boolean wasInterrupted;
   private final Instant horizon;
+  private final EntryTimes times;
+  private final boolean isSorted;
   private final Map<String, Conversation> conversations = new HashMap<>();
   private final Map<TimelineKey, StoredInbox> inboxes = new HashMap<>();
+
+  /** By user, the time of the last entry of their inbox. */
+  private final Map<String, Long> inboxEndMillis = new HashMap<>();
+
+  private long conversationCount;
   private long newCount;
+  private long expired;
+  private long withoutCopies;
   private long presentMessages;
   private long presentCopies;
   private final Tally removed = new Tally();
@@ -67,13 +81,17 @@ final class ImportPlan {
    * @param presentCopies copies that were in their inboxes
    * @param removed messages that were left out, because they had been removed from the store
    * @param outOfOrder new messages that are older than the one before them in their timeline
+   * @param expired new messages that were left out, because the TTL of the conversations drops them
+   * @param withoutCopies new messages that only the TTL of the inboxes drops
    */
   record Findings(
       long conversations,
       long presentMessages,
       long presentCopies,
       Tally removed,
-      Tally outOfOrder) {
+      Tally outOfOrder,
+      long expired,
+      long withoutCopies) {
 
     /** What nobody may miss. */
     List<String> warnings() {
@@ -82,7 +100,7 @@ final class ImportPlan {
         warnings.add(
             "warning: times fall. Messages stored after a newer one of their conversation: "
                 + outOfOrder
-                + ". A timeline keeps the order of the import, so sort logs oldest first.");
+                + ". Their entries bear the newer time, and the field ts_ms their own. Import the oldest export first; a pipe is not sorted.");
       }
       if (removed.count() > 0) {
         warnings.add(
@@ -98,7 +116,8 @@ final class ImportPlan {
   private enum Verdict {
     NEW,
     PRESENT,
-    REMOVED
+    REMOVED,
+    EXPIRED
   }
 
   private static final class Conversation {
@@ -106,8 +125,10 @@ final class ImportPlan {
     Optional<StoredConversation> stored = Optional.empty();
     final SettledMessages settled = new SettledMessages();
 
-    /** Of the messages before the checkpoint, until the timeline is read. */
-    LongStream.@Nullable Builder passedOverMillis;
+    /** Fingerprint and time of each message before the checkpoint, until the timeline is read. */
+    LongStream.@Nullable Builder passedOver;
+
+    long lastMillis;
 
     /** The time of the last settled message that has no entry. */
     long withoutEntryMillis = -1;
@@ -118,6 +139,7 @@ final class ImportPlan {
   }
 
   /**
+   * @param compared the recipients whose inboxes are compared
    * @param reserved for each recipient, the copies that belong to equal messages before this one
    */
   private record Judged(
@@ -125,20 +147,26 @@ final class ImportPlan {
       Verdict verdict,
       long fingerprint,
       String key,
-      boolean comparesInboxes,
+      List<String> recipients,
+      List<String> compared,
       Map<String, Integer> reserved) {}
 
   /**
    * @param restore whether messages that were removed from their conversation are written again
    * @param wasInterrupted whether the last run left writes unfinished
    * @param horizon imports before it count as complete
+   * @param isSorted whether times are known never to fall from one line to the next
    */
   ImportPlan(
       TimelineSource source,
       ChatTarget target,
       boolean restore,
       boolean wasInterrupted,
-      Instant horizon) {
+      Instant horizon,
+      EntryTimes times,
+      boolean isSorted) {
+    this.times = times;
+    this.isSorted = isSorted;
     this.source = source;
     this.target = target;
     this.restore = restore;
@@ -156,17 +184,34 @@ final class ImportPlan {
     conversation.wasImportedWhole |= isOfWholeImport;
     MessageIdentity identity = MessageIdentity.of(message);
     var _ = conversation.keys.next(identity, message.timeMillis());
-    conversation.described = true;
-    conversation.settled.add(identity.fingerprint(), recipients);
-    if (conversation.passedOverMillis == null) {
-      conversation.passedOverMillis = LongStream.builder();
+    conversation.described |= !times.hasExpired(message.timeMillis());
+    advance(conversation, message.timeMillis());
+    if (!recipients.isEmpty()) {
+      conversation.settled.add(identity.fingerprint(), recipients);
     }
-    conversation.passedOverMillis.add(message.timeMillis());
+    if (conversation.passedOver == null) {
+      conversation.passedOver = LongStream.builder();
+    }
+    conversation.passedOver.add(identity.fingerprint()).add(message.timeMillis());
+  }
+
+  /** Equal messages have one time, so in a sorted log none comes again after its time. */
+  private void advance(Conversation conversation, long timeMillis) {
+    if (isSorted && timeMillis != conversation.lastMillis) {
+      conversation.settled.clear();
+      conversation.lastMillis = timeMillis;
+    }
+  }
+
+  /** Frees the memory of a conversation that has no further messages. */
+  void forget(String conversation) {
+    conversations.remove(conversation);
   }
 
   /** The writes for the next lines, one submission each. Many lines share the round trips. */
   List<ChatWriter.Submission> plan(List<Line> lines) {
     readConversations(lines);
+    readInboxEnds(lines);
     List<Judged> judged = new ArrayList<>();
     lines.forEach(line -> judged.add(judge(line)));
     readInboxes(judged);
@@ -176,11 +221,23 @@ final class ImportPlan {
   }
 
   Findings findings() {
-    return new Findings(conversations.size(), presentMessages, presentCopies, removed, outOfOrder);
+    return new Findings(
+        conversationCount,
+        presentMessages,
+        presentCopies,
+        removed,
+        outOfOrder,
+        expired,
+        withoutCopies);
   }
 
   private Conversation conversation(ChatMessage message) {
-    return conversations.computeIfAbsent(message.conversation(), first -> new Conversation());
+    return conversations.computeIfAbsent(
+        message.conversation(),
+        first -> {
+          conversationCount++;
+          return new Conversation();
+        });
   }
 
   private void readConversations(List<Line> lines) {
@@ -194,7 +251,7 @@ final class ImportPlan {
     Map<TimelineKey, StoredConversation> found =
         source.read(
             List.copyOf(unread.keySet()),
-            (head, entries) -> new StoredConversation(head, entries, horizon));
+            (head, entries) -> new StoredConversation(head, entries, horizon, times));
     StoredConversation absent = new StoredConversation();
     unread.forEach(
         (timeline, conversation) -> {
@@ -207,13 +264,13 @@ final class ImportPlan {
 
   /** The messages before the checkpoint take their entries and gaps, as in one run. */
   private void pairPassedOver(Conversation conversation, StoredConversation stored) {
-    if (conversation.passedOverMillis == null) {
+    if (conversation.passedOver == null) {
       return;
     }
-    PrimitiveIterator.OfLong times = conversation.passedOverMillis.build().iterator();
-    conversation.passedOverMillis = null;
-    for (int i = 0; times.hasNext(); i++) {
-      var _ = pair(conversation, conversation.settled.fingerprint(i), times.nextLong());
+    PrimitiveIterator.OfLong numbers = conversation.passedOver.build().iterator();
+    conversation.passedOver = null;
+    while (numbers.hasNext()) {
+      var _ = pair(conversation, numbers.nextLong(), numbers.nextLong());
     }
     if (conversation.wasImportedWhole) {
       // What a log gains after its import was never in the store.
@@ -221,10 +278,14 @@ final class ImportPlan {
     }
   }
 
-  private static Verdict pair(Conversation conversation, long fingerprint, long timeMillis) {
+  private Verdict pair(Conversation conversation, long fingerprint, long timeMillis) {
     StoredConversation stored = conversation.stored.orElseThrow();
     if (stored.takeEntry(fingerprint, timeMillis)) {
       return Verdict.PRESENT;
+    }
+    // It may never have been written, so it must not take the gap of a message that was.
+    if (times.hasExpired(timeMillis)) {
+      return Verdict.EXPIRED;
     }
     if (stored.takeGap(timeMillis)) {
       conversation.withoutEntryMillis = timeMillis;
@@ -241,36 +302,93 @@ final class ImportPlan {
     long timeMillis = line.message.timeMillis();
     String key = line.sentKey.orElse(conversation.keys.next(identity, timeMillis));
     Verdict verdict = pair(conversation, fingerprint, timeMillis);
-    boolean comparesInboxes =
+    List<String> recipients = times.copyHasExpired(timeMillis) ? List.of() : line.recipients;
+    List<String> compared =
         switch (verdict) {
-          case PRESENT -> stored.isRecent(fingerprint);
-          case REMOVED -> false;
+          case PRESENT -> mayLack(recipients, stored, fingerprint, timeMillis);
+          case REMOVED, EXPIRED -> List.of();
           // Copies outlive a deleted timeline. Otherwise only writes on their way left some.
-          case NEW -> ++newCount <= ChatWriter.IN_FLIGHT_MAX || stored.epoch() > 0;
+          case NEW ->
+              ++newCount <= ChatWriter.IN_FLIGHT_MAX || stored.epoch() > 0 ? recipients : List.of();
         };
-    if (!comparesInboxes && verdict != Verdict.NEW && !line.recipients.isEmpty()) {
-      conversation.settled.add(fingerprint, line.recipients);
-    }
+    advance(conversation, timeMillis);
     boolean mayRepeat =
         stored.count(fingerprint) > (verdict == Verdict.PRESENT ? 1 : 0)
             || timeMillis == conversation.withoutEntryMillis;
     Map<String, Integer> reserved =
-        comparesInboxes && mayRepeat ? conversation.settled.copies(fingerprint) : Map.of();
-    return new Judged(line, verdict, fingerprint, key, comparesInboxes, reserved);
+        !compared.isEmpty() && mayRepeat ? conversation.settled.copies(fingerprint) : Map.of();
+    if (verdict != Verdict.NEW && compared.size() < recipients.size()) {
+      List<String> settled = new ArrayList<>(recipients);
+      settled.removeAll(compared);
+      conversation.settled.add(fingerprint, settled);
+    }
+    return new Judged(line, verdict, fingerprint, key, recipients, compared, reserved);
+  }
+
+  /** The recipients of a message that is in its conversation, who may still lack its copy. */
+  private List<String> mayLack(
+      List<String> recipients, StoredConversation stored, long fingerprint, long timeMillis) {
+    if (recipients.isEmpty() || stored.isRecent(fingerprint)) {
+      return recipients;
+    }
+    if (!times.areOwn() || !stored.isDated(fingerprint)) {
+      return List.of();
+    }
+    if (!trustsInboxEnds()) {
+      return recipients;
+    }
+    // A message from the epoch is stored a millisecond later.
+    long entryMillis = Math.max(1, timeMillis);
+    return recipients.stream()
+        .filter(user -> requireNonNull(inboxEndMillis.get(user)) <= entryMillis)
+        .toList();
+  }
+
+  /** Whether an inbox with a newer entry is taken to have the copy of a message. */
+  private boolean trustsInboxEnds() {
+    return times.areOwn() && isSorted && !wasInterrupted;
+  }
+
+  private void readInboxEnds(List<Line> lines) {
+    if (!trustsInboxEnds() || target.inboxes().isEmpty()) {
+      return;
+    }
+    List<String> unread =
+        lines.stream()
+            .filter(line -> conversation(line.message).stored.orElseThrow().newestMillis() >= 0)
+            .flatMap(line -> line.recipients.stream())
+            .filter(user -> !inboxEndMillis.containsKey(user))
+            .distinct()
+            .toList();
+    Map<TimelineKey, Long> ends =
+        source.read(
+            unread.stream().map(target::inbox).toList(),
+            (head, entries) -> head.lastAppendTime().toEpochMilli());
+    unread.forEach(user -> inboxEndMillis.put(user, ends.getOrDefault(target.inbox(user), 0L)));
   }
 
   private void readInboxes(List<Judged> lines) {
     List<TimelineKey> unread =
         lines.stream()
-            .filter(Judged::comparesInboxes)
-            .flatMap(judged -> judged.line.recipients.stream())
+            .flatMap(judged -> judged.compared.stream())
             .distinct()
             .map(target::inbox)
             .filter(inbox -> !inboxes.containsKey(inbox))
             .toList();
-    StoredInbox absent = new StoredInbox(List.of(), horizon);
+    if (unread.isEmpty()) {
+      return;
+    }
+    long neededFromMillis =
+        times.areOwn() && isSorted
+            ? Math.min(lines.getFirst().line.message.timeMillis(), horizon.toEpochMilli())
+            : 0;
+    Instant wholeFrom = times.areOwn() && wasInterrupted ? Instant.EPOCH : horizon;
+    StoredInbox absent = new StoredInbox();
     unread.forEach(inbox -> inboxes.put(inbox, absent));
-    inboxes.putAll(source.read(unread, (head, entries) -> new StoredInbox(entries, horizon)));
+    inboxes.putAll(
+        source.read(
+            unread,
+            (head, entries) -> new StoredInbox(head, entries, wholeFrom, neededFromMillis, times)));
   }
 
   private ChatWriter.Submission submission(Judged judged) {
@@ -284,20 +402,30 @@ final class ImportPlan {
       conversation.newestMillis = line.message.timeMillis();
     } else if (judged.verdict == Verdict.PRESENT) {
       presentMessages++;
+    } else if (judged.verdict == Verdict.EXPIRED) {
+      expired++;
     } else {
       removed.add(line.position.place());
     }
-    boolean describe = !conversation.described;
-    conversation.described = true;
+    if (judged.verdict == Verdict.NEW && judged.recipients.size() < line.recipients.size()) {
+      withoutCopies++;
+    }
+    boolean describe = !conversation.described && judged.verdict != Verdict.EXPIRED;
+    conversation.described |= describe;
     return new ChatWriter.Submission(
-        line.position, line.message, conversationKey, judged.key, recipients(judged), describe);
+        line.position,
+        line.message,
+        conversationKey,
+        judged.key,
+        recipients(judged, conversation),
+        describe);
   }
 
   /**
    * The node remembers the keys of removed entries, so a message that is to return needs another.
    */
   private Optional<String> conversationKey(Judged judged, StoredConversation stored) {
-    if (judged.verdict == Verdict.PRESENT || (judged.verdict == Verdict.REMOVED && !restore)) {
+    if (judged.verdict != Verdict.NEW && !(judged.verdict == Verdict.REMOVED && restore)) {
       return Optional.empty();
     }
     if (restore && stored.removedCount() > 0) {
@@ -306,16 +434,20 @@ final class ImportPlan {
     return Optional.of(stored.epoch() == 0 ? judged.key : judged.key + ".e" + stored.epoch());
   }
 
-  private List<String> recipients(Judged judged) {
-    if (!judged.comparesInboxes) {
-      return judged.verdict == Verdict.NEW ? judged.line.recipients : List.of();
+  private List<String> recipients(Judged judged, Conversation conversation) {
+    if (judged.compared.isEmpty()) {
+      return judged.verdict == Verdict.NEW ? judged.recipients : List.of();
     }
+    // Message keys keep the copy of a recent message out if it was removed.
+    boolean isRecent = conversation.stored.orElseThrow().isRecent(judged.fingerprint);
     List<String> lacking = new ArrayList<>();
-    for (String recipient : judged.line.recipients) {
+    for (String recipient : judged.compared) {
       StoredInbox inbox = requireNonNull(inboxes.get(target.inbox(recipient)));
       if (inbox.takeCopy(judged.fingerprint, judged.reserved.getOrDefault(recipient, 0))) {
         presentCopies++;
-      } else if (judged.verdict == Verdict.NEW || wasInterrupted || !inbox.hasOtherEntries()) {
+      } else if (judged.verdict == Verdict.NEW
+          || ((wasInterrupted || !inbox.hasOtherEntries())
+              && (isRecent || inbox.isWholeAt(judged.line.message.timeMillis())))) {
         lacking.add(recipient);
       }
     }

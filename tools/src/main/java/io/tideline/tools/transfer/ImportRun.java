@@ -1,7 +1,7 @@
 package io.tideline.tools.transfer;
 
 import io.tideline.client.TidelineClient;
-import io.tideline.tools.chat.LogReader;
+import io.tideline.tools.chat.TimeFormat;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Output;
@@ -10,10 +10,11 @@ import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.data.ClientErrors;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Runs an {@link ImportJob} against a cluster: from the checkpoint, or from the first line if the
@@ -26,6 +27,9 @@ final class ImportRun {
   private final ImportOptions options;
   private final int messageBytesMax;
   private final Duration dedupWindow;
+  private final ImportFile file;
+  private final EntryTimes times;
+  private final Set<String> warned = new HashSet<>();
 
   ImportRun(
       ToolContext context,
@@ -33,7 +37,11 @@ final class ImportRun {
       TidelineClient client,
       ImportOptions options,
       int messageBytesMax,
-      Duration dedupWindow) {
+      Duration dedupWindow,
+      ImportFile file,
+      EntryTimes times) {
+    this.file = file;
+    this.times = times;
     this.context = context;
     this.output = output;
     this.client = client;
@@ -42,19 +50,17 @@ final class ImportRun {
     this.dedupWindow = dedupWindow;
   }
 
-  /**
-   * @param reader at the beginning of the log
-   */
-  ImportSummary run(LogReader reader, Checkpoint.Target target)
-      throws IOException, InterruptedException {
+  ImportSummary run(Checkpoint.Target target) throws IOException, InterruptedException {
     Checkpoint start = start(target);
     try {
-      return write(reader, start, false);
+      return write(start, false);
     } catch (ImportJob.OtherLog changed) {
-      Path file = options.file().filter(Files::isRegularFile).orElseThrow(this::cannotRewind);
+      if (!file.canBeReadAgain()) {
+        throw cannotRewind();
+      }
       output.note("The file has changed: comparing all its lines with the stores.");
-      try (LogReader again = LogReader.open(file)) {
-        return write(again, start.rewound(), true);
+      try {
+        return write(start.rewound(), true);
       } catch (ImportJob.OtherLog impossible) {
         throw new AssertionError("every log begins at the start", impossible);
       }
@@ -62,22 +68,27 @@ final class ImportRun {
   }
 
   private Checkpoint start(Checkpoint.Target target) throws IOException {
-    Optional<Path> file = options.checkpoint();
-    Optional<Checkpoint> found = file.isEmpty() ? Optional.empty() : Checkpoint.read(file.get());
+    Optional<Path> kept = options.checkpoint();
+    Optional<Checkpoint> found = kept.isEmpty() ? Optional.empty() : Checkpoint.read(kept.get());
     Checkpoint start = found.orElse(Checkpoint.start(target));
+    TimeFormat told = options.times();
+    if (!file.isLog()
+        && start.isBegun()
+        && !told.or(start.times()).equals(start.times().or(told))) {
+      throw new ToolException(
+          ExitCode.DATA,
+          "the import of "
+              + kept.orElseThrow()
+              + " had another --time-zone, --date-order or --time-unit, so its messages would be"
+              + " written a second time",
+          "Repeat the earlier flags, or import into other stores. If this is another export, remove"
+              + " the checkpoint.");
+    }
     // Lines that were skipped for their times may be readable now.
     boolean knowsMoreOfTimes = !start.times().or(options.times()).equals(start.times());
     if (options.restore() || knowsMoreOfTimes) {
       return new Checkpoint(
           target, 0, "", start.attemptedSinceMillis(), start.lineKeysThrough(), start.times(), 0);
-    }
-    if (start.line() > 0) {
-      output.note(
-          "Continuing after line "
-              + Humans.count(start.line())
-              + ", from "
-              + file.orElseThrow()
-              + ".");
     }
     return start;
   }
@@ -91,7 +102,23 @@ final class ImportRun {
             + " lack.");
   }
 
-  private ImportSummary write(LogReader reader, Checkpoint start, boolean hasChanged)
+  private ImportSummary write(Checkpoint start, boolean hasChanged)
+      throws IOException, InterruptedException, ImportJob.OtherLog {
+    // Keys that were made from the lines hold only in the order of the file.
+    boolean keepsOrder = start.lineKeysThrough() > 0;
+    try (ImportInput input = file.open(options.times().or(start.times()), times, keepsOrder)) {
+      input.survey().warnings(options.target()).stream().filter(warned::add).forEach(output::warn);
+      if (start.line() > 0) {
+        output.note(
+            "Continuing after %s %s, from %s."
+                .formatted(
+                    input.unit(), Humans.count(start.line()), options.checkpoint().orElseThrow()));
+      }
+      return write(input, start, hasChanged);
+    }
+  }
+
+  private ImportSummary write(ImportInput reader, Checkpoint start, boolean hasChanged)
       throws IOException, InterruptedException, ImportJob.OtherLog {
     ClientSink sink = new ClientSink(client, options.retryFor());
     try (Progress progress = new Progress(context, "import", "messages")) {
@@ -100,18 +127,24 @@ final class ImportRun {
               client.withDeadline(options.retryFor()),
               store -> progress.interject(() -> relyOnKeys(store, start, hasChanged)));
       ImportJob.Destination destination =
-          new ImportJob.Destination(source, sink, messageBytesMax, dedupWindow);
+          new ImportJob.Destination(source, sink, messageBytesMax, dedupWindow, times);
       ImportJob job = new ImportJob(context, options, destination, reader, start, progress);
+      boolean isOtherLog = false;
       try {
         ImportSummary summary = job.run();
         sink.close();
         return summary;
+      } catch (ImportJob.OtherLog other) {
+        isOtherLog = true;
+        throw other;
       } finally {
-        progress.interject(
-            () -> {
-              job.badLines().forEach(bad -> context.err().println("skipped " + bad));
-              job.warnings().forEach(output::warn);
-            });
+        if (!isOtherLog) {
+          progress.interject(
+              () -> {
+                job.badLines().forEach(bad -> context.err().println("skipped " + bad));
+                job.warnings().forEach(output::warn);
+              });
+        }
       }
     } catch (ImportFailure failure) {
       ToolException told = ClientErrors.translate(failure);

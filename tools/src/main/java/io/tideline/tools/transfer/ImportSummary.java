@@ -3,28 +3,33 @@ package io.tideline.tools.transfer;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Json;
+import io.tideline.tools.formats.ExportFormat;
 import java.time.Duration;
 import org.HdrHistogram.Histogram;
 
 /**
  * What an import has done.
  *
- * @param lines lines of the file
+ * @param lines lines of the file, or its messages if they were sorted or are of another format
+ * @param unit which of the two, for people
  * @param resumedFromLine line after which it began, because an earlier run had done those
  * @param findings what was not sent
  * @param counts what was sent
  * @param newMessages messages that were added to their conversations
- * @param badLineCount lines that were skipped because they are malformed
+ * @param leftOut what was not written
+ * @param hasOwnTimes whether entries bear the times of their messages
  * @param elapsed time it took
  * @param latencyMicros from submission to acknowledgement of a message in its conversation
  */
 record ImportSummary(
     long lines,
+    String unit,
     long resumedFromLine,
     ImportPlan.Findings findings,
     ChatWriter.Counts counts,
     long newMessages,
-    long badLineCount,
+    LeftOut leftOut,
+    boolean hasOwnTimes,
     Duration elapsed,
     Histogram latencyMicros) {
 
@@ -59,43 +64,55 @@ record ImportSummary(
     return latencyMicros.getValueAtPercentile(percentile) / 1_000.0;
   }
 
-  ObjectNode toJson() {
-    return Json.object()
-        .put("lines", lines)
-        .put("resumed_from_line", resumedFromLine)
-        .put("conversations", findings.conversations())
-        .put("messages", messages())
-        .put("inbox_writes", inboxWrites())
-        .put("duplicates", duplicates())
-        .put("bad_lines", badLineCount)
-        .put("elapsed_ms", elapsed.toMillis())
-        .put("messages_per_second", Math.round(messagesPerSecond() * 10) / 10.0)
-        .put("inbox_writes_per_second", Math.round(inboxWritesPerSecond() * 10) / 10.0)
-        .put("p50_ms", latencyMillis(50))
-        .put("p99_ms", latencyMillis(99))
-        .put("new_messages", newMessages)
-        .put("removed_messages", findings.removed().count())
-        .put("out_of_order", findings.outOfOrder().count());
+  ObjectNode toJson(ExportFormat format) {
+    ObjectNode json =
+        Json.object()
+            .put("lines", lines)
+            .put("resumed_from_line", resumedFromLine)
+            .put("conversations", findings.conversations())
+            .put("messages", messages())
+            .put("inbox_writes", inboxWrites())
+            .put("duplicates", duplicates())
+            .put("bad_lines", leftOut.malformed())
+            .put("elapsed_ms", elapsed.toMillis())
+            .put("messages_per_second", Math.round(messagesPerSecond() * 10) / 10.0)
+            .put("inbox_writes_per_second", Math.round(inboxWritesPerSecond() * 10) / 10.0)
+            .put("p50_ms", latencyMillis(50))
+            .put("p99_ms", latencyMillis(99))
+            .put("new_messages", newMessages)
+            .put("removed_messages", findings.removed().count())
+            .put("out_of_order", findings.outOfOrder().count())
+            .put("format", format.toString())
+            .put("own_times", hasOwnTimes);
+    return leftOut.addTo(json);
   }
 
   /** For people. */
   String sentence() {
+    return written() + leftOut.sentences();
+  }
+
+  private String written() {
     if (findings.conversations() == 0) {
       return "Nothing to do: the log has no messages.";
     }
     StringBuilder text = new StringBuilder();
-    if (resumedFromLine > 0 && messages() == 0 && findings.removed().count() == 0) {
+    if (resumedFromLine > 0 && messages() == 0 && leftOut.removed() + leftOut.expired() == 0) {
       return "Nothing to do: all "
           + Humans.count(resumedFromLine)
-          + " lines had been imported before.";
+          + " "
+          + unit
+          + "s had been imported before.";
     }
     if (resumedFromLine > 0) {
-      text.append("Resumed after line ").append(Humans.count(resumedFromLine)).append(". ");
+      text.append("Resumed after " + unit + " ").append(Humans.count(resumedFromLine)).append(". ");
     }
     long oldMessages = messages() - newMessages;
     long newCopies = inboxWrites() - (duplicates() - oldMessages);
     if (newMessages == 0 && newCopies == 0) {
-      return text + "Nothing new: " + Humans.count(oldMessages) + " messages were there already.";
+      return oldMessages == 0
+          ? text + "Nothing was written."
+          : text + "Nothing new: " + Humans.count(oldMessages) + " messages were there already.";
     }
     text.append("Wrote ")
         .append(Humans.count(newMessages))

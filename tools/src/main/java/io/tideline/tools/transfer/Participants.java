@@ -44,4 +44,9 @@ public final class Participants {
     }
     return List.copyOf(known);
   }
+
+  /** Frees the memory of a conversation that has no further messages. */
+  void forget(String conversation) {
+    speakers.remove(conversation);
+  }
 }

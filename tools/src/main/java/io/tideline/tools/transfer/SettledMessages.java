@@ -39,9 +39,11 @@ final class SettledMessages {
     counted.remove(fingerprint);
   }
 
-  /** Of the message that was added at this index. */
-  long fingerprint(int index) {
-    return fingerprints[index];
+  /** For a log in which none of these messages can come again. */
+  void clear() {
+    size = 0;
+    recipients.clear();
+    counted.clear();
   }
 
   /** How many copies of such a message each recipient got. Looks at all messages. */

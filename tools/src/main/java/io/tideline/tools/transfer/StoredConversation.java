@@ -33,8 +33,11 @@ final class StoredConversation {
 
   private final Fingerprints messages = new Fingerprints();
 
-  /** Those of the messages that an import may have written since the horizon. */
+  /** Those of the messages whose entries are dated since the horizon. */
   private final Fingerprints recent = new Fingerprints();
+
+  /** Those of the messages whose entries may be older than their times say. */
+  private final Fingerprints misdated = new Fingerprints();
 
   /** Those of the messages that were edited, perhaps only in a further field. */
   private final Fingerprints revised = new Fingerprints();
@@ -63,7 +66,8 @@ final class StoredConversation {
    *
    * @param horizon see {@link #isRecent}
    */
-  StoredConversation(TimelineHead head, Iterable<Entry> newestFirst, Instant horizon) {
+  StoredConversation(
+      TimelineHead head, Iterable<Entry> newestFirst, Instant horizon, EntryTimes times) {
     epoch = head.epoch();
     String name = ChatMapping.name(head.timeline());
     long nextId = head.lastSequenceId();
@@ -74,15 +78,19 @@ final class StoredConversation {
           GivenIds.among(Math.max(0, nextId - entry.sequenceId()), head)
               + (entry.recalled() ? 1 : 0);
       nextId = entry.sequenceId() - 1;
-      ChatMessage chat = chatOf(name, entry);
+      ChatMessage chat = chatOf(name, entry, times);
       if (chat == null) {
         continue;
       }
       long fingerprint = MessageIdentity.of(chat).fingerprint();
       messages.add(fingerprint);
-      if (!entry.appendTime().isBefore(horizon)
-          && entry.message().get(ChatFormat.TIME_MILLIS) != null) {
+      boolean isImportable =
+          !times.isDated() || entry.message().get(ChatFormat.TIME_MILLIS) != null;
+      if (isImportable && !entry.appendTime().isBefore(horizon)) {
         recent.add(fingerprint);
+      }
+      if (!isImportable || entry.appendTime().toEpochMilli() < chat.timeMillis()) {
+        misdated.add(fingerprint);
       }
       Gap gap = new Gap(chat.timeMillis(), laterMillis, missing);
       if (newestMillis < 0) {
@@ -109,12 +117,12 @@ final class StoredConversation {
   }
 
   /** Null for an entry that no log could have. */
-  private static @Nullable ChatMessage chatOf(String conversation, Entry entry) {
+  private static @Nullable ChatMessage chatOf(String conversation, Entry entry, EntryTimes times) {
     if (entry.kind() != EntryKind.MESSAGE || entry.recalled()) {
       return null;
     }
     try {
-      return ChatMapping.toChat(conversation, entry.message(), entry.appendTime());
+      return ChatMapping.toChat(conversation, entry.message(), times.standIn(entry));
     } catch (MalformedLineException notChat) {
       return null;
     }
@@ -158,7 +166,12 @@ final class StoredConversation {
     lastGap = null;
   }
 
-  /** Whether an import may have written such a message since the horizon. */
+  /** Whether the copies of such a message cannot be older than its time. */
+  boolean isDated(long fingerprint) {
+    return misdated.count(fingerprint) == 0;
+  }
+
+  /** Whether such a message is known to have been written since the horizon. */
   boolean isRecent(long fingerprint) {
     return recent.count(fingerprint) > 0;
   }

@@ -1,8 +1,8 @@
 /**
  * Moves chat logs into stores and back: {@code import} and {@code export}.
  *
- * <p>An import keeps the order of each conversation, and writes each message once. It reads the
- * timelines of the log and writes only what they lack ({@link
+ * <p>An import sorts its input ({@link io.tideline.tools.transfer.ImportFile}), and writes each
+ * message once. It reads the timelines of the log and writes only what they lack ({@link
  * io.tideline.tools.transfer.ImportPlan}), so neither the file nor the time of an earlier import
  * matters. Message keys cover the writes that are on their way, and a {@link
  * io.tideline.tools.transfer.Checkpoint} saves the reading of what is done. Start reading at {@link

@@ -113,7 +113,9 @@ final class FakeNode implements AppendSink, TimelineSource {
     List<Message> timeline =
         timelines.computeIfAbsent(item.timeline(), absent -> new ArrayList<>());
     timeline.add(item.message());
-    appendTimes.computeIfAbsent(item.timeline(), absent -> new ArrayList<>()).add(now);
+    List<Instant> times = appendTimes.computeIfAbsent(item.timeline(), absent -> new ArrayList<>());
+    Instant time = item.appendTime().orElse(now);
+    times.add(times.isEmpty() || time.isAfter(times.getLast()) ? time : times.getLast());
     AppendResult result =
         new AppendResult(
             timeline.size(), timeline.size() - 1L, false, Instant.EPOCH, Instant.EPOCH);

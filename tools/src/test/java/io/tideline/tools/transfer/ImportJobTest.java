@@ -12,6 +12,8 @@ import io.tideline.tools.chat.TimeFormat;
 import io.tideline.tools.cli.Progress;
 import io.tideline.tools.cli.TestSurroundings;
 import io.tideline.tools.cli.ToolException;
+import io.tideline.tools.formats.ExportFormat;
+import io.tideline.tools.formats.ReadOptions;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -41,8 +43,10 @@ class ImportJobTest {
   private TestSurroundings surroundings = new TestSurroundings();
   private long skipBad;
   private ImportJob job;
+  private boolean isPiped;
   private int messageBytesMax;
   private int inboxCap = 20;
+  private boolean ownTimes = true;
 
   @Test
   void writesConversationsInOrderAndInboxesOfWhoHasSpoken() throws Exception {
@@ -150,7 +154,9 @@ class ImportJobTest {
   void equalMessagesSurviveCrashesThatLeaveAnyTimelinesBehind() throws Exception {
     long seed = Long.getLong("seed", 1);
     Random random = new Random(seed);
-    for (int round = 0; round < 100; round++) {
+    for (int round = 0; round < 160; round++) {
+      ownTimes = round % 4 != 0;
+      isPiped = round % 2 == 0;
       Path log = logOfEqualMessages(random);
       inboxCap = 2 + random.nextInt(2);
       FakeNode crashing = new FakeNode();
@@ -258,7 +264,7 @@ class ImportJobTest {
           }
         };
 
-    run(log(), new LogReader(pipe), node, checkpoint());
+    run(log(), piped(new LogReader(pipe)), node, checkpoint());
 
     assertThat(writtenAtEachRead).containsExactly(0, 2, 4);
   }
@@ -267,7 +273,8 @@ class ImportJobTest {
   void aGrownFileGoesOnAfterItsOldEnd() throws Exception {
     Path log = generated(100);
     run(log);
-    Files.writeString(log, Files.readString(log) + message("late", "zoe", "more") + "\n");
+    ChatMessage late = new ChatMessage("late", "zoe", chat(100).getLast().timeMillis(), "more");
+    Files.writeString(log, Files.readString(log) + late.toJson() + "\n");
     node.received.clear();
 
     run(log);
@@ -341,7 +348,7 @@ class ImportJobTest {
 
     ImportSummary summary = run(log);
 
-    assertThat(summary.badLineCount()).isEqualTo(2);
+    assertThat(summary.leftOut().malformed()).isEqualTo(2);
     assertThat(job.badLines())
         .satisfiesExactly(
             first -> assertThat(first).startsWith("line 1: not JSON"),
@@ -376,10 +383,30 @@ class ImportJobTest {
   }
 
   private ImportSummary run(Path log, FakeNode node, Path checkpoint) throws Exception {
-    return run(log, LogReader.open(log), node, checkpoint);
+    if (isPiped) {
+      return run(log, piped(LogReader.open(log)), node, checkpoint);
+    }
+    try (ImportFile file =
+        new ImportFile(
+            surroundings.context(),
+            options(log, checkpoint),
+            Optional.of(ExportFormat.TIDELINE),
+            ReadOptions.NONE)) {
+      return run(log, file.open(TimeFormat.UNKNOWN, times(), false), node, checkpoint);
+    }
   }
 
-  private ImportSummary run(Path log, LogReader reader, FakeNode node, Path checkpoint)
+  private ImportInput piped(LogReader reader) {
+    return new ImportInput.Log(reader, TimeFormat.UNKNOWN, -1, new Survey(times()));
+  }
+
+  private EntryTimes times() {
+    return ownTimes
+        ? EntryTimes.own(Optional.empty(), Optional.empty(), surroundings.context().wallClock())
+        : EntryTimes.ofTheImport(true);
+  }
+
+  private ImportSummary run(Path log, ImportInput reader, FakeNode node, Path checkpoint)
       throws Exception {
     ImportOptions options = options(log, checkpoint);
     Checkpoint start = Checkpoint.read(checkpoint).orElse(Checkpoint.start(STORES));
@@ -389,7 +416,7 @@ class ImportJobTest {
           new ImportJob(
               surroundings.context(),
               options,
-              new ImportJob.Destination(node, node, messageBytesMax, Duration.ofDays(1)),
+              new ImportJob.Destination(node, node, messageBytesMax, Duration.ofDays(1), times()),
               reader,
               start,
               progress);

@@ -33,7 +33,9 @@ class StoredConversationTest {
         new TimelineHead(
             TimelineKey.of("chat", "c"), id, id, OptionalLong.empty(), appended, epoch, now, true);
 
-    assertThat(new StoredConversation(head, List.of(entry), now).takeGap(1_000))
+    assertThat(
+            new StoredConversation(head, List.of(entry), now, EntryTimes.ofTheImport(true))
+                .takeGap(1_000))
         .as(history)
         .isEqualTo(isKeptOut);
   }

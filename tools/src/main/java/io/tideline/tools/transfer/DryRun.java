@@ -1,0 +1,148 @@
+package io.tideline.tools.transfer;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.ErrorCode;
+import io.tideline.client.StoreInfo;
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
+import io.tideline.tools.chat.ChatFormat;
+import io.tideline.tools.chat.ChatMessage;
+import io.tideline.tools.chat.LogRecord;
+import io.tideline.tools.chat.MalformedLineException;
+import io.tideline.tools.cli.Column;
+import io.tideline.tools.cli.Humans;
+import io.tideline.tools.cli.Json;
+import io.tideline.tools.cli.Output;
+import io.tideline.tools.cli.ToolContext;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** {@code import --dry-run}: reads all input, and shows its first rows and its counts. */
+final class DryRun {
+  private static final int ROWS = 10;
+  private static final List<Column> COLUMNS =
+      List.of(
+          Column.text("CONVERSATION", ChatFormat.CONVERSATION),
+          Column.time("TIME", ChatFormat.TIME_MILLIS),
+          Column.text("SENDER", ChatFormat.SENDER),
+          Column.text("TEXT", ChatFormat.TEXT));
+
+  private final ToolContext context;
+  private final Output output;
+  private final ImportOptions options;
+  private final ImportFile file;
+
+  DryRun(ToolContext context, Output output, ImportOptions options, ImportFile file) {
+    this.context = context;
+    this.output = output;
+    this.options = options;
+    this.file = file;
+  }
+
+  /** Asks the cluster only about the stores, and does without an answer. */
+  void run(TidelineClient client) throws IOException {
+    EntryTimes times = file.format().hasTimes() ? times(client) : EntryTimes.ofTheImport(false);
+    try (ImportInput input = file.openChecked(options.times(), times)) {
+      Survey survey = input.survey();
+      output.list(COLUMNS, firstRows(input).stream(), "");
+      output.gap();
+      survey.bad().shown().forEach(bad -> context.err().println("skipped " + bad));
+      survey.warnings(options.target()).forEach(output::warn);
+      LeftOut leftOut =
+          new LeftOut(
+              survey.leftOut(), survey.bad().count(), survey.expired(), survey.withoutCopies(), 0);
+      output.done(sentence(survey) + leftOut.sentences(), json(survey, leftOut));
+    }
+  }
+
+  private EntryTimes times(TidelineClient client) {
+    try {
+      Optional<StoreInfo> conversations = find(client, options.target().conversations());
+      Optional<StoreInfo> inboxes = options.target().inboxes().flatMap(name -> find(client, name));
+      Optional<String> refusal =
+          StoreTimes.refusal(
+              client,
+              Stream.concat(conversations.stream(), inboxes.stream())
+                  .map(StoreInfo::name)
+                  .toList());
+      refusal.ifPresent(output::warn);
+      return refusal.isPresent() ? EntryTimes.ofTheImport(true) : own(conversations, inboxes);
+    } catch (TidelineException unanswered) {
+      output.warn("warning: the stores' TTLs were not checked: " + unanswered.getMessage());
+      return own(Optional.empty(), Optional.empty());
+    }
+  }
+
+  private EntryTimes own(Optional<StoreInfo> conversations, Optional<StoreInfo> inboxes) {
+    Optional<Duration> inboxTtl =
+        inboxes.isPresent()
+            ? inboxes.get().options().ttl()
+            : options.target().inboxes().flatMap(toBeMade -> options.inboxTtl());
+    return EntryTimes.own(
+        conversations.flatMap(store -> store.options().ttl()), inboxTtl, context.wallClock());
+  }
+
+  private static Optional<StoreInfo> find(TidelineClient client, String name) {
+    try {
+      StoreInfo store = client.stores().describe(name).store();
+      ChatStores.requireFit(store);
+      return Optional.of(store);
+    } catch (TidelineException absent) {
+      if (absent.code() != ErrorCode.STORE_NOT_FOUND) {
+        throw absent;
+      }
+      return Optional.empty();
+    }
+  }
+
+  private List<ObjectNode> firstRows(ImportInput input) throws IOException {
+    List<ObjectNode> rows = new ArrayList<>();
+    LogRecord record;
+    while (rows.size() < ROWS && (record = input.next()) != null) {
+      ChatMessage message;
+      try {
+        message = input.parse(record);
+      } catch (MalformedLineException impossible) {
+        throw new AssertionError("the first reading took " + record.place(), impossible);
+      }
+      ObjectNode row = Json.parseObject(message.toJson());
+      rows.add(file.format().hasTimes() ? row : row.putNull(ChatFormat.TIME_MILLIS));
+    }
+    return rows;
+  }
+
+  private boolean hasTimes(Survey survey) {
+    return file.format().hasTimes() && survey.messages() > 0;
+  }
+
+  private String sentence(Survey survey) {
+    return "Dry run: read %s messages of %s conversations%s from %s. Nothing was written."
+        .formatted(
+            Humans.count(survey.messages()),
+            Humans.count(survey.conversations()),
+            hasTimes(survey)
+                ? " (%s to %s)"
+                    .formatted(
+                        Humans.time(survey.oldestMillis()), Humans.time(survey.newestMillis()))
+                : "",
+            file.format().description());
+  }
+
+  private ObjectNode json(Survey survey, LeftOut leftOut) {
+    ObjectNode json =
+        Json.object()
+            .put("dry_run", true)
+            .put("format", file.format().toString())
+            .put("conversations", survey.conversations())
+            .put("messages", survey.messages())
+            .put("bad_lines", leftOut.malformed());
+    if (hasTimes(survey)) {
+      json.put("oldest_ts_ms", survey.oldestMillis()).put("newest_ts_ms", survey.newestMillis());
+    }
+    return leftOut.addTo(json);
+  }
+}

@@ -1,0 +1,47 @@
+package io.tideline.tools.transfer;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.tools.cli.Humans;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.stream.Collectors;
+
+/**
+ * All that an import does not write, apart from what is there already.
+ *
+ * @param byReason records that are no messages, by a plural that names their kind
+ * @param malformed records that were skipped
+ * @param expired messages that the TTL of the conversations drops
+ * @param withoutCopies messages that only the TTL of the inboxes drops
+ * @param removed messages whose entries were deleted, recalled, edited or trimmed
+ */
+record LeftOut(
+    SortedMap<String, Long> byReason,
+    long malformed,
+    long expired,
+    long withoutCopies,
+    long removed) {
+
+  ObjectNode addTo(ObjectNode json) {
+    json.put("expired_messages", expired).put("expired_in_inboxes", withoutCopies);
+    ObjectNode reasons = json.putObject("left_out");
+    byReason.forEach((reason, count) -> reasons.put(reason.replace(' ', '_'), count));
+    return json;
+  }
+
+  /** To follow another sentence; empty if nothing was left out. */
+  String sentences() {
+    Map<String, Long> counts = new LinkedHashMap<>(byReason);
+    counts.put("malformed records", malformed);
+    counts.put("messages older than the TTL", expired);
+    counts.put("messages removed from the store", removed);
+    counts.put("messages too old for the inboxes only", withoutCopies);
+    String list =
+        counts.entrySet().stream()
+            .filter(kind -> kind.getValue() > 0)
+            .map(kind -> kind.getKey() + " (" + Humans.count(kind.getValue()) + ")")
+            .collect(Collectors.joining(", "));
+    return list.isEmpty() ? "" : " Left out: " + list + ".";
+  }
+}

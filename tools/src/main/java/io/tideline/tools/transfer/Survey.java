@@ -1,0 +1,155 @@
+package io.tideline.tools.transfer;
+
+import io.tideline.tools.chat.ChatMessage;
+import io.tideline.tools.cli.Humans;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * What a first reading of the input has found. It is empty for a pipe, which is read once.
+ *
+ * <p>Memory: about 100 bytes for each conversation. Not thread-safe.
+ */
+final class Survey {
+  private final EntryTimes times;
+  private final Map<String, Conversation> unfinished = new HashMap<>();
+  private final SortedMap<String, Long> leftOut = new TreeMap<>();
+  private final BadRecords bad = new BadRecords();
+  private final Tally future = new Tally();
+  private long messages;
+  private long conversations;
+  private long expired;
+  private long withoutCopies;
+  private long oldestMillis = Long.MAX_VALUE;
+  private long newestMillis;
+  private boolean timesFall;
+  private boolean timesFallInAConversation;
+
+  private static final class Conversation {
+    long messagesLeft;
+    long lastMillis;
+  }
+
+  Survey(EntryTimes times) {
+    this.times = times;
+  }
+
+  void add(ChatMessage message, String place) {
+    long millis = message.timeMillis();
+    Conversation conversation =
+        unfinished.computeIfAbsent(message.conversation(), first -> new Conversation());
+    conversations = unfinished.size();
+    messages++;
+    conversation.messagesLeft++;
+    timesFallInAConversation |= millis < conversation.lastMillis;
+    conversation.lastMillis = millis;
+    timesFall |= millis < newestMillis;
+    newestMillis = Math.max(newestMillis, millis);
+    oldestMillis = Math.min(oldestMillis, millis);
+    if (times.hasExpired(millis)) {
+      expired++;
+    } else if (times.copyHasExpired(millis)) {
+      withoutCopies++;
+    } else if (times.isInFuture(millis)) {
+      future.add(place);
+    }
+  }
+
+  void leaveOut(String reason) {
+    leftOut.merge(reason, 1L, Long::sum);
+  }
+
+  /** Counts one message of the second reading; true if it is the last of its conversation. */
+  boolean countDown(String name) {
+    Conversation conversation = unfinished.get(name);
+    if (conversation == null || --conversation.messagesLeft > 0) {
+      return false;
+    }
+    unfinished.remove(name);
+    return true;
+  }
+
+  /** What people should know before anything is written. */
+  List<String> warnings(ChatTarget target) {
+    List<String> warnings = new ArrayList<>();
+    if (expired > 0 || (messages == 0 && times.conversationsFromMillis() > 0)) {
+      warnings.add(
+          ttlWarning(target.conversations(), expired, times.conversationsFromMillis())
+              + ". They are left out. To keep them, raise the TTL before the import: tideline store"
+              + " alter "
+              + target.conversations()
+              + " --ttl DURATION");
+    }
+    if (withoutCopies > 0
+        || (messages == 0 && times.inboxesFromMillis() > times.conversationsFromMillis())) {
+      warnings.add(
+          ttlWarning(target.inboxes().orElseThrow(), withoutCopies, times.inboxesFromMillis())
+              + ". They go to their conversations only.");
+    }
+    if (future.count() > 0) {
+      warnings.add(
+          "warning: messages dated in the future: "
+              + future
+              + ". Their entries will bear the time of the import.");
+    }
+    return warnings;
+  }
+
+  private String ttlWarning(String store, long count, long fromMillis) {
+    return "warning: the TTL of store "
+        + store
+        + " drops "
+        + (messages == 0 ? "all" : Humans.count(count) + " of " + Humans.count(messages))
+        + " messages from before "
+        + Humans.time(fromMillis);
+  }
+
+  long messages() {
+    return messages;
+  }
+
+  long conversations() {
+    return conversations;
+  }
+
+  /** Messages that the TTL of the conversations drops. */
+  long expired() {
+    return expired;
+  }
+
+  /** Further messages that the TTL of the inboxes drops. */
+  long withoutCopies() {
+    return withoutCopies;
+  }
+
+  long oldestMillis() {
+    return oldestMillis;
+  }
+
+  long newestMillis() {
+    return newestMillis;
+  }
+
+  /** Whether a message of the file is older than one before it. */
+  boolean timesFall() {
+    return timesFall;
+  }
+
+  boolean timesFallInAConversation() {
+    return timesFallInAConversation;
+  }
+
+  /** Counts of the records that are no messages, by a plural that names their kind. */
+  SortedMap<String, Long> leftOut() {
+    return new TreeMap<>(leftOut);
+  }
+
+  /** The malformed records that were skipped. Who reads the input adds those that it meets. */
+  BadRecords bad() {
+    return bad;
+  }
+}

@@ -16,6 +16,9 @@ final class LoadRequests {
   /** Far below the server's 4 MiB, for an identifier may double when it is encoded. */
   private static final int BYTES_MAX = 1 << 20;
 
+  /** How often the server counts the identifier of a piece. */
+  private static final int IDENTIFIERS_OF_PIECE = 8;
+
   private final List<LoadTimelinesRequest> requests = new ArrayList<>();
   private final LoadTimelinesRequest.Builder request;
   private int items;
@@ -72,6 +75,7 @@ final class LoadRequests {
     items++;
     bytes += needed;
     if (part == null) {
+      bytes += (long) IDENTIFIERS_OF_PIECE * timeline.getSerializedSize();
       part = io.tideline.proto.v1.TimelinePiece.newBuilder().setTimeline(timeline);
     }
     return part;

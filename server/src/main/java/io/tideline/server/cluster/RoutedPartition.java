@@ -12,6 +12,7 @@ import io.tideline.server.command.DeleteMetaResult;
 import io.tideline.server.command.DeleteTimelineResult;
 import io.tideline.server.command.EditResult;
 import io.tideline.server.command.FanOutResult;
+import io.tideline.server.command.LoadResult;
 import io.tideline.server.command.PutMetaResult;
 import io.tideline.server.command.PutResult;
 import io.tideline.server.command.TrimResult;
@@ -222,6 +223,11 @@ public final class RoutedPartition implements Partition {
   public CompletableFuture<WriteOutcome<CursorsResult>> commitCursors(
       Command.CommitCursors commit) {
     return write(commit, CursorsResult.class);
+  }
+
+  @Override
+  public CompletableFuture<WriteOutcome<LoadResult>> load(Command.Load load) {
+    return write(load, LoadResult.class);
   }
 
   /** A command of the cluster itself: passes admission. */

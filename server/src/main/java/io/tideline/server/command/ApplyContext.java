@@ -11,8 +11,10 @@ import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,9 +29,14 @@ final class ApplyContext implements AutoCloseable {
    * @param lastMillis the time of its last append
    */
   record Head(
-      boolean exists, long lastSequenceId, long trimmedThrough, long epoch, long lastMillis) {
+      boolean exists,
+      long lastSequenceId,
+      long trimmedThrough,
+      long epoch,
+      long lastMillis,
+      long appendedCount) {
 
-    static final Head NONE = new Head(false, 0, TimelineHead.NOTHING_TRIMMED, 0, 0);
+    static final Head NONE = new Head(false, 0, TimelineHead.NOTHING_TRIMMED, 0, 0, 0);
 
     static Head of(TimelineHead stored) {
       return new Head(
@@ -37,33 +44,41 @@ final class ApplyContext implements AutoCloseable {
           stored.lastSequenceId(),
           stored.trimmedThrough(),
           stored.epoch(),
-          stored.lastAppendMillis());
+          stored.lastAppendMillis(),
+          stored.appendedCount());
+    }
+
+    /** Whether the timeline has not come as far as this id. */
+    boolean isBelow(long sequenceId) {
+      return !exists || lastSequenceId < sequenceId;
     }
 
     Head withLast(long sequenceId) {
-      return new Head(
-          true,
-          exists ? Math.max(lastSequenceId, sequenceId) : sequenceId,
-          trimmedThrough,
-          epoch,
-          lastMillis);
+      return isBelow(sequenceId) ? withAppend(sequenceId, lastMillis) : this;
     }
 
     /** After an append. */
     Head withAppend(long sequenceId, long millis) {
-      return new Head(true, sequenceId, trimmedThrough, epoch, millis);
+      return new Head(true, sequenceId, trimmedThrough, epoch, millis, appendedCount + 1);
     }
 
     /** After the timeline was deleted: nothing up to its last id is left. */
     Head withoutRows() {
-      return exists
-          ? new Head(
-              true, lastSequenceId, Math.max(trimmedThrough, lastSequenceId), epoch + 1, lastMillis)
-          : this;
+      return exists ? withTrim(lastSequenceId).withEpoch(epoch + 1) : this;
     }
 
     Head withTrim(long through) {
-      return new Head(exists, lastSequenceId, Math.max(trimmedThrough, through), epoch, lastMillis);
+      return new Head(
+          exists,
+          lastSequenceId,
+          Math.max(trimmedThrough, through),
+          epoch,
+          lastMillis,
+          appendedCount);
+    }
+
+    Head withEpoch(long newEpoch) {
+      return new Head(exists, lastSequenceId, trimmedThrough, newEpoch, lastMillis, appendedCount);
     }
   }
 
@@ -116,6 +131,7 @@ final class ApplyContext implements AutoCloseable {
   private final Map<ByteKey, CursorRecord> cursors = new HashMap<>();
   private final Map<ByteKey, InsertCount> inserts = new HashMap<>();
   private final Map<ByteKey, SkippedIds> skipped = new HashMap<>();
+  private final Set<ByteKey> loaded = new HashSet<>();
   private final Map<ByteKey, Long> oldestMillis = new HashMap<>();
 
   /**
@@ -202,6 +218,28 @@ final class ApplyContext implements AutoCloseable {
     }
   }
 
+  /** Has this and all later commands get higher numbers than a loaded id. */
+  void liftNumbersAbove(long sequenceId) {
+    if (sequenceId >= commandNumber()) {
+      floor = floor.lifted(sequenceId, position.index());
+      out.putRecord(RecordTables.PARTITION, IdFloor.RECORD_KEY, floor.encode(), WriteBatch.NEVER);
+    }
+  }
+
+  void noteLoaded(byte[] timeline) {
+    loaded.add(new ByteKey(timeline));
+  }
+
+  /** Whether a load in this log entry has named the timeline. */
+  boolean isLoaded(ByteKey timeline) {
+    return loaded.contains(timeline);
+  }
+
+  void setSkipped(byte[] timeline, SkippedIds ids) {
+    skipped.put(new ByteKey(timeline), ids);
+    out.putRecord(RecordTables.SKIPPED_IDS, timeline, ids.encode(), WriteBatch.NEVER);
+  }
+
   SkippedIds skipped(byte[] timeline) throws IOException {
     SkippedIds known = skipped.get(new ByteKey(timeline));
     return known == null ? SkippedIds.read(view, timeline) : known;
@@ -277,9 +315,8 @@ final class ApplyContext implements AutoCloseable {
           "sequence id " + sequenceId + " is not above the last, " + last);
     }
     if (last < floor.throughSequenceId() && erasedAtMillis == 0) {
-      SkippedIds ids = skipped(timeline.key).with(new SkippedIds.Gap(last, sequenceId - 1));
-      skipped.put(new ByteKey(timeline.key), ids);
-      out.putRecord(RecordTables.SKIPPED_IDS, timeline.key, ids.encode(), WriteBatch.NEVER);
+      setSkipped(
+          timeline.key, skipped(timeline.key).with(new SkippedIds.Gap(last, sequenceId - 1)));
     }
     long millis = Math.max(Math.min(wantedMillis, stamp), head.lastMillis());
     if (head.lastMillis() == 0 && millis < stamp) {
@@ -322,8 +359,7 @@ final class ApplyContext implements AutoCloseable {
       return head;
     }
     out.raiseEpoch(timeline, erasedAtMillis);
-    return new Head(
-        true, head.lastSequenceId(), head.trimmedThrough(), erasedAtMillis, head.lastMillis());
+    return head.withEpoch(erasedAtMillis);
   }
 
   /** Whether the partition applies commands by the rules of a version, at this place in its log. */
@@ -333,14 +369,18 @@ final class ApplyContext implements AutoCloseable {
 
   /** Counts a new row at or below the last id of its timeline. */
   void countInsert(byte[] timeline) throws IOException {
-    if (!isActive(ClusterVersion.V0_3)) {
-      return;
+    if (isActive(ClusterVersion.V0_3)) {
+      setInserts(timeline, new InsertCount(inserts(timeline).entries() + 1));
     }
-    ByteKey key = new ByteKey(timeline);
-    InsertCount known = inserts.get(key);
-    InsertCount before = known == null ? InsertCount.read(view, timeline) : known;
-    InsertCount count = new InsertCount(before.entries() + 1);
-    inserts.put(key, count);
+  }
+
+  InsertCount inserts(byte[] timeline) throws IOException {
+    InsertCount known = inserts.get(new ByteKey(timeline));
+    return known == null ? InsertCount.read(view, timeline) : known;
+  }
+
+  void setInserts(byte[] timeline, InsertCount count) {
+    inserts.put(new ByteKey(timeline), count);
     out.putRecord(RecordTables.INSERT_COUNT, timeline, count.encode(), WriteBatch.NEVER);
   }
 

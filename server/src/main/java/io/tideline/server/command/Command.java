@@ -288,6 +288,14 @@ public sealed interface Command {
     }
   }
 
+  /** Writes timelines as another store had them. Answers a {@link LoadResult}. */
+  record Load(List<LoadedPiece> pieces) implements Command {
+
+    public Load {
+      pieces = List.copyOf(pieces);
+    }
+  }
+
   /**
    * Moves the partition's time to the leader's, so that entries expire without new writes. Answers
    * {@link CommandResult.Done}.

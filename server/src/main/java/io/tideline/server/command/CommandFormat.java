@@ -35,6 +35,7 @@ public final class CommandFormat {
   private static final int SET_VERSIONED_OPTIONS = 18;
   private static final int RAISE_ID_FLOOR = 19;
   private static final int ERASE = 20;
+  private static final int LOAD = 23;
 
   // Flags of APPEND: which optional fields follow.
   private static final int HAS_MESSAGE_KEY = 1;
@@ -86,6 +87,9 @@ public final class CommandFormat {
    * @return bytes
    */
   public static long sizeBound(Command command) {
+    if (command instanceof Command.Load load) {
+      return FIXED_BYTES + load.pieces().stream().mapToLong(LoadedPiece::sizeBound).sum();
+    }
     return command instanceof Command.FanOut fanOut
         ? fanOut.timelines().size()
                 * (FIXED_BYTES + (long) fanOut.messageKey().length + fanOut.value().length)
@@ -122,6 +126,7 @@ public final class CommandFormat {
       case Command.Append c ->
           fixed + c.timeline().length + c.messageKey().length + c.value().length;
       case Command.Put c -> fixed + c.timeline().length + c.value().length;
+      case Command.Load c -> fixed + c.pieces().stream().mapToInt(LoadedPiece::encodedBound).sum();
       case Command.Trim c -> fixed + c.timeline().length;
       case Command.PutMeta c -> fixed + c.timeline().length + c.value().length;
       case Command.ReplaceEntry c ->
@@ -276,6 +281,10 @@ public final class CommandFormat {
             .putLength(c.prefixes().size());
         c.prefixes().forEach(out::putBytes);
       }
+      case Command.Load c -> {
+        out.putByte(LOAD).putLength(c.pieces().size());
+        c.pieces().forEach(piece -> piece.writeTo(out));
+      }
       case Command.Seal c -> out.putByte(SEAL).putLong(c.mergeId());
       case Command.Unseal c -> out.putByte(UNSEAL).putLong(c.mergeId());
       case Command.SetOptions c -> {
@@ -374,6 +383,7 @@ public final class CommandFormat {
       case SPLIT -> readSplit(in);
       case RAISE_ID_FLOOR -> new Command.RaiseIdFloor(in.readLong());
       case ERASE -> readErase(in);
+      case LOAD -> readLoad(in);
       case SEAL -> new Command.Seal(in.readLong());
       case UNSEAL -> new Command.Unseal(in.readLong());
       case SET_OPTIONS -> new Command.SetOptions(PartitionOptions.readFrom(in, false));
@@ -432,6 +442,14 @@ public final class CommandFormat {
       moves.add(new Command.CursorMove(in.readBytes(), in.readBytes(), in.readLong()));
     }
     return new Command.CommitCursors(moves);
+  }
+
+  private static Command readLoad(BinaryReader in) throws FormatException {
+    List<LoadedPiece> pieces = new ArrayList<>();
+    for (int left = in.readLength(); left > 0; left--) {
+      pieces.add(LoadedPiece.readFrom(in));
+    }
+    return new Command.Load(pieces);
   }
 
   private static Command readSplit(BinaryReader in) throws FormatException {

@@ -10,6 +10,7 @@ public sealed interface CommandResult
         DeleteTimelineResult,
         MetaResult,
         CursorsResult,
+        LoadResult,
         CommandResult.Done,
         CommandResult.NotSealed,
         CommandResult.CatalogChanged {

@@ -50,12 +50,14 @@ final class Cursors {
     return new CursorsResult.Stored(move.sequenceId(), context.stamp);
   }
 
-  /** Removes the cursors of a timeline that is being deleted. */
-  static void remove(ApplyContext context, byte[] timeline) throws IOException {
+  /** Removes up to {@code max} cursors of a timeline whose epoch rises, and returns how many. */
+  static int remove(ApplyContext context, byte[] timeline, int max) throws IOException {
+    int removed = 0;
     try (RecordCursor records = context.cursors(timeline)) {
-      for (int removed = 0; removed < REMOVED_MAX && records.next(); removed++) {
+      for (; removed < max && records.next(); removed++) {
         context.deleteCursor(records.key());
       }
     }
+    return removed;
   }
 }

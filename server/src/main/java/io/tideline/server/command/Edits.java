@@ -132,7 +132,7 @@ final class Edits {
     }
     if (head.exists()) {
       context.out.deleteTimeline(timeline);
-      Cursors.remove(context, timeline);
+      Cursors.remove(context, timeline, Cursors.REMOVED_MAX);
       Retention.forget(context, timeline);
       context.setHead(timeline, head.withoutRows());
       TrimTime.note(context, timeline);

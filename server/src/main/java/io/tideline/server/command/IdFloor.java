@@ -16,6 +16,8 @@ import java.util.Optional;
  * <p>The lost writes are unknown, so the floor follows from time alone. It therefore also covers
  * timelines that the partition has never heard of, and what followed any earlier restore.
  *
+ * <p>A load of MONOTONIC ids sets only the offset: it <i>lifts</i> the numbers above those ids.
+ *
  * @param timeMillis when the partition went on; 0 if it never lost writes
  * @param throughSequenceId no id up to this one is given
  * @param indexOffset added to the log index in MONOTONIC ids and meta versions
@@ -57,6 +59,22 @@ public record IdFloor(long timeMillis, long throughSequenceId, long indexOffset)
     return timeMillis != 0;
   }
 
+  /** Whether numbers follow the log index as they do in a new partition. */
+  boolean isNone() {
+    return !isRaised() && indexOffset == 0;
+  }
+
+  /** A floor that is raised at this time is above all ids up to this one. */
+  public static long idsThrough(long timeMillis, SequenceMode mode) {
+    return NONE.raised(timeMillis, 0, mode).throughSequenceId;
+  }
+
+  /** The floor whose numbers, from a log entry on, are above an id that this one's are not. */
+  IdFloor lifted(long sequenceId, long logIndex) {
+    long index = Math.max(indexAfter(logIndex), (sequenceId >>> ORDINAL_BITS) + 1);
+    return new IdFloor(timeMillis, throughSequenceId, index - logIndex);
+  }
+
   /** The epoch that callers see: higher than any before the loss, so that they notice it. */
   public long epoch(long deletions) {
     return timeMillis + deletions;
@@ -69,7 +87,7 @@ public record IdFloor(long timeMillis, long throughSequenceId, long indexOffset)
 
   /** The MONOTONIC id or meta version of a command: it rises over all commands of the log. */
   long commandNumber(long logIndex, int ordinal) {
-    int bits = isRaised() ? ORDINAL_BITS : CommandBatch.ORDINAL_BITS;
+    int bits = isNone() ? CommandBatch.ORDINAL_BITS : ORDINAL_BITS;
     long index = logIndex + indexOffset;
     if (index > Long.MAX_VALUE >>> bits) {
       throw new IllegalStateException("log index " + index + " leaves no room for command numbers");
@@ -104,6 +122,9 @@ public record IdFloor(long timeMillis, long throughSequenceId, long indexOffset)
    * @param lastIndex of this partition's log; the merged log goes on from the higher one
    */
   IdFloor merged(long lastIndex, IdFloor other, long otherLastIndex) {
+    if (isNone() && other.isNone()) {
+      return NONE;
+    }
     long index = Math.max(indexAfter(lastIndex), other.indexAfter(otherLastIndex));
     return new IdFloor(
         Math.max(timeMillis, other.timeMillis),

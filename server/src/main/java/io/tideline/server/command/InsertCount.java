@@ -5,8 +5,9 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * How many new entries were put below the last id of a timeline. Its head counts only those above.
- * One record per timeline in {@link RecordTables#INSERT_COUNT}.
+ * How many entries of a timeline its head does not count: those that were put below the last id,
+ * and those that were gone before the timeline was loaded. One record per timeline in {@link
+ * RecordTables#INSERT_COUNT}.
  */
 public record InsertCount(long entries) {
 

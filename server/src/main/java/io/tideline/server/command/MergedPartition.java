@@ -57,7 +57,7 @@ public final class MergedPartition {
       put(batch, DeletedMetas.RECORD_KEY, new DeletedMetas(revision).encode());
       IdFloor floor =
           IdFloor.read(ofLeft).merged(sealIndex(ofLeft), IdFloor.read(ofRight), sealIndex(ofRight));
-      if (floor.isRaised()) {
+      if (!floor.isNone()) {
         put(batch, IdFloor.RECORD_KEY, floor.encode());
       }
       ErasureMarks.merge(ofLeft, ofRight, boundary, batch);

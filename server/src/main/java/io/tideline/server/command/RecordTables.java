@@ -27,7 +27,7 @@ public final class RecordTables {
   /** Until when trimmed entries were appended: timeline to {@link TrimTime}. */
   public static final int TRIM_TIME = 6;
 
-  /** New entries that were put below the last id: timeline to {@link InsertCount}. */
+  /** Entries that the head does not count: timeline to {@link InsertCount}. */
   public static final int INSERT_COUNT = 7;
 
   /** Ids left out after writes were lost: timeline to {@link SkippedIds}. */

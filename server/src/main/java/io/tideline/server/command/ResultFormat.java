@@ -44,6 +44,7 @@ public final class ResultFormat {
   private static final int CURSOR_BEYOND_LAST = 27;
   private static final int TOO_MANY_ENTRIES = 28;
   private static final int NOT_SEALED = 29;
+  private static final int LOADED = 32;
 
   private ResultFormat() {}
 
@@ -91,6 +92,11 @@ public final class ResultFormat {
       case DeleteTimelineResult.TimelineNotFound r -> out.putByte(DELETED_TIMELINE_NOT_FOUND);
       case MetaResult r -> writeMeta(out, r);
       case CursorsResult r -> writeCursors(out, r);
+      case LoadResult r ->
+          out.putByte(LOADED)
+              .putLength(r.written())
+              .putLength(r.leftOutRows())
+              .putLength(r.leftOutCursors());
     }
   }
 
@@ -212,6 +218,7 @@ public final class ResultFormat {
           new AppendResult.TooManyEntries(in.readLong(), in.readLong(), in.readLong());
       case FANNED_OUT -> readFanOut(in);
       case CURSORS_COMMITTED -> readCursors(in);
+      case LOADED -> new LoadResult(in.readLength(), in.readLength(), in.readLength());
       case PUT_DONE -> new PutResult.Done(in.readLong(), readBoolean(in), in.readLong());
       case SEQUENCE_ID_EXISTS -> new PutResult.SequenceIdExists(in.readLong());
       case PUT_TRIMMED -> new PutResult.Trimmed(in.readLong(), in.readLong());

@@ -47,8 +47,8 @@ final class Retention {
       return;
     }
     for (Map.Entry<ByteKey, Written> one : written(context.out).entrySet()) {
-      // Deletions alone make room.
-      if (one.getValue().rows > 0) {
+      // Deletions alone make room, and a loaded timeline keeps what its source kept.
+      if (one.getValue().rows > 0 && !context.isLoaded(one.getKey())) {
         enforce(context, state, one.getKey().bytes(), one.getValue());
       }
     }
@@ -64,7 +64,7 @@ final class Retention {
     if (countsIds && options.store().getRetentionMaxEntries() > 0) {
       long kept = options.store().getRetentionMaxEntries();
       through = head.lastSequenceId() - kept;
-      if (context.floor().isRaised() && through < context.floor().throughSequenceId()) {
+      if (SkippedIds.mayReach(through + 1, head.lastSequenceId(), context.floor())) {
         through = context.skipped(timeline).below(head.lastSequenceId(), kept);
       }
     }

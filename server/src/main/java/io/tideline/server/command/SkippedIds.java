@@ -21,17 +21,24 @@ public record SkippedIds(List<Gap> gaps) {
 
   private static final int VERSION = 1;
 
+  /** Floors follow from the time, and have been above this since the year 2001. */
+  private static final long ABOVE_A_FLOOR_MIN = 1_000_000_000_000_000L;
+
   public SkippedIds {
     gaps = List.copyOf(gaps);
   }
 
-  /** Those from an id on, in a reader's view. Reads nothing unless the id is below the floor. */
-  public static SkippedIds from(long sequenceId, ReadView view, byte[] timeline)
-      throws IOException {
-    IdFloor floor = IdFloor.of(view);
-    return floor.isRaised() && sequenceId <= floor.throughSequenceId()
-        ? read(view, timeline)
-        : NONE;
+  /** Those from an id on, in a reader's view. Reads nothing unless there may be some. */
+  public static SkippedIds from(
+      long sequenceId, long lastSequenceId, ReadView view, byte[] timeline) throws IOException {
+    return mayReach(sequenceId, lastSequenceId, IdFloor.of(view)) ? read(view, timeline) : NONE;
+  }
+
+  /** Whether a timeline may have skipped an id or a higher one, here or before it was loaded. */
+  static boolean mayReach(long sequenceId, long lastSequenceId, IdFloor floor) {
+    return floor.isRaised()
+        ? sequenceId <= floor.throughSequenceId()
+        : lastSequenceId >= ABOVE_A_FLOOR_MIN;
   }
 
   static SkippedIds read(ReadView view, byte[] timeline) throws IOException {

@@ -237,6 +237,7 @@ public final class TimelineStateMachine implements StateMachine {
       case Command.PutMeta put -> putMeta(context, put);
       case Command.DeleteMeta delete -> deleteMeta(context, delete);
       case Command.CommitCursors commit -> Cursors.commit(context, commit);
+      case Command.Load load -> Loader.apply(context, load);
       case Command.AdvanceTime advance -> CommandResult.Done.INSTANCE;
       case Command.Flush flush -> CommandResult.Done.INSTANCE;
       case Command.Split split ->

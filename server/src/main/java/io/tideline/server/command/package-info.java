@@ -50,6 +50,13 @@
  * 18 SET_VERSIONED_OPTIONS := clusterVersion u8 | revision i64 | options bytes
  * 19 RAISE_ID_FLOOR  := time i64
  * 20 ERASE           := time i64 | salt bytes | count varint | prefix bytes * count
+ * 23 LOAD            := count varint | piece * count
+ * piece := flags u8 | timeline bytes | count varint | deletedId i64 * count
+ *          | count varint | (sequenceId i64 | time i64 | kind u8 | value bytes) * count
+ *          [ lastId i64 | lastTime i64 | appendedCount i64 | epoch i64 | trimmedThrough i64
+ *            [ trimmedUntil i64 if flags &amp; 2 ] | SKIPPED_IDS bytes  if flags &amp; 1 ]
+ *          [ revision i64 | updateTime i64 | meta bytes  if flags &amp; 4; flags &amp; 8 deletes it ]
+ *          | count varint | (reader bytes | sequenceId i64 | updateTime i64) * count
  * </pre>
  *
  * <p><b>Fields.</b> {@code options}: {@code StoreOptions} of store.proto. {@code announcement}: an

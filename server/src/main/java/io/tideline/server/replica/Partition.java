@@ -8,6 +8,7 @@ import io.tideline.server.command.DeleteMetaResult;
 import io.tideline.server.command.DeleteTimelineResult;
 import io.tideline.server.command.EditResult;
 import io.tideline.server.command.FanOutResult;
+import io.tideline.server.command.LoadResult;
 import io.tideline.server.command.PutMetaResult;
 import io.tideline.server.command.PutResult;
 import io.tideline.server.command.TrimResult;
@@ -79,6 +80,8 @@ public interface Partition {
   CompletableFuture<WriteOutcome<DeleteMetaResult>> deleteMeta(Command.DeleteMeta delete);
 
   CompletableFuture<WriteOutcome<CursorsResult>> commitCursors(Command.CommitCursors commit);
+
+  CompletableFuture<WriteOutcome<LoadResult>> load(Command.Load load);
 
   /**
    * Whether a session that has seen these partitions may have been at one that takes the place of

@@ -5,6 +5,7 @@ import io.tideline.manager.LoadHistory;
 import io.tideline.manager.LoadSample;
 import io.tideline.manager.LoadSplit;
 import io.tideline.server.command.Command;
+import io.tideline.server.command.LoadedPiece;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -82,6 +83,12 @@ public final class PartitionLoad {
         case Command.CommitCursors c -> {
           for (Command.CursorMove move : c.moves()) {
             wrote(move.timeline(), 0);
+          }
+        }
+        case Command.Load c -> {
+          for (LoadedPiece piece : c.pieces()) {
+            wrote(piece.timeline(), 0);
+            piece.rows().forEach(row -> wrote(piece.timeline(), row.value().length));
           }
         }
         // The cluster's own, few.

@@ -173,6 +173,7 @@ public final class TimelineWatchers implements ChangeListener {
         case Command.DeleteEntry c -> changed(partitionId, c.timeline());
         case Command.Trim c -> changed(partitionId, c.timeline());
         case Command.DeleteTimeline c -> changed(partitionId, c.timeline());
+        case Command.Load c -> c.pieces().forEach(piece -> changed(partitionId, piece.timeline()));
         case Command.Erase c -> erased(partitionId);
         // Nothing that a reader of entries would see.
         case Command.PutMeta c -> {}

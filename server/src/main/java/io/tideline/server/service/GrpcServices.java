@@ -10,6 +10,7 @@ import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.BackupServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.ErasureServiceGrpc;
+import io.tideline.proto.v1.HistoryServiceGrpc;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.RestoreServiceGrpc;
 import io.tideline.proto.v1.SearchServiceGrpc;
@@ -94,6 +95,7 @@ import io.tideline.server.service.validate.TimelineValidator;
 import io.tideline.server.service.write.AppendTimes;
 import io.tideline.server.service.write.BatchWrites;
 import io.tideline.server.service.write.FanOutWrites;
+import io.tideline.server.service.write.HistoryWrites;
 import io.tideline.server.service.write.TimelineEdits;
 import io.tideline.server.service.write.TimelineWrites;
 import java.time.InstantSource;
@@ -276,6 +278,8 @@ public final class GrpcServices {
     AdminCalls admin =
         new AdminCalls(localReplicas, node, messageBytesMax, logBytes, replayedEntries);
     ErasureCalls erasures = new ErasureCalls(catalog, stores, eraser);
+    HistoryWrites history =
+        new HistoryWrites(stores, new VersionGate(catalog, stores), messages, clock);
     RestoreCalls restoreCalls =
         new RestoreCalls(
             restores,
@@ -297,6 +301,9 @@ public final class GrpcServices {
             newsCalls.bindService(),
             new ServiceTable(ErasureServiceGrpc.getServiceDescriptor(), runner, false)
                 .on(ErasureServiceGrpc.getEraseMethod(), erasures::erase)
+                .build(),
+            new ServiceTable(HistoryServiceGrpc.getServiceDescriptor(), runner, true)
+                .on(HistoryServiceGrpc.getLoadTimelinesMethod(), history::load)
                 .build(),
             new ServiceTable(NodeErasureServiceGrpc.getServiceDescriptor(), runner, false)
                 .on(NodeErasureServiceGrpc.getClearFilesMethod(), erasures::clearFiles)

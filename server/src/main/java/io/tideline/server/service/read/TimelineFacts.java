@@ -92,7 +92,19 @@ public record TimelineFacts(
       return false;
     }
     // A reader can stand just before the next entry without ever having seen that id.
-    return SkippedIds.from(sequenceId, view, timeline).ceiling(sequenceId) - 1 > sequenceId;
+    return skippedFrom(sequenceId).ceiling(sequenceId) - 1 > sequenceId;
+  }
+
+  private SkippedIds skippedFrom(long sequenceId) throws IOException {
+    return SkippedIds.from(sequenceId, lastSequenceId, view, timeline);
+  }
+
+  /** Reads nothing where the head has counted every id. */
+  private long appendedCount(TimelineHead known) throws IOException {
+    long counted = known.appendedCount();
+    return mode == SequenceMode.SEQUENCE_MODE_DENSE && counted == lastSequenceId
+        ? counted
+        : counted + InsertCount.read(view, timeline).entries();
   }
 
   /** Whether anything is readable. */
@@ -112,7 +124,7 @@ public record TimelineFacts(
     if (start >= Math.min(to, firstRetained)) {
       return false;
     }
-    start = SkippedIds.from(start, view, timeline).ceiling(start);
+    start = skippedFrom(start).ceiling(start);
     if (start >= Math.min(to, firstRetained)) {
       return false;
     }
@@ -142,18 +154,19 @@ public record TimelineFacts(
 
   /** Whether every entry ever appended is still there, as far as a short count shows. */
   private boolean isWhole(TimelineHead known) throws IOException {
-    if (known.appendedCount() > COUNTED_ROWS_MAX) {
+    long appended = appendedCount(known);
+    if (appended > COUNTED_ROWS_MAX) {
       return false;
     }
     long count = 0;
     long bytes = 0;
     try (RowCursor rows = view.scan(timeline, Long.MIN_VALUE, Long.MAX_VALUE, Direction.FORWARD)) {
-      while (count < known.appendedCount() && bytes < COUNTED_BYTES_MAX && rows.next()) {
+      while (count < appended && bytes < COUNTED_BYTES_MAX && rows.next()) {
         count++;
         bytes += rows.valueSize();
       }
     }
-    return count == known.appendedCount();
+    return count == appended;
   }
 
   io.tideline.proto.v1.TimelineHead toProto(TimelineId id) throws IOException {
@@ -164,14 +177,16 @@ public record TimelineFacts(
     }
     if (trimmedThrough != TimelineHead.NOTHING_TRIMMED) {
       proto.setTrimmedThroughSequenceId(trimmedThrough);
+      TrimTime.read(view, timeline, head).ifPresent(proto::setTrimmedUntilTimeMs);
     }
-    long inserted =
-        mode == SequenceMode.SEQUENCE_MODE_MANUAL ? InsertCount.read(view, timeline).entries() : 0;
+    for (SkippedIds.Gap gap : skippedFrom(0).gaps()) {
+      proto.addSkippedIdsBuilder().setAfter(gap.after()).setThrough(gap.through());
+    }
     return proto
         .setExists(true)
         .setLastSequenceId(lastSequenceId)
         .setFirstRetainedSequenceId(firstRetained)
-        .setAppendedCount(head.appendedCount() + inserted)
+        .setAppendedCount(appendedCount(head))
         .setLastAppendTimeMs(head.lastAppendMillis())
         .build();
   }

@@ -77,7 +77,7 @@ record ReaderPosition(
       while (rows.next()) {
         long id = rows.sequenceId();
         if (tally.isFull()) {
-          long skipped = SkippedIds.from(id, view, timeline).countAbove(id);
+          long skipped = SkippedIds.from(id, last, view, timeline).countAbove(id);
           return tally.cappedAt(id, Saturated.minus(last, id - 1) - skipped);
         }
         pace.work((long) ROW_BYTES + rows.valueSize());

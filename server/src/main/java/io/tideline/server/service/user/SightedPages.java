@@ -131,7 +131,9 @@ final class SightedPages {
             .setLastSequenceId(last)
             .setFirstRetainedSequenceId(sight.ceiling(whole.getFirstRetainedSequenceId(), last))
             .setAppendedCount(isDense ? last : 0)
-            .clearTrimmedThroughSequenceId();
+            .clearTrimmedThroughSequenceId()
+            .clearTrimmedUntilTimeMs()
+            .clearSkippedIds();
     long trimmed = sight.ranges().getFirst().after();
     if (whole.hasTrimmedThroughSequenceId()) {
       long told = whole.getTrimmedThroughSequenceId();

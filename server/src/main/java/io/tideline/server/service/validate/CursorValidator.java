@@ -26,8 +26,7 @@ public final class CursorValidator {
         CURSORS, request.getCursorsCount(), Limits.TIMELINES_MAX, "commit them in several calls");
     for (int i = 0; i < request.getCursorsCount(); i++) {
       FieldPath path = CURSORS.index(i);
-      reader(path.field("reader"), request.getCursors(i).getReader());
-      listable(path.field("reader"), request.getCursors(i).getReader());
+      validateNewReader(path.field("reader"), request.getCursors(i).getReader());
       TimelineValidator.validateNotExtreme(
           path.field("sequence_id"), request.getCursors(i).getSequenceId());
     }
@@ -60,7 +59,8 @@ public final class CursorValidator {
    * A cursor's key ends with the length of its reader, whose first byte is 0. Keys are in the order
    * of their readers, on which page tokens rely, only if no reader has that byte.
    */
-  private static void listable(FieldPath path, String reader) {
+  static void validateNewReader(FieldPath path, String reader) {
+    reader(path, reader);
     int at = reader.indexOf('\0');
     if (at >= 0) {
       throw Check.refuse(

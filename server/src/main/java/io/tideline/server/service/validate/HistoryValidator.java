@@ -1,0 +1,195 @@
+package io.tideline.server.service.validate;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
+
+import io.tideline.proto.v1.ChangeType;
+import io.tideline.proto.v1.Cursor;
+import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.EntryKind;
+import io.tideline.proto.v1.LoadTimelinesRequest;
+import io.tideline.proto.v1.Meta;
+import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.SkippedIds;
+import io.tideline.proto.v1.TimelineHead;
+import io.tideline.proto.v1.TimelinePiece;
+import io.tideline.server.command.IdFloor;
+import io.tideline.server.service.error.Check;
+import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.error.Limits;
+
+/**
+ * Rules for the pieces of one load. They admit only what a store can have answered, and leave every
+ * number room to go on.
+ */
+public final class HistoryValidator {
+
+  public static final FieldPath PIECES = FieldPath.of("pieces");
+
+  /** Entries, deleted ids and cursors of a call: as many rows as one fan-out writes. */
+  private static final int ITEMS_MAX = Limits.FAN_OUT_INBOXES_MAX;
+
+  /** A source's clock may be ahead. An entry from the future holds up its timeline's times. */
+  private static final long AHEAD_MILLIS_MAX = 24 * 3_600_000;
+
+  /** Of counts, epochs and revisions of meta, which rise by one or to a time in microseconds. */
+  private static final long NUMBER_MAX = 1L << 53;
+
+  private static final int REVISION_MAX = 1 << 30;
+
+  /** One for each restore or recovery. */
+  private static final int GAPS_MAX = 100;
+
+  private static final String AS_READ = "give it as the source store answered it";
+
+  private final MessageValidator messages;
+  private final SequenceMode mode;
+  private final long timeMax;
+  private final long idMin;
+  private final long idMax;
+
+  public HistoryValidator(MessageValidator messages, SequenceMode mode, long nowMillis) {
+    boolean isManual = mode == SequenceMode.SEQUENCE_MODE_MANUAL;
+    this.messages = messages;
+    this.mode = mode;
+    this.timeMax = nowMillis + AHEAD_MILLIS_MAX;
+    this.idMin = isManual ? Limits.SEQUENCE_ID_BELOW_ALL + 1 : 1;
+    this.idMax = isManual ? Limits.SEQUENCE_ID_ABOVE_ALL - 1 : IdFloor.idsThrough(timeMax, mode);
+  }
+
+  /** The rules that hold whatever the store. */
+  public static void validateCounts(LoadTimelinesRequest request) {
+    Check.count(
+        PIECES, request.getPiecesCount(), Limits.TIMELINES_MAX, "load them in several calls");
+    int items = request.getPiecesList().stream().mapToInt(HistoryValidator::items).sum();
+    Check.countAtMost(
+        PIECES, items, ITEMS_MAX, "load their entries, deleted ids and cursors in several calls");
+  }
+
+  /** How many entries, deleted ids and cursors a piece has. */
+  public static int items(TimelinePiece piece) {
+    return piece.getEntriesCount() + piece.getDeletedSequenceIdsCount() + piece.getCursorsCount();
+  }
+
+  public void validate(FieldPath path, TimelinePiece piece) {
+    for (int i = 0; i < piece.getDeletedSequenceIdsCount(); i++) {
+      id(path.field("deleted_sequence_ids").index(i), piece.getDeletedSequenceIds(i));
+    }
+    FieldPath entries = path.field("entries");
+    for (int i = 0; i < piece.getEntriesCount(); i++) {
+      Entry entry = piece.getEntries(i);
+      entry(entries.index(i), entry);
+      if (i > 0 && entry.getSequenceId() <= piece.getEntries(i - 1).getSequenceId()) {
+        long previous = piece.getEntries(i - 1).getSequenceId();
+        throw Check.refuse(
+            ERROR_REASON_OUT_OF_RANGE,
+            entries.index(i).field("sequence_id"),
+            entry.getSequenceId(),
+            "above " + previous,
+            "is " + entry.getSequenceId() + ", after " + previous + "; give entries by rising id");
+      }
+    }
+    if (piece.getHead().getExists()) {
+      head(path.field("head"), piece.getHead());
+    }
+    if (piece.hasMeta()) {
+      meta(path.field("meta"), piece.getMeta());
+    }
+    for (int i = 0; i < piece.getCursorsCount(); i++) {
+      cursor(path.field("cursors").index(i), piece.getCursors(i));
+    }
+  }
+
+  private void entry(FieldPath path, Entry entry) {
+    id(path.field("sequence_id"), entry.getSequenceId());
+    time(path.field("append_time_ms"), entry.getAppendTimeMs());
+    Check.knownAndSet(
+        path.field("kind"),
+        entry.getKind(),
+        entry.getKindValue(),
+        EntryKind.ENTRY_KIND_CHANGE_VALUE);
+    long revision = Integer.toUnsignedLong(entry.getRevision());
+    Check.range(path.field("revision"), revision, 0, REVISION_MAX, AS_READ);
+    if (entry.getKind() == EntryKind.ENTRY_KIND_CHANGE) {
+      id(path.field("target_sequence_id"), entry.getTargetSequenceId());
+      Check.knownAndSet(
+          path.field("change_type"),
+          entry.getChangeType(),
+          entry.getChangeTypeValue(),
+          ChangeType.CHANGE_TYPE_DELETED_VALUE);
+      unset(path.field("message"), entry.getMessage().getFieldsCount() > 0, "a CHANGE entry");
+      unset(path.field("recalled"), entry.getRecalled(), "a CHANGE entry");
+      return;
+    }
+    unset(path.field("target_sequence_id"), entry.getTargetSequenceId() != 0, "a MESSAGE entry");
+    unset(path.field("change_type"), entry.getChangeTypeValue() != 0, "a MESSAGE entry");
+    if (entry.getRecalled()) {
+      unset(path.field("message"), entry.getMessage().getFieldsCount() > 0, "a recalled entry");
+    } else {
+      messages.validate(path.field("message"), entry.hasMessage(), entry.getMessage());
+    }
+  }
+
+  private static void unset(FieldPath path, boolean isSet, String where) {
+    if (isSet) {
+      throw Check.refuse(
+          ERROR_REASON_OUT_OF_RANGE,
+          path,
+          "set",
+          "unset in " + where,
+          "is set in " + where + "; leave it out");
+    }
+  }
+
+  private void head(FieldPath path, TimelineHead head) {
+    long last = head.getLastSequenceId();
+    id(path.field("last_sequence_id"), last);
+    time(path.field("last_append_time_ms"), head.getLastAppendTimeMs());
+    time(path.field("trimmed_until_time_ms"), head.getTrimmedUntilTimeMs());
+    Check.range(path.field("appended_count"), head.getAppendedCount(), 0, NUMBER_MAX, AS_READ);
+    Check.range(path.field("epoch"), head.getEpoch(), 0, NUMBER_MAX, AS_READ);
+    if (head.hasTrimmedThroughSequenceId()) {
+      Check.range(
+          path.field("trimmed_through_sequence_id"),
+          head.getTrimmedThroughSequenceId(),
+          Limits.SEQUENCE_ID_BELOW_ALL + 1,
+          last,
+          "a timeline is trimmed at most through its last id");
+    }
+    FieldPath skipped = path.field("skipped_ids");
+    Check.countAtMost(skipped, head.getSkippedIdsCount(), GAPS_MAX, AS_READ);
+    long lowest = 0;
+    for (int i = 0; i < head.getSkippedIdsCount(); i++) {
+      SkippedIds ids = head.getSkippedIds(i);
+      String rule = "skipped ids rise, and end below the last id";
+      Check.range(skipped.index(i).field("after"), ids.getAfter(), lowest, last, rule);
+      Check.range(
+          skipped.index(i).field("through"), ids.getThrough(), ids.getAfter(), last - 1, rule);
+      lowest = ids.getThrough() + 1;
+    }
+  }
+
+  private void meta(FieldPath path, Meta meta) {
+    messages.validate(path.field("fields"), meta.hasFields(), meta.getFields());
+    Check.range(path.field("revision"), meta.getRevision(), 1, NUMBER_MAX, AS_READ);
+    time(path.field("update_time_ms"), meta.getUpdateTimeMs());
+  }
+
+  private void cursor(FieldPath path, Cursor cursor) {
+    CursorValidator.validateNewReader(path.field("reader"), cursor.getReader());
+    id(path.field("sequence_id"), cursor.getSequenceId());
+    FieldPath time = path.field("update_time_ms");
+    Check.required(cursor.getUpdateTimeMs() != 0, time, "leave out a cursor that never moved");
+    time(time, cursor.getUpdateTimeMs());
+  }
+
+  private void id(FieldPath path, long sequenceId) {
+    if (sequenceId < idMin || sequenceId > idMax) {
+      String rule = "no " + mode + " store has given this id; use a store of the source's mode";
+      Check.range(path, sequenceId, idMin, idMax, rule);
+    }
+  }
+
+  private void time(FieldPath path, long millis) {
+    Check.range(path, millis, 0, timeMax, "give milliseconds since the epoch, at most a day ahead");
+  }
+}

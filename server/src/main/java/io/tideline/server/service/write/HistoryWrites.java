@@ -1,0 +1,193 @@
+package io.tideline.server.service.write;
+
+import static io.tideline.server.service.validate.HistoryValidator.PIECES;
+
+import io.tideline.manager.ClusterVersion;
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.v1.Cursor;
+import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.EntryKind;
+import io.tideline.proto.v1.LoadTimelinesRequest;
+import io.tideline.proto.v1.LoadTimelinesResponse;
+import io.tideline.proto.v1.Meta;
+import io.tideline.proto.v1.TimelineHead;
+import io.tideline.proto.v1.TimelinePiece;
+import io.tideline.server.command.Command;
+import io.tideline.server.command.LoadResult;
+import io.tideline.server.command.LoadedPiece;
+import io.tideline.server.command.SkippedIds;
+import io.tideline.server.replica.Partition;
+import io.tideline.server.replica.WriteOutcome;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.call.SessionToken;
+import io.tideline.server.service.error.Check;
+import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.error.Outcomes;
+import io.tideline.server.service.read.StoredEntry;
+import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.routing.VersionGate;
+import io.tideline.server.service.validate.HistoryValidator;
+import io.tideline.server.service.validate.Identifiers;
+import io.tideline.server.service.validate.MessageValidator;
+import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/** HistoryService: makes one command for each partition of a load. Holds no state. */
+public final class HistoryWrites {
+
+  /** Head and meta repeat the identifier at most so often. */
+  private static final int IDENTIFIERS_OF_PIECE = 8;
+
+  private final Stores stores;
+  private final VersionGate versions;
+  private final MessageValidator messages;
+  private final InstantSource clock;
+
+  public HistoryWrites(
+      Stores stores, VersionGate versions, MessageValidator messages, InstantSource clock) {
+    this.stores = stores;
+    this.versions = versions;
+    this.messages = messages;
+    this.clock = clock;
+  }
+
+  public Reply load(LoadTimelinesRequest request, CallContext context) throws Exception {
+    HistoryValidator.validateCounts(request);
+    StoreDescriptor store = stores.require(request.getStore(), context);
+    versions.require(ClusterVersion.V0_3, "loading timelines");
+    List<byte[]> keys = validate(request, store);
+    context.reserve(request.getSerializedSize());
+    Map<Partition, List<LoadedPiece>> groups = new LinkedHashMap<>();
+    for (int i = 0; i < keys.size(); i++) {
+      groups
+          .computeIfAbsent(stores.route(store, keys.get(i)), _ -> new ArrayList<>())
+          .add(piece(keys.get(i), request.getPieces(i)));
+    }
+    Map<Partition, CompletableFuture<WriteOutcome<LoadResult>>> writes = new LinkedHashMap<>();
+    groups.forEach(
+        (partition, pieces) ->
+            writes.put(partition, context.writesTo(partition).load(new Command.Load(pieces))));
+    return Reply.of(answer(store, writes, context));
+  }
+
+  /** Returns the encoded identifier of each piece. */
+  private List<byte[]> validate(LoadTimelinesRequest request, StoreDescriptor store) {
+    HistoryValidator validator =
+        new HistoryValidator(messages, store.options().getSequenceMode(), clock.millis());
+    List<byte[]> keys = new ArrayList<>();
+    long bytes = request.getSerializedSize();
+    for (TimelinePiece piece : request.getPiecesList()) {
+      FieldPath path = PIECES.index(keys.size());
+      byte[] key =
+          Identifiers.encode(
+              path.field("timeline"), piece.hasTimeline(), piece.getTimeline(), store.schema());
+      validator.validate(path, piece);
+      keys.add(key);
+      bytes += (long) key.length * (HistoryValidator.items(piece) + IDENTIFIERS_OF_PIECE);
+    }
+    Check.bytes(
+        PIECES,
+        bytes,
+        Limits.BATCH_BYTES_MAX,
+        "each entry, deleted id and cursor repeats its identifier; load them in several calls");
+    return keys;
+  }
+
+  private static LoadTimelinesResponse answer(
+      StoreDescriptor store,
+      Map<Partition, CompletableFuture<WriteOutcome<LoadResult>>> writes,
+      CallContext context)
+      throws Exception {
+    LoadTimelinesResponse.Builder reply = LoadTimelinesResponse.newBuilder();
+    SessionToken seen = SessionToken.NONE;
+    Failure failure = null;
+    // All are awaited, so that the call's memory stays counted while they hold it.
+    for (var write : writes.entrySet()) {
+      switch (context.awaitPart(write.getValue())) {
+        case WriteOutcome.Applied<LoadResult> applied -> {
+          LoadResult result = applied.result();
+          seen = seen.and(write.getKey().partitionId(), applied.position());
+          reply
+              .setWrittenCount(reply.getWrittenCount() + result.written())
+              .setLeftOutEntryCount(reply.getLeftOutEntryCount() + result.leftOutRows())
+              .setLeftOutCursorCount(reply.getLeftOutCursorCount() + result.leftOutCursors());
+        }
+        case WriteOutcome.Refused<LoadResult> refused ->
+            failure = failure == null ? Outcomes.toFailure(refused.refusal()) : failure;
+        case WriteOutcome.Unknown<LoadResult> unknown -> failure = Outcomes.unknown(unknown.why());
+      }
+    }
+    if (failure != null) {
+      throw failure.withStore(store.name()).toException();
+    }
+    return reply.setSessionToken(seen.encode()).build();
+  }
+
+  private static LoadedPiece piece(byte[] key, TimelinePiece piece) {
+    return new LoadedPiece(
+        key,
+        piece.getDeletedSequenceIdsList(),
+        piece.getEntriesList().stream().map(HistoryWrites::row).toList(),
+        piece.getHead().getExists() ? head(piece.getHead()) : null,
+        piece.hasMeta() ? meta(piece.getMeta()) : null,
+        piece.getDeleteMeta(),
+        piece.getCursorsList().stream().map(HistoryWrites::cursor).toList());
+  }
+
+  private static LoadedPiece.Row row(Entry entry) {
+    Entry.Builder stored =
+        Entry.newBuilder()
+            .setKind(entry.getKind())
+            .setRevision(entry.getRevision())
+            .setRecalled(entry.getRecalled())
+            .setTargetSequenceId(entry.getTargetSequenceId())
+            .setChangeType(entry.getChangeType());
+    if (entry.getKind() == EntryKind.ENTRY_KIND_MESSAGE && !entry.getRecalled()) {
+      stored.setMessage(entry.getMessage());
+    }
+    return new LoadedPiece.Row(
+        entry.getSequenceId(),
+        entry.getAppendTimeMs(),
+        entry.getKindValue(),
+        StoredEntry.encode(stored.build()));
+  }
+
+  private static LoadedPiece.Head head(TimelineHead head) {
+    return new LoadedPiece.Head(
+        head.getLastSequenceId(),
+        head.getLastAppendTimeMs(),
+        head.getAppendedCount(),
+        head.getEpoch(),
+        head.hasTrimmedThroughSequenceId()
+            ? head.getTrimmedThroughSequenceId()
+            : io.tideline.lsm.TimelineHead.NOTHING_TRIMMED,
+        head.hasTrimmedUntilTimeMs()
+            ? OptionalLong.of(head.getTrimmedUntilTimeMs())
+            : OptionalLong.empty(),
+        new SkippedIds(
+            head.getSkippedIdsList().stream()
+                .map(ids -> new SkippedIds.Gap(ids.getAfter(), ids.getThrough()))
+                .toList()));
+  }
+
+  private static LoadedPiece.Meta meta(Meta meta) {
+    return new LoadedPiece.Meta(
+        meta.getRevision(), meta.getUpdateTimeMs(), StoredEntry.encode(meta.getFields()));
+  }
+
+  private static LoadedPiece.Cursor cursor(Cursor cursor) {
+    return new LoadedPiece.Cursor(
+        cursor.getReader().getBytes(StandardCharsets.UTF_8),
+        cursor.getSequenceId(),
+        cursor.getUpdateTimeMs());
+  }
+}

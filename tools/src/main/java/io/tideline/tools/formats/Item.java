@@ -55,6 +55,12 @@ record Item(JsonNode node) {
   String first(String... paths) {
     for (String path : paths) {
       JsonNode value = at(path);
+      // Data frames write whole numbers as 7.0.
+      if (value.isFloatingPointNumber()
+          && value.canConvertToLong()
+          && value.canConvertToExactIntegral()) {
+        return Long.toString(value.longValue());
+      }
       if ((value.isTextual() || value.isNumber()) && !value.asText().isEmpty()) {
         return value.asText();
       }
@@ -128,7 +134,7 @@ record Item(JsonNode node) {
     return values;
   }
 
-  private MalformedLineException wrong(String path, String expected) {
+  MalformedLineException wrong(String path, String expected) {
     JsonNode value = at(path);
     return new MalformedLineException(
         value.isMissingNode()

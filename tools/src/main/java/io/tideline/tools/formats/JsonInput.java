@@ -86,6 +86,9 @@ record JsonInput(ExportFile file, ExportSink sink) {
           sink.bad(after, malformed.reason());
         }
       }
+      if (count == 0 && file.head().isBlank()) {
+        sink.bad(file.place(1), "the file is empty");
+      }
     } catch (EOFException cut) {
       throw new ToolException(
           ExitCode.DATA,

@@ -21,7 +21,10 @@ interface JsonReader extends ExportReader {
 
   @Override
   default boolean recognizes(ExportFile file, String head) {
-    return recognizes(JsonShape.of(head));
+    // A title or a comment is a fault that the reader names, once the format is known.
+    String second = head.substring(head.indexOf('\n') + 1);
+    JsonShape shape = JsonShape.of(head);
+    return recognizes(shape.paths().isEmpty() ? JsonShape.of(second) : shape);
   }
 
   @Override

@@ -38,7 +38,13 @@ final class MattermostReader implements JsonReader {
                 throw new MalformedLineException("'version' must be 1, the only one known");
               }
             }
-            default -> input.sink().leftOut("records of teams, channels, users and the like");
+            default -> {
+              // Each record has its content in the field that its type names.
+              if (!line.has(type)) {
+                throw line.wrong("type", "the name of another field, such as post");
+              }
+              input.sink().leftOut("records of teams, channels, users and the like");
+            }
           }
         });
   }

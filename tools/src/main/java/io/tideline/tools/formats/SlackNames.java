@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 final class SlackNames {
   private static final Set<String> LISTS =
       Set.of("users.json", "org_users.json", "channels.json", "groups.json", "mpims.json");
-  private static final Pattern REFERENCE = Pattern.compile("<([^<>|\\s]++)(?:\\|([^<>]*+))?>");
+  private static final Pattern REFERENCE =
+      Pattern.compile("<((?:[@#!]|[\\w+.-]++:)[^<>|\\s]++)(?:\\|([^<>]*+))?>");
 
   /** By id. The ids of users and channels begin with different letters. */
   private final Map<String, String> names = new HashMap<>();

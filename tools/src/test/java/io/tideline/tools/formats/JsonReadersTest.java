@@ -256,6 +256,18 @@ class JsonReadersTest {
   }
 
   @Test
+  void titleAndMisspeltTypeAreBadRecords() throws IOException {
+    String export = JsonSamples.ALL.get(ExportFormat.MATTERMOST);
+    Found found =
+        Found.in(
+            file("# Club\n" + export.replaceFirst("direct_post", "dm").replace(":1}", ":1.0}")));
+    assertThat(found.messages).hasSize(2);
+    assertThat(found.bad).hasSize(2);
+    assertThat(found.bad.getFirst()).startsWith("line 1: not JSON");
+    assertThat(found.bad.getLast()).startsWith("line 6: 'type' must be");
+  }
+
+  @Test
   void directoryIsReadWholeAndItsOtherFilesAreCounted() throws IOException {
     String channel = JsonSamples.ALL.get(ExportFormat.DISCORD);
     Files.writeString(directory.resolve("a.json"), channel);

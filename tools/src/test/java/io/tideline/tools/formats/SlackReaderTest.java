@@ -107,6 +107,21 @@ class SlackReaderTest {
   }
 
   @Test
+  void emptyFileIsAFaultAndAnEmptyListIsNone() throws IOException {
+    Path zip =
+        zip(
+            "",
+            Map.of("a/2021-03-02.json", "", "a/2021-03-03.json", "[]", "a/2021-03-04.json", DAY));
+    assertThat(Found.in(zip).bad).containsExactly("a/2021-03-02.json, line 1: the file is empty");
+  }
+
+  @Test
+  void bracketsThatAreNoReferenceStay() {
+    assertThat(new SlackNames().plain("<b>a</b> <mailto:z@example.com|z@example.com>"))
+        .isEqualTo("<b>a</b> z@example.com");
+  }
+
+  @Test
   void cutOrAlteredZipIsRefused() throws IOException {
     Path zip = zip("", FILES);
     byte[] whole = Files.readAllBytes(zip);

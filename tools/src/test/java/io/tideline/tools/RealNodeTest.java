@@ -93,6 +93,16 @@ class RealNodeTest {
   }
 
   @Test
+  void scriptsFor01KeepTheirFlagAndTheirField() {
+    assertThat(run(ExitCode.OK, "store", "create", "old", "--id=user", "--storage=ssd", "-o=json"))
+        .contains("\"storage_type\":\"ssd\"");
+    assertThat(run(ExitCode.OK, "store", "alter", "old", "--storage=any", "-o=json"))
+        .contains("\"storage_type\":\"any\"");
+    assertThat(run(ExitCode.OK, "store", "drop", "old", "--yes", "-o=json"))
+        .containsPattern("\"data_kept_until_ms\":(\\d+),\"recoverable_until_ms\":\\1}");
+  }
+
+  @Test
   void storesTimelinesAndMetaFromTheCommandLine() {
     run(ExitCode.OK, "store", "create", "threads", "--id", "group:int64,name", "--ttl", "14d");
     run(ExitCode.FAILED, "store", "create", "threads", "--id", "group:int64,name");

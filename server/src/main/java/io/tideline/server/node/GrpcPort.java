@@ -22,6 +22,7 @@ import io.tideline.server.host.ReplicaHost;
 import io.tideline.server.http.HttpPort;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.service.GrpcServices;
+import io.tideline.server.service.admin.JavaCallers;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.routing.NodeInfo;
 import io.tideline.server.service.rpc.AccessGuard;
@@ -144,6 +145,7 @@ final class GrpcPort {
             new ClusterGuard(host.members(), host::generation));
     guards.forEach(builder::intercept);
     builder.intercept(new RetryBackoff());
+    builder.intercept(new JavaCallers());
     CallThreads.use(builder, threads);
     heartbeats.setRemoveOnCancelPolicy(true);
     this.services =

@@ -99,7 +99,10 @@ public final class StoreCalls {
     this.schemas = new StoredSchemas(gate);
   }
 
-  public Reply create(CreateStoreRequest request, CallContext context) throws Exception {
+  public Reply create(CreateStoreRequest sent, CallContext context) throws Exception {
+    OptionsLayout layout = OptionsLayout.of(sent);
+    CreateStoreRequest request =
+        sent.toBuilder().setOptions(layout.read(sent.getOptions())).build();
     StoreValidator.validate(request);
     if (!request.getOptions().getLoading().isEmpty()) {
       gate.require(ClusterVersion.V0_3, "loading a store");
@@ -130,7 +133,7 @@ public final class StoreCalls {
     StoreDescriptor store = change(controller.createStore(create.build()), request, context);
     return Reply.of(
         CreateStoreResponse.newBuilder()
-            .setStore(StoreProtos.store(store))
+            .setStore(layout.write(StoreProtos.store(store)))
             .addAllPartitions(protos.partitions(store))
             .build());
   }
@@ -143,7 +146,7 @@ public final class StoreCalls {
             : stores.requireCurrent(request.getName(), context);
     return Reply.of(
         DescribeStoreResponse.newBuilder()
-            .setStore(StoreProtos.store(store))
+            .setStore(OptionsLayout.ofCaller().write(StoreProtos.store(store)))
             .addAllPartitions(protos.partitions(store))
             .build());
   }
@@ -159,13 +162,15 @@ public final class StoreCalls {
     ListStoresResponse.Builder reply = ListStoresResponse.newBuilder();
     for (StoreDescriptor store : catalog.list(request.getIncludeDropped())) {
       if (context.permit().allows(Need.NEED_ANY_RIGHT, store.name())) {
-        reply.addStores(StoreProtos.store(store));
+        reply.addStores(OptionsLayout.ofCaller().write(StoreProtos.store(store)));
       }
     }
     return Reply.of(reply.build());
   }
 
-  public Reply alter(AlterStoreRequest request, CallContext context) throws Exception {
+  public Reply alter(AlterStoreRequest sent, CallContext context) throws Exception {
+    OptionsLayout layout = OptionsLayout.of(sent);
+    AlterStoreRequest request = sent.toBuilder().setOptions(layout.read(sent.getOptions())).build();
     StoreValidator.validate(request);
     if (request.getUpdateFieldsList().contains("loading")) {
       gate.require(ClusterVersion.V0_3, "loading a store");
@@ -202,7 +207,8 @@ public final class StoreCalls {
           schemas.of(request.getExpectedMetaIndex(), indexes.getMetaIndex()));
     }
     StoreDescriptor store = change(controller.alterStore(alter.build()), request, context);
-    return Reply.of(AlterStoreResponse.newBuilder().setStore(StoreProtos.store(store)).build());
+    return Reply.of(
+        AlterStoreResponse.newBuilder().setStore(layout.write(StoreProtos.store(store))).build());
   }
 
   /** The store's options; their indexes are the current ones if the request has a schema. */

@@ -12,6 +12,7 @@ import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.TidelineServer;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolContext;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -392,6 +393,56 @@ class ImportExportTest {
 
     assertThat(run(ExitCode.OK, "store", "list")).doesNotContain("conversations");
     assertThat(Path.of(file + ".tideline-checkpoint")).doesNotExist();
+  }
+
+  @Test
+  void anExportIsSortedAndItsSummaryCountsWhatIsLeftOut() throws Exception {
+    String table =
+        """
+        room,author,created,body,gone
+        a,ana,03/04/2024 10:00,second,false
+        a,bob,03/04/2024 09:00,first,false
+        a,bob,03/04/2024 09:30,regretted,true
+        """;
+    String command =
+        "import %s --column conversation=room --column sender=author --column time=created"
+                .formatted(Files.writeString(directory.resolve("rows.csv"), table))
+            + " --column text=body --column deleted=gone --time-zone UTC";
+
+    assertThat(run(ExitCode.USAGE, command.split(" "))).contains("--date-order");
+    assertThat(run(ExitCode.OK, (command + " --date-order dmy").split(" ")))
+        .contains("Wrote 2 messages", "Left out: deleted messages (1).");
+    assertThat(run(ExitCode.OK, command.split(" "))).contains("Nothing to do");
+    assertThat(run(ExitCode.DATA, (command + " --date-order mdy").split(" ")))
+        .contains("written a second time");
+
+    assertThat(texts("conversations", "a")).containsExactly("first", "second");
+    assertThat(client.head(TimelineKey.of("conversations", "a")).lastAppendTime())
+        .isEqualTo("2024-04-03T10:00:00Z");
+  }
+
+  @Test
+  void messagesWithoutTimesAreRecognisedAgainAndNotTakenForExpired() throws Exception {
+    run(ExitCode.OK, "store", "create", "conversations", "--id", "name", "--ttl", "30d");
+    String turn = "{\"role\":\"user\",\"content\":\"%s\"}";
+    String begun = turn.formatted("go on") + "," + turn.formatted("go on");
+    for (String turns : List.of(begun, begun + "," + turn.formatted("stop"))) {
+      input =
+          new ByteArrayInputStream(
+              ("{\"messages\":[" + turns + "]}").getBytes(StandardCharsets.UTF_8));
+      assertThat(run(ExitCode.OK, "import", "-", "--format", "openai")).doesNotContain("warning");
+      passTheDedupWindow();
+    }
+
+    assertThat(texts("conversations", "stdin:1")).containsExactly("go on", "go on", "stop");
+    assertThat(texts("inbox", "user")).containsExactly("go on", "go on", "stop");
+    assertThat(
+            client
+                .get(TimelineKey.of("conversations", "stdin:1"), 1)
+                .orElseThrow()
+                .message()
+                .fields())
+        .doesNotContainKey("ts_ms");
   }
 
   /** As a minute for {@link #log}. */

@@ -79,10 +79,8 @@ final class Survey {
     if (expired > 0 || (messages == 0 && times.conversationsFromMillis() > 0)) {
       warnings.add(
           ttlWarning(target.conversations(), expired, times.conversationsFromMillis())
-              + ". They are left out. To keep them, raise the TTL before the import: tideline store"
-              + " alter "
-              + target.conversations()
-              + " --ttl DURATION");
+              + ". They are left out. To keep them, import into a new store with a longer TTL or none:"
+              + " --conversations STORE.");
     }
     if (withoutCopies > 0
         || (messages == 0 && times.inboxesFromMillis() > times.conversationsFromMillis())) {

@@ -1,5 +1,6 @@
 package io.tideline.tools.formats;
 
+import io.tideline.tools.chat.OpenQuestionException;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolException;
 import java.io.EOFException;
@@ -57,6 +58,14 @@ public final class Exports {
     } catch (EOFException | ZipException broken) {
       throw broken(broken);
     }
+  }
+
+  static ToolException ask(String place, OpenQuestionException question) {
+    return new ToolException(
+        ExitCode.USAGE,
+        place + ": " + question.reason(),
+        "Repeat the command with that option.",
+        question);
   }
 
   static ToolException broken(IOException cause) {

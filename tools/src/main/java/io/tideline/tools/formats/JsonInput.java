@@ -130,11 +130,7 @@ record JsonInput(ExportFile file, ExportSink sink) {
       }
       reader.read(item, place);
     } catch (OpenQuestionException open) {
-      throw new ToolException(
-          ExitCode.USAGE,
-          place + ": " + open.reason(),
-          "Repeat the command with that option.",
-          open);
+      throw Exports.ask(place, open);
     } catch (MalformedLineException malformed) {
       sink.bad(place, malformed.reason());
     }

@@ -116,7 +116,7 @@ record TableReader(ExportFormat format) implements ExportReader {
               sink.message(ChatFormat.of(fields(row, times), TimeFormat.MILLIS), place);
             }
           } catch (OpenQuestionException question) {
-            throw TextFiles.ask(place, question);
+            throw Exports.ask(place, question);
           } catch (MalformedLineException malformed) {
             sink.bad(place, malformed.reason());
           }

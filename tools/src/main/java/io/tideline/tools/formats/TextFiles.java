@@ -1,7 +1,6 @@
 package io.tideline.tools.formats;
 
 import io.tideline.tools.chat.MalformedLineException;
-import io.tideline.tools.chat.OpenQuestionException;
 import io.tideline.tools.chat.TimeFormat;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolException;
@@ -62,13 +61,5 @@ final class TextFiles {
 
   static TimeFormat withOrder(TimeFormat times, Optional<TimeFormat.DateOrder> proven) {
     return times.or(new TimeFormat(Optional.empty(), Optional.empty(), proven));
-  }
-
-  static ToolException ask(String place, OpenQuestionException question) {
-    return new ToolException(
-        ExitCode.USAGE,
-        place + ": " + question.reason(),
-        "Repeat the command with that option.",
-        question);
   }
 }

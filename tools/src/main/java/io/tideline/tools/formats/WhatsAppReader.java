@@ -74,7 +74,7 @@ final class WhatsAppReader implements ExportReader {
                       number,
                       found.group(1),
                       time,
-                      WhatsAppText.beginsWithMark(line),
+                      Character.getType(line.charAt(0)) == Character.FORMAT,
                       new StringBuilder(line.substring(found.end()))))
           .orElse(null);
     }
@@ -177,7 +177,7 @@ final class WhatsAppReader implements ExportReader {
       try {
         deliver(begun, place);
       } catch (OpenQuestionException question) {
-        throw TextFiles.ask(place, question);
+        throw Exports.ask(place, question);
       } catch (MalformedLineException malformed) {
         sink.bad(place, malformed.reason());
       }

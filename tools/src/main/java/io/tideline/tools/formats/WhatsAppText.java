@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * What follows the time in a WhatsApp chat. WhatsApp tells of deletions, edits and attachments by
  * phrases in the phone's language. A phrase that is not known here stays in the text.
  *
- * @param isMarked whether the text began with a mark of writing direction, as iOS begins its own
+ * @param isMarked whether the text began with a left-to-right mark, as iOS begins its own
  */
 record WhatsAppText(String sender, String text, boolean isMarked) {
   private static final String MARKS = "[\\u200e\\u200f\\u202a-\\u202e\\u2066-\\u2069]";
@@ -59,12 +59,9 @@ record WhatsAppText(String sender, String text, boolean isMarked) {
       return null;
     }
     String text = rest.substring(sender.end()).stripTrailing();
-    boolean isMarked = beginsWithMark(text);
+    // Not U+200F: keyboards for Arabic and Hebrew put it before what people write.
+    boolean isMarked = text.startsWith("\u200e");
     return new WhatsAppText(name(sender.group(1)), isMarked ? text.substring(1) : text, isMarked);
-  }
-
-  static boolean beginsWithMark(String text) {
-    return text.startsWith("\u200e") || text.startsWith("\u200f");
   }
 
   /** As people type it. Phone numbers come between marks, and with blanks that do not break. */

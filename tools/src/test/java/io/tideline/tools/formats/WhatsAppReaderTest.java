@@ -73,6 +73,7 @@ class WhatsAppReaderTest {
         \u200e[30.06.21, 08:00:01] Bo: \u200e<attached: 01-PHOTO.jpg>
         [30.06.21, 08:00:02] Bo: aye \u200e<This message was edited>
         [30.06.21, 08:00:03] Bo: \u200eLocation: 54.3,10.1
+        [30.06.21, 08:00:03] Cy: \u200fשלום
         [30.06.21, 08:00:04] Ana: \u200eYou deleted this message.
         """;
     Path zip = directory.resolve("export.zip");
@@ -92,6 +93,7 @@ class WhatsAppReaderTest {
             "c|Bo|2021-06-30T08:00:01Z|<attached: 01-PHOTO.jpg>|{attachments:[01-PHOTO.jpg]}",
             "c|Bo|2021-06-30T08:00:02Z|aye|{edited:true}",
             "c|Bo|2021-06-30T08:00:03Z|Location: 54.3,10.1",
+            "c|Cy|2021-06-30T08:00:03Z|\u200fשלום",
             "deleted messages");
   }
 

@@ -94,7 +94,7 @@ public final class CursorCalls {
 
   public Reply commit(CommitCursorsRequest request, CallContext context) throws Exception {
     CursorValidator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore(), context);
+    StoreDescriptor store = stores.requireWritable(request.getStore(), context);
     context.reserve((long) CURSOR_BYTES * request.getCursorsCount());
     CursorResult[] results = new CursorResult[request.getCursorsCount()];
     List<Failure> refusals = new ArrayList<>();

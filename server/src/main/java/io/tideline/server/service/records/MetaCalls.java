@@ -91,7 +91,7 @@ public final class MetaCalls {
 
   public Reply put(PutMetaRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore(), context);
+    StoreDescriptor store = stores.requireWritable(request.getStore(), context);
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));
@@ -124,7 +124,7 @@ public final class MetaCalls {
 
   public Reply update(UpdateMetaRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore(), context);
+    StoreDescriptor store = stores.requireWritable(request.getStore(), context);
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));
@@ -286,7 +286,7 @@ public final class MetaCalls {
 
   public Reply delete(DeleteMetaRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore(), context);
+    StoreDescriptor store = stores.requireWritable(request.getStore(), context);
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));

@@ -1,5 +1,6 @@
 package io.tideline.server.service.routing;
 
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REPLICA_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STALE_EPOCH;
@@ -72,6 +73,26 @@ public final class Stores {
               StoreValidator.validateName(STORE, name);
               return requireCurrent(name, context);
             });
+  }
+
+  /** As {@link #require}, but refuses a store that is being loaded: a write would take its ids. */
+  public StoreDescriptor requireWritable(String name, CallContext context) {
+    StoreDescriptor store = require(name, context);
+    if (store.options().getLoading().isEmpty()) {
+      return store;
+    }
+    // The load may have ended through another node.
+    store = requireCurrent(name, context);
+    if (store.options().getLoading().isEmpty()) {
+      return store;
+    }
+    throw Failure.of(
+            ERROR_REASON_CONDITION_FAILED,
+            "store " + name + " is being loaded and takes no other writes; finish the load first")
+        .withStore(name)
+        .withField("store")
+        .withValue(name)
+        .toException();
   }
 
   /** The live store of this name, whichever node has created, altered or dropped it before. */

@@ -79,7 +79,7 @@ public final class BatchWrites {
 
   public Reply append(Batch batch, CallContext context) throws Exception {
     batch.validate(validator);
-    StoreDescriptor store = stores.require(batch.store(), context);
+    StoreDescriptor store = stores.requireWritable(batch.store(), context);
     TimelineWrites.requireAppends(store);
     requireTimes(batch, store, context);
     context.reserve(RESULT_BYTES * batch.count());

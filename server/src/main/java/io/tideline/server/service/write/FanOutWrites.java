@@ -157,10 +157,10 @@ public final class FanOutWrites {
 
   private List<Target> targets(FanOutRequest request, CallContext context) {
     List<Target> targets = new ArrayList<>(request.getInboxesCount() + 1);
-    StoreDescriptor inboxStore = stores.require(request.getInboxStore(), context);
+    StoreDescriptor inboxStore = stores.requireWritable(request.getInboxStore(), context);
     requireAppends(FieldPath.of("inbox_store"), inboxStore);
     if (request.hasConversation()) {
-      StoreDescriptor store = stores.require(request.getConversation().getStore(), context);
+      StoreDescriptor store = stores.requireWritable(request.getConversation().getStore(), context);
       requireAppends(CONVERSATION.field("store"), store);
       TimelineId timeline = request.getConversation().getTimeline();
       FieldPath path = CONVERSATION.field("timeline");

@@ -326,7 +326,7 @@ public final class TimelineEdits {
 
   public Reply deleteTimeline(DeleteTimelineRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore(), context);
+    StoreDescriptor store = stores.requireWritable(request.getStore(), context);
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));
@@ -363,7 +363,7 @@ public final class TimelineEdits {
   }
 
   private Target target(EntryCall call, CallContext context) {
-    StoreDescriptor store = stores.require(call.store(), context);
+    StoreDescriptor store = stores.requireWritable(call.store(), context);
     byte[] key = Identifiers.encode(TIMELINE, call.hasTimeline(), call.timeline(), store.schema());
     TimelineValidator.validateEntryId(
         SEQUENCE_ID, call.sequenceId(), store.options().getSequenceMode());

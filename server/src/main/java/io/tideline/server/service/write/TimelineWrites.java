@@ -66,7 +66,7 @@ public final class TimelineWrites {
 
   public Reply append(AppendRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore(), context);
+    StoreDescriptor store = stores.requireWritable(request.getStore(), context);
     requireAppends(store);
     TimedMessage timed = request.getTimedMessage();
     if (request.hasTimedMessage()) {
@@ -205,7 +205,7 @@ public final class TimelineWrites {
 
   public Reply put(PutRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore(), context);
+    StoreDescriptor store = stores.requireWritable(request.getStore(), context);
     if (store.options().getSequenceMode() != SequenceMode.SEQUENCE_MODE_MANUAL) {
       throw putNeedsManual(store).toException();
     }
@@ -271,7 +271,7 @@ public final class TimelineWrites {
 
   public Reply trim(TrimRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    StoreDescriptor store = stores.require(request.getStore(), context);
+    StoreDescriptor store = stores.requireWritable(request.getStore(), context);
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     long through = request.getThroughSequenceId();

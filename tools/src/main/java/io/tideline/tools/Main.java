@@ -45,6 +45,8 @@ import io.tideline.tools.data.TimelineCommands;
 import io.tideline.tools.data.WriteCommands;
 import io.tideline.tools.demo.DemoCommand;
 import io.tideline.tools.doctor.DoctorCommand;
+import io.tideline.tools.dump.DumpCommand;
+import io.tideline.tools.dump.LoadCommand;
 import io.tideline.tools.im.ImCommand;
 import io.tideline.tools.im.ImServeCommand;
 import io.tideline.tools.inspect.InspectCommand;
@@ -219,6 +221,8 @@ public final class Main implements Runnable {
         new DroppedStoreCommands.Recover(context),
         new DroppedStoreCommands.Purge(context),
         new CompactCommand(context),
+        new DumpCommand(context),
+        new LoadCommand(context),
         CommandTree.of(
             new IndexCommands.Group(),
             new IndexCommands.Add(context),

@@ -74,7 +74,8 @@ public final class ValueJson {
     return message.build();
   }
 
-  static Value read(String field, JsonNode node) {
+  /** One value; {@code field} is for the error. */
+  public static Value read(String field, JsonNode node) {
     return switch (node.getNodeType()) {
       case STRING -> Value.of(node.textValue());
       case BOOLEAN -> Value.of(node.booleanValue());

@@ -9,7 +9,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
 /** Writing files so that a crash leaves the old content or the new one. */
-final class DurableFiles {
+public final class DurableFiles {
   private DurableFiles() {}
 
   static void replace(Path file, byte[] content) throws IOException {
@@ -30,7 +30,7 @@ final class DurableFiles {
   }
 
   /** Renames a synced file into place and syncs the directory. */
-  static void moveInto(Path synced, Path file) throws IOException {
+  public static void moveInto(Path synced, Path file) throws IOException {
     Files.move(synced, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     Path directory = file.toAbsolutePath().getParent();
     if (directory != null) {

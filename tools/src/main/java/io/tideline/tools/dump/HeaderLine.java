@@ -1,0 +1,142 @@
+package io.tideline.tools.dump;
+
+import static io.tideline.tools.dump.JsonFields.word;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.IdentifierField;
+import io.tideline.client.IdentifierType;
+import io.tideline.client.SequenceMode;
+import io.tideline.client.StorageType;
+import io.tideline.client.StoreInfo;
+import io.tideline.client.StoreOptions;
+import io.tideline.client.search.FieldType;
+import io.tideline.client.search.IndexField;
+import io.tideline.client.search.IndexSchema;
+import io.tideline.client.search.TextAnalyzer;
+import io.tideline.client.search.TextFolding;
+import io.tideline.tools.cli.Json;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** The first line of a dump: the format's name and version, and the store. */
+final class HeaderLine {
+  static final String FORMAT = "tideline-dump";
+  static final int VERSION = 1;
+
+  private HeaderLine() {}
+
+  static ObjectNode write(DumpHeader header) {
+    StoreInfo store = header.store();
+    ObjectNode json = Json.object().put("type", "store");
+    json.put("format", FORMAT).put("version", VERSION);
+    json.put("dump_time_ms", header.time().toEpochMilli());
+    json.put("name", store.name()).put("store_id", Long.toString(store.storeId()));
+    json.put("create_time_ms", store.createTime().toEpochMilli());
+    ArrayNode schema = json.putArray("identifier_schema");
+    for (IdentifierField field : store.identifierSchema()) {
+      schema.addObject().put("name", field.name()).put("type", word(field.type()));
+    }
+    if (!header.prefix().isEmpty()) {
+      json.set("prefix", DumpValues.write(header.prefix()));
+    }
+    json.set("options", write(store.options()));
+    return json;
+  }
+
+  private static ObjectNode write(StoreOptions options) {
+    ObjectNode json = Json.object().put("sequence_mode", word(options.sequenceMode()));
+    options.ttl().ifPresent(ttl -> json.put("ttl_ms", ttl.toMillis()));
+    options
+        .retentionMaxEntries()
+        .ifPresent(max -> json.put("retention_max_entries", Long.toString(max)));
+    options
+        .retentionMaxBytes()
+        .ifPresent(max -> json.put("retention_max_bytes", Long.toString(max)));
+    json.put("replicas", options.replicas());
+    json.put("dedup_window_ms", options.dedupWindow().toMillis());
+    json.put("storage_type", word(options.storageType()));
+    json.put("audit_all", options.auditAll());
+    options.messageIndex().ifPresent(index -> json.set("message_index", write(index)));
+    options.metaIndex().ifPresent(index -> json.set("meta_index", write(index)));
+    return json;
+  }
+
+  private static ObjectNode write(IndexSchema index) {
+    ObjectNode json = Json.object().put("generation", Long.toString(index.generation()));
+    ArrayNode fields = json.putArray("fields");
+    for (IndexField field : index.fields()) {
+      fields
+          .addObject()
+          .put("name", field.name())
+          .put("type", word(field.type()))
+          .put("analyzer", word(field.analyzer()))
+          .put("suffixes", field.suffixes())
+          .put("language", field.language())
+          .put("folding", word(field.folding()));
+    }
+    return json;
+  }
+
+  /** Of a line whose format and version are these. */
+  static DumpHeader read(JsonFields json) {
+    List<IdentifierField> schema =
+        json.objects("identifier_schema").stream()
+            .map(
+                f -> new IdentifierField(f.text("name"), f.choice("type", IdentifierType.values())))
+            .toList();
+    return new DumpHeader(
+        new StoreInfo(
+            json.text("name"),
+            json.digits("store_id"),
+            schema,
+            readOptions(json.object("options")),
+            json.time("create_time_ms"),
+            Optional.empty()),
+        json.has("prefix") ? DumpValues.readArray(json, "prefix") : List.of(),
+        json.time("dump_time_ms"));
+  }
+
+  private static StoreOptions readOptions(JsonFields json) {
+    return new StoreOptions(
+        json.choice("sequence_mode", SequenceMode.values()),
+        json.has("ttl_ms")
+            ? Optional.of(Duration.ofMillis(json.number("ttl_ms")))
+            : Optional.empty(),
+        readLimit(json, "retention_max_entries"),
+        readLimit(json, "retention_max_bytes"),
+        json.smallNumber("replicas"),
+        Duration.ofMillis(json.number("dedup_window_ms")),
+        json.choice("storage_type", StorageType.values()),
+        readIndex(json, "message_index"),
+        readIndex(json, "meta_index"),
+        json.flag("audit_all"));
+  }
+
+  private static OptionalLong readLimit(JsonFields json, String name) {
+    return json.has(name) ? OptionalLong.of(json.digits(name)) : OptionalLong.empty();
+  }
+
+  private static Optional<IndexSchema> readIndex(JsonFields options, String name) {
+    if (!options.has(name)) {
+      return Optional.empty();
+    }
+    JsonFields json = options.object(name);
+    return Optional.of(
+        new IndexSchema(
+            json.objects("fields").stream().map(HeaderLine::readIndexField).toList(),
+            json.digits("generation")));
+  }
+
+  private static IndexField readIndexField(JsonFields json) {
+    return new IndexField(
+        json.text("name"),
+        json.choice("type", FieldType.values()),
+        json.choice("analyzer", TextAnalyzer.values()),
+        json.flag("suffixes"),
+        json.text("language"),
+        json.choice("folding", TextFolding.values()));
+  }
+}

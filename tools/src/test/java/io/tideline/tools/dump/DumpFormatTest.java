@@ -1,0 +1,207 @@
+package io.tideline.tools.dump;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tideline.client.ChangeType;
+import io.tideline.client.Cursor;
+import io.tideline.client.Entry;
+import io.tideline.client.EntryKind;
+import io.tideline.client.GeoPoint;
+import io.tideline.client.Message;
+import io.tideline.client.Meta;
+import io.tideline.client.SkippedIds;
+import io.tideline.client.TimelineHead;
+import io.tideline.client.TimelineKey;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.Collectors;
+import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The bytes of a dump, pinned by a sample that has every field. */
+class DumpFormatTest {
+
+  static byte[] sample() throws IOException {
+    try (InputStream in =
+        Objects.requireNonNull(DumpFormatTest.class.getResourceAsStream("version-1.jsonl"))) {
+      return in.readAllBytes();
+    }
+  }
+
+  @Test
+  void theSampleOfVersion1IsRead() throws IOException {
+    TimelineKey trip = TimelineKey.of("chat", "ana", -1, new byte[] {0, -1});
+    long last = 1_700_000_005_000_001L;
+    Message values =
+        Message.builder()
+            .put("at", new GeoPoint(48.5, -2))
+            .put("big", (1L << 53) + 1)
+            .put("bytes", new byte[] {1, 2})
+            .put("count", 5)
+            .put("ratio", 1.0)
+            .put("seen", true)
+            .put("tags", List.of("a", "b"))
+            .put("text", "hi 你好 😀\n" + (char) 0x202e)
+            .build();
+
+    assertThat(read(sample()))
+        .containsExactly(
+            new StoreItem.Head(
+                new TimelineHead(
+                    trip,
+                    last,
+                    2,
+                    OptionalLong.of(1),
+                    4,
+                    second(5).toEpochMilli(),
+                    second(6),
+                    true,
+                    Optional.of(second(1)),
+                    List.of(new SkippedIds(3, last - 1)))),
+            item(
+                trip,
+                new Entry(2, second(2), EntryKind.MESSAGE, values, 3, false, 0, ChangeType.NONE)),
+            item(
+                trip,
+                new Entry(
+                    3, second(3), EntryKind.MESSAGE, Message.empty(), 1, true, 0, ChangeType.NONE)),
+            item(
+                trip,
+                new Entry(
+                    last,
+                    second(6),
+                    EntryKind.CHANGE,
+                    Message.empty(),
+                    0,
+                    false,
+                    3,
+                    ChangeType.RECALLED)),
+            new StoreItem.Metadata(new Meta(trip, Message.of("title", "Trip"), 4, second(7))),
+            new StoreItem.Cursors(
+                trip.identifier(), List.of(new Cursor(trip, "phone", 2, second(8)))),
+            new StoreItem.Metadata(
+                new Meta(
+                    TimelineKey.of("chat", "ana", Long.MAX_VALUE, new byte[] {1}),
+                    Message.of("title", "Empty"),
+                    1,
+                    second(9))));
+  }
+
+  private static Instant second(int second) {
+    return Instant.ofEpochSecond(1_700_000_000L + second);
+  }
+
+  private static StoreItem item(TimelineKey timeline, Entry entry) {
+    return new StoreItem.Entries(timeline.identifier(), List.of(entry));
+  }
+
+  @Test
+  void theSampleIsWrittenByteForByte() throws IOException {
+    ByteArrayOutputStream written = new ByteArrayOutputStream();
+    try (DumpReader reader = DumpReader.open(new ByteArrayInputStream(sample()))) {
+      DumpWriter writer = new DumpWriter(written, reader.header());
+      for (StoreItem item : read(sample())) {
+        writer.accept(item);
+      }
+      writer.finish();
+    }
+
+    assertThat(written.toString(UTF_8)).isEqualTo(new String(sample(), UTF_8));
+  }
+
+  @Test
+  void everyCutIsNoticed() throws IOException {
+    for (byte[] whole : List.of(sample(), gzip(sample()))) {
+      assertThat(read(whole)).hasSize(7);
+      for (int length = 1; length < whole.length; length++) {
+        byte[] cut = Arrays.copyOf(whole, length);
+        assertThatThrownBy(() -> read(cut), "cut to %d bytes", length)
+            .isInstanceOf(BadDumpException.class)
+            .hasMessageContainingAll("is cut", "line ");
+      }
+    }
+  }
+
+  @Test
+  void everyAlteredByteIsNoticed() throws IOException {
+    byte[] whole = sample();
+    for (int i = 0; i < whole.length; i++) {
+      byte[] altered = whole.clone();
+      altered[i] ^= (byte) (1 << (i % 8));
+      assertThatThrownBy(() -> read(altered), "byte %d", i).isInstanceOf(BadDumpException.class);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          1 2 3 5 6 7 8 9     | was altered: lines 1 to 7 have the checksum
+          1 2 4 3 5 6 7 8 9   | line 4: entry 2 comes after 3
+          1 3 4 5 6 7 8 9     | has no head before this line
+          1 2 3 4 6 5 7 8 9   | line 6: type 'entry' comes after 'meta'
+          1 2 2 3 4 5 6 7 8 9 | line 3: type 'head' comes after 'head'
+          1 8 2 3 4 5 6 7 9   | identifiers must ascend
+          1 2 3 4 5 6 7 8 9 1 | goes on after its end line, in line 10
+          2 3 4 5 6 7 8 9     | is no dump
+          """)
+  void linesOutOfPlaceAreNamed(String numbers, String error) throws IOException {
+    List<String> lines = new String(sample(), UTF_8).lines().toList();
+    String dump =
+        Arrays.stream(numbers.split(" "))
+            .map(number -> lines.get(Integer.parseInt(number) - 1) + "\n")
+            .collect(Collectors.joining());
+
+    assertThatThrownBy(() -> read(dump.getBytes(UTF_8))).hasMessageContaining(error);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          "version":1       | "version":2      | has format version 2, and this program reads version 1
+          "sequence_id":"3" | "sequence_id":3  | line 4: field 'sequence_id' is 3; it must be a 64-bit integer in quotes
+          "dense"           | "sparse"         | line 1: field 'sequence_mode' is "sparse"; it must be one of [dense, monotonic, manual]
+          "ana",-1,         | "ana","x",       | does not fit the schema user:string,thread:int64,device:bytes
+          "count":5         | "count":null     | line 3: field 'count': null is not a value
+          "last_sequence_id":"1700000005000001" | "last_sequence_id":"2" | line 4: id 3 is beyond the head's last id 2
+          """)
+  void wrongFieldsAreNamed(String right, String wrong, String error) throws IOException {
+    byte[] dump = new String(sample(), UTF_8).replace(right, wrong).getBytes(UTF_8);
+
+    assertThatThrownBy(() -> read(dump)).hasMessageContaining(error);
+  }
+
+  private static byte[] gzip(byte[] plain) throws IOException {
+    ByteArrayOutputStream packed = new ByteArrayOutputStream();
+    try (GZIPOutputStream gzip = new GZIPOutputStream(packed)) {
+      gzip.write(plain);
+    }
+    return packed.toByteArray();
+  }
+
+  private static List<StoreItem> read(byte[] dump) throws IOException {
+    List<StoreItem> items = new ArrayList<>();
+    try (DumpReader reader = DumpReader.open(new ByteArrayInputStream(dump))) {
+      for (StoreItem item = reader.next(); item != null; item = reader.next()) {
+        items.add(item);
+      }
+    }
+    return items;
+  }
+}

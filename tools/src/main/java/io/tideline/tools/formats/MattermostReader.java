@@ -40,7 +40,7 @@ final class MattermostReader implements JsonReader {
             }
             default -> {
               // Each record has its content in the field that its type names.
-              if (!line.has(type)) {
+              if (!line.node().has(type)) {
                 throw line.wrong("type", "the name of another field, such as post");
               }
               input.sink().leftOut("records of teams, channels, users and the like");

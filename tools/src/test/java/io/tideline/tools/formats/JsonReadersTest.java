@@ -260,7 +260,9 @@ class JsonReadersTest {
     String export = JsonSamples.ALL.get(ExportFormat.MATTERMOST);
     Found found =
         Found.in(
-            file("# Club\n" + export.replaceFirst("direct_post", "dm").replace(":1}", ":1.0}")));
+            file(
+                "# Club\n"
+                    + export.replaceFirst("direct_post", "direct_post.").replace(":1}", ":1.0}")));
     assertThat(found.messages).hasSize(2);
     assertThat(found.bad).hasSize(2);
     assertThat(found.bad.getFirst()).startsWith("line 1: not JSON");

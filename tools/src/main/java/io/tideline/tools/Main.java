@@ -23,6 +23,7 @@ import io.tideline.tools.cluster.StatusCommand;
 import io.tideline.tools.cluster.TopCommand;
 import io.tideline.tools.cluster.UnsafeRecoverCommand;
 import io.tideline.tools.cluster.UpgradeCommands;
+import io.tideline.tools.copy.CopyCommand;
 import io.tideline.tools.data.ClientErrors;
 import io.tideline.tools.data.CompactCommand;
 import io.tideline.tools.data.ConnectionOptions;
@@ -221,6 +222,7 @@ public final class Main implements Runnable {
         new DroppedStoreCommands.Recover(context),
         new DroppedStoreCommands.Purge(context),
         new CompactCommand(context),
+        new CopyCommand(context),
         new DumpCommand(context),
         new LoadCommand(context),
         CommandTree.of(

@@ -38,7 +38,9 @@ public final class OldNode implements AutoCloseable {
     command.addAll(NodeConfig.shortLived().jvmOptions());
     command.add("--enable-native-access=ALL-UNNAMED");
     command.add("--sun-misc-unsafe-memory-access=allow");
-    command.addAll(List.of("-cp", PreviousRelease.V0_1.toolsJar().toString()));
+    // The server's jar comes first, because it replaces a class of JRaft.
+    Path server = PreviousRelease.V0_1.jar("server");
+    command.addAll(List.of("-cp", server + ":" + server.resolveSibling("*")));
     command.addAll(List.of("io.tideline.tools.Main", "server", "--data", data.toString()));
     for (String setting :
         List.of(

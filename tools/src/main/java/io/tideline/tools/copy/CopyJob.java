@@ -1,0 +1,109 @@
+package io.tideline.tools.copy;
+
+import io.tideline.client.LoadResult;
+import io.tideline.client.StoreInfo;
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TimelinePiece;
+import io.tideline.client.Value;
+import io.tideline.tools.cli.Progress;
+import io.tideline.tools.dump.ClusterSource;
+import io.tideline.tools.dump.PieceBatches;
+import io.tideline.tools.dump.StoreSource;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Makes a target equal to its source. Nothing is written before all of the target has been checked,
+ * so the differences wait in memory until then. If they are too many, both stores are read again.
+ *
+ * <p>Threading: confined.
+ */
+final class CopyJob {
+
+  /** Of the source's timelines and entries, and of those that were written. */
+  record Counts(
+      long timelines, long entries, long changedTimelines, long writtenEntries, long leftOut) {}
+
+  /** The differences of a last catch-up fit, and this fits into the command's heap. */
+  private static final long HELD_BYTES_MAX = 16 << 20;
+
+  /** About what an entry, a cursor or a piece takes in memory beside its message. */
+  private static final int ITEM_BYTES = 256;
+
+  private final Source source;
+  private final TidelineClient client;
+  private final StoreInfo target;
+  private final List<Value> prefix;
+  private final Ancestry ancestry;
+  private final List<TimelinePiece> held = new ArrayList<>();
+  private long heldBytes;
+
+  CopyJob(
+      Source source,
+      TidelineClient client,
+      StoreInfo target,
+      List<Value> prefix,
+      Ancestry ancestry) {
+    this.source = source;
+    this.client = client;
+    this.target = target;
+    this.prefix = prefix;
+    this.ancestry = ancestry;
+  }
+
+  Counts run(Progress progress) throws IOException {
+    try (StoreSource from = source.read(prefix);
+        StoreSource to = readTarget()) {
+      Differences differences = new Differences(from, to, ancestry, progress);
+      while (!differences.isTargetChecked()) {
+        differences.next(this::hold);
+      }
+      ancestry.checkRelated();
+      if (heldBytes <= HELD_BYTES_MAX) {
+        return write(differences);
+      }
+    }
+    try (StoreSource from = source.read(prefix);
+        StoreSource to = readTarget()) {
+      return write(new Differences(from, to, ancestry, progress));
+    }
+  }
+
+  private StoreSource readTarget() {
+    return new ClusterSource(client, target, prefix, null);
+  }
+
+  private void hold(TimelinePiece piece) {
+    heldBytes += bytes(piece);
+    if (heldBytes <= HELD_BYTES_MAX) {
+      held.add(piece);
+    } else {
+      held.clear();
+    }
+  }
+
+  /** An estimate of the memory that a piece takes. */
+  private static long bytes(TimelinePiece piece) {
+    long items = 1L + piece.entries().size() + piece.deletedIds().size() + piece.cursors().size();
+    return items * ITEM_BYTES
+        + piece.entries().stream().mapToLong(entry -> entry.message().encodedBytes()).sum()
+        + piece.meta().map(meta -> meta.fields().encodedBytes()).orElse(0);
+  }
+
+  private Counts write(Differences rest) throws IOException {
+    PieceBatches batches = new PieceBatches(client, target.name());
+    held.forEach(batches::add);
+    held.clear();
+    while (rest.hasNext()) {
+      rest.next(batches::add);
+    }
+    LoadResult result = batches.flush();
+    return new Counts(
+        rest.timelineCount(),
+        rest.entryCount(),
+        rest.changedCount(),
+        result.writtenCount(),
+        result.leftOutEntryCount() + result.leftOutCursorCount());
+  }
+}

@@ -122,6 +122,18 @@ public final class CatalogLog {
     }
   }
 
+  /** As {@link #change}, but waits for an election. Only a change that was refused is repeated. */
+  public WriteOutcome<Changed> changeOnceLed(CatalogChange.Builder change)
+      throws InterruptedException {
+    Timeout deadline = monotonic.after(READY_SECONDS, TimeUnit.SECONDS);
+    WriteOutcome<Changed> outcome = change(change);
+    while (outcome instanceof WriteOutcome.Refused && !deadline.isExpired()) {
+      TimeUnit.MILLISECONDS.sleep(READY_RETRY_MILLIS);
+      outcome = change(change);
+    }
+    return outcome;
+  }
+
   private Changed changed(byte[] encoded) throws FormatException {
     CatalogOutcome outcome = ProtoFormat.parse(CatalogOutcome.parser(), encoded, "the answer");
     return new Changed(

@@ -261,7 +261,7 @@ public final class RecoveryCoordinator {
   }
 
   private void propose(RecoveryPlan plan) throws StatusException, InterruptedException {
-    WriteOutcome<Changed> outcome = catalogLog.change(plan.change().toBuilder());
+    WriteOutcome<Changed> outcome = catalogLog.changeOnceLed(plan.change().toBuilder());
     if (!(outcome instanceof WriteOutcome.Applied)) {
       throw Status.UNAVAILABLE
           .withDescription("the catalog has not confirmed the recovery: " + outcome)

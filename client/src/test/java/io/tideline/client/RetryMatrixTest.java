@@ -120,6 +120,14 @@ class RetryMatrixTest {
             "Erase",
             WriteKind.REPEATABLE,
             c -> c.stores().erase(ErasureSpec.of("chat").withTimeline("ana"))),
+        new Operation(
+            "LoadTimelines",
+            WriteKind.REPEATABLE,
+            c ->
+                c.history()
+                    .load(
+                        "chat",
+                        List.of(TimelinePiece.of(TIMELINE.identifier()).withMetaDeleted()))),
         new Operation("RecoverStore", WriteKind.REPEATABLE, c -> c.stores().recover("chat")),
         new Operation("FlushPartitions", WriteKind.REPEATABLE, c -> c.admin().flushPartitions()),
         new Operation("ReloadConfig", WriteKind.REPEATABLE, c -> c.admin().reloadConfig("", false)),

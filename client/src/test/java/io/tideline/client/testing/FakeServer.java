@@ -13,6 +13,7 @@ import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.HistoryServiceGrpc;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.StoreServiceGrpc;
@@ -82,6 +83,7 @@ public final class FakeServer implements AutoCloseable {
               .addService(services.scripted(SearchServiceGrpc.getServiceDescriptor()))
               .addService(services.scripted(AccessServiceGrpc.getServiceDescriptor()))
               .addService(services.scripted(ErasureServiceGrpc.getServiceDescriptor()))
+              .addService(services.scripted(HistoryServiceGrpc.getServiceDescriptor()))
               .addService(services.scripted(AdminServiceGrpc.getServiceDescriptor()))
               .build()
               .start();

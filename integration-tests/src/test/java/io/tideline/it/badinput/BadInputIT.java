@@ -88,6 +88,7 @@ class BadInputIT {
             BadFanOuts.all(),
             BadCursors.all(),
             BadErasures.all(),
+            BadLoads.all(),
             BadTails.all(),
             BadEdits.all(),
             BadReads.all(),

@@ -20,6 +20,7 @@ import io.tideline.proto.v1.BackupServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.HistoryServiceGrpc;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.RestoreServiceGrpc;
 import io.tideline.proto.v1.SearchServiceGrpc;
@@ -57,6 +58,7 @@ class LargestCallsIT {
           MetaServiceGrpc.getServiceDescriptor(),
           CursorServiceGrpc.getServiceDescriptor(),
           ErasureServiceGrpc.getServiceDescriptor(),
+          HistoryServiceGrpc.getServiceDescriptor(),
           BackupServiceGrpc.getServiceDescriptor(),
           RestoreServiceGrpc.getServiceDescriptor(),
           SearchServiceGrpc.getServiceDescriptor(),

@@ -27,6 +27,7 @@ import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.DropAccountRequest;
 import io.tideline.proto.v1.DropIssuerRequest;
 import io.tideline.proto.v1.DropStoreRequest;
+import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.FanOutRequest;
 import io.tideline.proto.v1.Filter;
@@ -43,6 +44,7 @@ import io.tideline.proto.v1.ListCursorsRequest;
 import io.tideline.proto.v1.ListMetaRequest;
 import io.tideline.proto.v1.ListPartitionsRequest;
 import io.tideline.proto.v1.ListTimelinesRequest;
+import io.tideline.proto.v1.LoadTimelinesRequest;
 import io.tideline.proto.v1.Policy;
 import io.tideline.proto.v1.Projection;
 import io.tideline.proto.v1.PutMetaRequest;
@@ -61,6 +63,7 @@ import io.tideline.proto.v1.SyncPosition;
 import io.tideline.proto.v1.SyncRequest;
 import io.tideline.proto.v1.TailRequest;
 import io.tideline.proto.v1.TimelineId;
+import io.tideline.proto.v1.TimelinePiece;
 import io.tideline.proto.v1.TransferLeaderRequest;
 import io.tideline.proto.v1.TrimRequest;
 import io.tideline.proto.v1.UpdateMetaRequest;
@@ -182,6 +185,7 @@ final class LargestRequests {
             entry(
                 "ErasureService/Erase",
                 EraseRequest.newBuilder().setStore("none").addAllTimelines(longNames).build()),
+            entry("HistoryService/LoadTimelines", load()),
             smallest("BackupService/CreateBackup"),
             entry(
                 "RestoreService/Restore",
@@ -467,6 +471,23 @@ final class LargestRequests {
       bytes += message.getSerializedSize() + 100;
     }
     return batch.build();
+  }
+
+  /** Full in pieces, in entries and in bytes. */
+  private static Message load() {
+    LoadTimelinesRequest.Builder load = LoadTimelinesRequest.newBuilder().setStore(DENSE);
+    io.tideline.proto.v1.Message message = smallFields(35);
+    for (int i = 0; i < TIMELINES; i++) {
+      TimelinePiece.Builder piece = load.addPiecesBuilder().setTimeline(Wire.id("loaded-" + i));
+      for (int id = 1; id <= 10; id++) {
+        piece
+            .addEntriesBuilder()
+            .setSequenceId(id)
+            .setKind(EntryKind.ENTRY_KIND_MESSAGE)
+            .setMessage(message);
+      }
+    }
+    return load.build();
   }
 
   private static Message cursors(List<TimelineId> timelines) {

@@ -88,6 +88,15 @@ final class LoaderTest {
     assertThat(CommandFormat.decode(bytes)).usingRecursiveComparison().isEqualTo(batch);
   }
 
+  @Test
+  void bytesOfItsResult() throws Exception {
+    List<CommandResult> results = List.of(new LoadResult(1, 2, 3));
+    byte[] bytes = HexFormat.of().parseHex("0101" + "20" + "010203");
+
+    assertThat(ResultFormat.encode(results)).isEqualTo(bytes);
+    assertThat(ResultFormat.decode(bytes)).isEqualTo(results);
+  }
+
   private static long id(CommandResult result) {
     return ((AppendResult.Appended) result).sequenceId();
   }

@@ -19,6 +19,7 @@ import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.BackupServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.ErasureServiceGrpc;
+import io.tideline.proto.v1.HistoryServiceGrpc;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.RestoreServiceGrpc;
 import io.tideline.proto.v1.SearchServiceGrpc;
@@ -56,6 +57,7 @@ final class SampleNode implements AutoCloseable {
               BackupServiceGrpc.getServiceDescriptor(),
               CursorServiceGrpc.getServiceDescriptor(),
               ErasureServiceGrpc.getServiceDescriptor(),
+              HistoryServiceGrpc.getServiceDescriptor(),
               MetaServiceGrpc.getServiceDescriptor(),
               RestoreServiceGrpc.getServiceDescriptor(),
               SearchServiceGrpc.getServiceDescriptor(),

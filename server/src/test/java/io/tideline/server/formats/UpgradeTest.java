@@ -58,7 +58,8 @@ final class UpgradeTest {
    * change when an index is built again. A field that older versions did not send belongs here too.
    */
   private static final Set<String> NOT_COMPARED =
-      Set.of("session_token", "position", "score", "folding");
+      Set.of(
+          "session_token", "position", "score", "folding", "trimmed_until_time_ms", "skipped_ids");
 
   @BeforeAll
   static void makeArchiveIfAsked(@TempDir Path scratch) throws Exception {

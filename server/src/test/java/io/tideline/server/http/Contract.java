@@ -12,6 +12,7 @@ import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.CreateTokenRequest;
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.ListNodesRequest;
+import io.tideline.proto.v1.LoadTimelinesRequest;
 import io.tideline.proto.v1.Meta;
 import io.tideline.proto.v1.RestoreRequest;
 import io.tideline.proto.v1.SearchMessagesRequest;
@@ -30,6 +31,7 @@ final class Contract {
               Meta.getDescriptor(),
               CommitCursorsRequest.getDescriptor(),
               EraseRequest.getDescriptor(),
+              LoadTimelinesRequest.getDescriptor(),
               CreateBackupRequest.getDescriptor(),
               RestoreRequest.getDescriptor(),
               SearchMessagesRequest.getDescriptor(),

@@ -104,6 +104,7 @@ final class SameAsGrpcTest {
       Trim {$S,$T,"throughSequenceId":1}
       DeleteMeta {$S,$T}
       DeleteTimeline {$S,$T}
+      LoadTimelines {$S,"pieces":[{"timeline":$I,"head":{"exists":true,"lastSequenceId":99}}]}
       Erase {$S,"timelines":[$I]}
       GetNodeStatus {}
       ListNodes {}

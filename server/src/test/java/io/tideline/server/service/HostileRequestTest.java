@@ -32,6 +32,7 @@ import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.ErrorDetail;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.HeadsRequest;
+import io.tideline.proto.v1.HistoryServiceGrpc;
 import io.tideline.proto.v1.ListMetaRequest;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.PutMetaRequest;
@@ -339,6 +340,7 @@ final class HostileRequestTest {
             MetaServiceGrpc.getServiceDescriptor(),
             CursorServiceGrpc.getServiceDescriptor(),
             ErasureServiceGrpc.getServiceDescriptor(),
+            HistoryServiceGrpc.getServiceDescriptor(),
             SearchServiceGrpc.getServiceDescriptor(),
             RestoreServiceGrpc.getServiceDescriptor(),
             AccessServiceGrpc.getServiceDescriptor(),

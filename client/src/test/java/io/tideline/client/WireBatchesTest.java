@@ -34,9 +34,9 @@ class WireBatchesTest {
     BatchAppendItem.Builder wire =
         BatchAppendItem.newBuilder()
             .setTimeline(single.getTimeline())
-            .setMessage(single.getMessage())
             .setMessageKey(single.getMessageKey())
             .setFirstAttemptTimeMs(single.getFirstAttemptTimeMs());
+    wire = single.hasTimedMessage() ? wire.setTimedMessage(single.getTimedMessage()) : wire.setMessage(single.getMessage());
     return single.hasExpectedLastSequenceId()
         ? wire.setExpectedLastSequenceId(single.getExpectedLastSequenceId())
         : wire;
@@ -55,6 +55,7 @@ class WireBatchesTest {
         AppendItem.of(new TimelineKey("chats", Identifier.ofValues(identifier)), message.build());
     item = random.nextBoolean() ? item : item.withMessageKey("键" + number());
     item = random.nextBoolean() ? item : item.withExpectedLastSequenceId(number());
+    item = random.nextBoolean() ? item : item.withAppendTime(Instant.ofEpochMilli(1L << random.nextInt(63)));
     return random.nextBoolean() ? item : item.withFirstAttemptTime(Instant.ofEpochMilli(number()));
   }
 

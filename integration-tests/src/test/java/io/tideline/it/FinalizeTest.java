@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.tideline.client.AppendItem;
+import java.time.Instant;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
@@ -134,6 +136,8 @@ class FinalizeTest {
     assertThat(field.folding()).isEqualTo(TextFolding.CASE);
     assertRefused("folding FULL", () -> alter(client, field.withFolding(TextFolding.FULL)));
     assertRefused("language", () -> alter(client, field.withLanguage("en")));
+    AppendItem history = AppendItem.of(TimelineKey.of("chat", "old"), Message.of("text", "hi")).withAppendTime(Instant.ofEpochMilli(1));
+    assertRefused("its own time", () -> client.append(history));
     for (SearchSpec search :
         List.of(
             SearchSpec.builder("chat", BOX).build(),

@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.tideline.client.AppendItem;
+import io.tideline.client.FanOut;
+import java.time.Instant;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import io.tideline.client.ClusterVersions;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
@@ -93,6 +97,7 @@ class MixedVersionsIT {
 
       writeOverAThinLinkFromTheOldLeader(client, link);
       assertThat(old.output()).doesNotContain("No user processor");
+      assertTheOldNodeWritesNoHistory();
 
       old.terminate();
       var _ = old.awaitExit(PATIENCE);
@@ -109,6 +114,20 @@ class MixedVersionsIT {
       start(0);
       assertThat(client.admin().nodes()).hasSize(3);
       assertThat(nodes.get(0).scanned("chat", "a")).isEqualTo(1);
+    }
+  }
+
+  /** It does not know the field of an entry's own time, and must not write without it. */
+  private void assertTheOldNodeWritesNoHistory() {
+    AppendItem history = AppendItem.of(TIMELINE, Message.of("text", "old")).withAppendTime(Instant.ofEpochMilli(1));
+    FanOut fanOut = FanOut.builder(history.message()).inboxes("chat", List.of(TIMELINE.identifier())).appendTime(Instant.ofEpochMilli(1)).build();
+    try (TidelineClient client = connect(0)) {
+      for (ThrowingCallable call : List.<ThrowingCallable>of(
+          () -> client.append(history),
+          () -> client.appendAll(List.of(history)).getFirst().orThrow(),
+          () -> client.fanOut(fanOut).orThrow())) {
+        assertThatThrownBy(call).hasMessageContainingAll("FEATURE_NOT_ACTIVE", "the node is older");
+      }
     }
   }
 

@@ -20,6 +20,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TIMELINE_NOT_FOUND;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 
+import io.tideline.proto.v1.TimedMessage;
 import io.grpc.Status;
 import io.tideline.it.harness.Wire;
 import io.tideline.proto.v1.AppendRequest;
@@ -155,6 +156,17 @@ final class BadWrites {
             "first_attempt_time_ms",
             "-1",
             "0..9223372036854775807"),
+        invalid(
+            "timed message without a time",
+            call(append().clearMessage().setTimedMessage(TimedMessage.newBuilder().setMessage(Samples.fields(1)))),
+            ERROR_REASON_OUT_OF_RANGE,
+            "timed_message.append_time_ms",
+            "0",
+            "1..9223372036854775807"),
+        missing(
+            "time without a message",
+            call(append().clearMessage().setTimedMessage(TimedMessage.newBuilder().setAppendTimeMs(1))),
+            "timed_message.message"),
         invalid(
             "sent before 1970",
             call(append().setSendTimeMs(-5)),

@@ -185,6 +185,9 @@ final class ArchiveMaker {
     call("Recall", "? sequence_id: 3 announce: true", dense);
     call("Delete", "? sequence_id: 4", dense);
     fanOut(timeline);
+    String old = timeline + "-old";
+    call("Append", "? timed_message { message ? append_time_ms: 1000 }", at("monotonic", old), message(1));
+    call("FanOut", "message_key: 'old' timed_message { message ? append_time_ms: 2000 } inbox_store: 'monotonic' inboxes ?", message(2), id(old));
     call("PutMeta", "? fields ?", dense, message(5));
     call("UpdateMeta", "? remove_fields: 'seen'", dense);
     for (String reader : List.of("ana", "bob")) {
@@ -229,6 +232,7 @@ final class ArchiveMaker {
       pages("ListCursors", at("dense", timeline) + " limit: 1 PAGE");
       long afterFirstRound = UpgradeTest.NOW.minus(PAUSE).toEpochMilli() + 1;
       call("Scan", "? from_time_ms: ?", at("dense", timeline), afterFirstRound);
+      call("Scan", "?", at("monotonic", timeline + "-old"));
     }
     for (String query : QUERIES) {
       assertThat(search(query).getHitsList()).as(query).isNotEmpty();

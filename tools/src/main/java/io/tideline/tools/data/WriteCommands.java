@@ -1,5 +1,6 @@
 package io.tideline.tools.data;
 
+import java.time.Instant;
 import io.tideline.client.AppendItem;
 import io.tideline.client.AppendResult;
 import io.tideline.client.Message;
@@ -51,6 +52,15 @@ public final class WriteCommands {
             "Append only if the timeline's last id is this one; 0: if it never had an entry.")
     private @Nullable Long expectLast;
 
+    @Option(
+        names = "--time",
+        paramLabel = "TIME",
+        converter = ScanCommand.InstantConverter.class,
+        description =
+            "The entry's own time, for history: an ISO time such as 2019-10-22T08:00:00Z, or"
+                + " milliseconds since 1970. Needs the right to manage the store.")
+    private @Nullable Instant time;
+
     public Append(ToolContext context) {
       this.context = context;
     }
@@ -65,6 +75,7 @@ public final class WriteCommands {
             .done(
                 (result.duplicate() ? "Already there with id " : "Appended with id ")
                     + result.sequenceId()
+                    + (time == null ? "" : " at " + result.appendTime())
                     + ".",
                 Json.object()
                     .put("sequence_id", result.sequenceId())
@@ -79,6 +90,7 @@ public final class WriteCommands {
       AppendItem item = AppendItem.of(timeline, message);
       try {
         item = key == null ? item : item.withMessageKey(key);
+        item = time == null ? item : item.withAppendTime(time);
       } catch (IllegalArgumentException wrong) {
         throw target.wrong(wrong);
       }

@@ -47,7 +47,7 @@ final class WorldScript {
   static List<Step> draw(World world) {
     SplittableRandom random = new SplittableRandom(world.seed() * 31);
     ModelStore model = new ModelStore();
-    Workload workload = new Workload(world, model);
+    Workload workload = new Workload(world, model).sometimesHistory();
     // From a flush after every other batch to hardly any.
     int batchesPerFlush = 2 << random.nextInt(6);
     // Some of it looks at everything there is: that must not happen too often in a large world.

@@ -34,6 +34,9 @@ public final class Workload {
   /** A batch among the first, so that most rows are newer. */
   private static final int AHEAD_BATCHES_MAX = 10;
 
+  /** How old history is at most, in a world without a TTL; else three times the TTL. */
+  private static final long HISTORY_MILLIS = 300_000;
+
   /** One in so many batches erases. */
   private static final int BATCHES_PER_ERASURE = 24;
 
@@ -49,6 +52,11 @@ public final class Workload {
   /** Log index of the batch whose rows have the times of a clock that is ahead; 0 for none. */
   private final long aheadIndex;
 
+  private final SplittableRandom clocks;
+
+  /** Whether rows have their own, older times. */
+  private boolean isHistory;
+
   private long index;
   private long millis = 1_000_000;
 
@@ -62,9 +70,15 @@ public final class Workload {
     this.model = model;
     random = new SplittableRandom(world.seed());
     // A source of its own: a seed's other rows do not depend on it.
-    SplittableRandom clocks = new SplittableRandom(world.seed() * 41);
+    clocks = new SplittableRandom(world.seed() * 41);
     aheadIndex = clocks.nextInt(4) == 0 ? 1 + clocks.nextInt(AHEAD_BATCHES_MAX) : 0;
     erasures = world.edits() ? new SplittableRandom(world.seed() * 43) : null;
+  }
+
+  /** In one world of four, rows have their own times from now on. */
+  public Workload sometimesHistory() {
+    isHistory = aheadIndex == 0 && clocks.nextInt(3) == 0;
+    return this;
   }
 
   /** Whether some rows are far in the future. */
@@ -167,7 +181,7 @@ public final class Workload {
       retain(batch, timeline);
       someMillis = random.nextInt(20) == 0 ? millis : someMillis;
       long id = nextId(head.map(TimelineHead::lastSequenceId));
-      long time = index == aheadIndex ? millis + AHEAD_MILLIS : millis;
+      long time = index == aheadIndex ? millis + AHEAD_MILLIS : timeOfRow(head);
       if (world.ids() == World.Ids.MANUAL) {
         batch.put(timeline, id, time, random.nextInt(32), value());
       } else {
@@ -177,6 +191,16 @@ public final class Workload {
         batch.raiseEpoch(timeline, 1L << erasures.nextInt(44));
       }
     }
+  }
+
+  /** Times rise within a timeline, but history is in no order across timelines and batches. */
+  private long timeOfRow(Optional<TimelineHead> head) {
+    if (!isHistory) {
+      return millis;
+    }
+    long ageMax = world.ttlMillis() > 0 ? 3 * world.ttlMillis() : HISTORY_MILLIS;
+    long last = head.map(TimelineHead::lastAppendMillis).orElse(millis - clocks.nextLong(ageMax));
+    return Math.clamp(last + clocks.nextInt(200), 1, millis);
   }
 
   private void edit(WriteBatch batch, int choice, byte[] timeline, long last) {

@@ -37,6 +37,12 @@ public sealed interface AppendResult extends CommandResult {
   record DedupWindowExpired(long firstAttemptTimeMillis, long dedupSinceMillis)
       implements AppendResult {}
 
+  /**
+   * The store's TTL would keep an entry of its own time, but an earlier TTL has expired that time.
+   * Expiry never goes back, so nobody could read the entry.
+   */
+  record TimeExpired(long appendTimeMillis, long expireBeforeMillis) implements AppendResult {}
+
   /** A MANUAL store takes entries with {@link Command.Put} only. */
   record IdRequired() implements AppendResult {}
 

@@ -289,19 +289,23 @@ final class ApplyContext implements AutoCloseable {
     return Math.max(stamp, timeline.head.lastMillis());
   }
 
+  /** As above, of an append with its own time, which is never ahead of the {@link #stamp}. */
+  long appendMillis(Timeline timeline, long ownMillis) {
+    return Math.max(Math.min(ownMillis, stamp), timeline.head.lastMillis());
+  }
+
   /** As below, at the present time. */
   long append(Timeline timeline, int kind, byte[] value) throws IOException {
-    return append(timeline, stamp, kind, value);
+    return append(timeline, appendMillis(timeline), kind, value);
   }
 
   /**
    * Adds a row at the end of a timeline whose store gives ids.
    *
-   * @param wantedMillis its time, unless that is ahead of {@link #stamp} or behind the last row's.
-   *     The timeline's head then has the time that was used
+   * @param millis its time, from {@code appendMillis}
    * @return the id given to it
    */
-  long append(Timeline timeline, long wantedMillis, int kind, byte[] value) throws IOException {
+  long append(Timeline timeline, long millis, int kind, byte[] value) throws IOException {
     Head head = timeline.head;
     long last = head.lastSequenceId();
     long erasedAtMillis = head.exists() ? 0 : erasedAtMillis(timeline.key);
@@ -318,7 +322,6 @@ final class ApplyContext implements AutoCloseable {
       setSkipped(
           timeline.key, skipped(timeline.key).with(new SkippedIds.Gap(last, sequenceId - 1)));
     }
-    long millis = Math.max(Math.min(wantedMillis, stamp), head.lastMillis());
     if (head.lastMillis() == 0 && millis < stamp) {
       OldestTime.note(this, timeline.key, millis);
     }

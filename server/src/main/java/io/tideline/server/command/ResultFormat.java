@@ -44,6 +44,7 @@ public final class ResultFormat {
   private static final int CURSOR_BEYOND_LAST = 27;
   private static final int TOO_MANY_ENTRIES = 28;
   private static final int NOT_SEALED = 29;
+  private static final int TIME_EXPIRED = 30;
   private static final int LOADED = 32;
 
   private ResultFormat() {}
@@ -119,6 +120,7 @@ public final class ResultFormat {
           out.putByte(DEDUP_WINDOW_EXPIRED)
               .putLong(r.firstAttemptTimeMillis())
               .putLong(r.dedupSinceMillis());
+      case AppendResult.TimeExpired r -> out.putByte(TIME_EXPIRED).putLong(r.appendTimeMillis()).putLong(r.expireBeforeMillis());
       case AppendResult.IdRequired r -> out.putByte(ID_REQUIRED);
       case AppendResult.TooManyEntries r ->
           out.putByte(TOO_MANY_ENTRIES)
@@ -213,6 +215,7 @@ public final class ResultFormat {
       case MESSAGE_KEY_REUSED -> new AppendResult.MessageKeyReused(in.readLong(), in.readLong());
       case DEDUP_WINDOW_EXPIRED ->
           new AppendResult.DedupWindowExpired(in.readLong(), in.readLong());
+      case TIME_EXPIRED -> new AppendResult.TimeExpired(in.readLong(), in.readLong());
       case ID_REQUIRED -> new AppendResult.IdRequired();
       case TOO_MANY_ENTRIES ->
           new AppendResult.TooManyEntries(in.readLong(), in.readLong(), in.readLong());

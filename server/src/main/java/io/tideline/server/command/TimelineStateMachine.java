@@ -298,12 +298,12 @@ public final class TimelineStateMachine implements StateMachine {
     if (expectedLast.isPresent() && expectedLast.getAsLong() != last) {
       return new AppendResult.ConditionFailed(expectedLast.getAsLong(), last);
     }
-    long wantedMillis =
-        append.appendTimeMillis() == Command.Append.PRESENT
-            ? context.stamp
-            : append.appendTimeMillis();
-    long sequenceId = context.append(timeline, wantedMillis, append.kind(), append.value());
-    long appendMillis = timeline.head().lastMillis();
+    long appendMillis = append.appendTimeMillis() == Command.Append.PRESENT ? context.appendMillis(timeline) : context.appendMillis(timeline, append.appendTimeMillis());
+    long expiredBefore = context.view.state().expireBeforeMillis();
+    if (appendMillis < expiredBefore && appendMillis >= context.state().expireBeforeMillis(context.now)) {
+      return new AppendResult.TimeExpired(appendMillis, expiredBefore);
+    }
+    long sequenceId = context.append(timeline, appendMillis, append.kind(), append.value());
     long dedupSince = 0;
     if (hasKey) {
       dedupSince = context.state().dedupSinceMillis(context.now);

@@ -122,6 +122,14 @@ final class CommandFormatTest {
   }
 
   @Test
+  void bytesOfTheAnswerToAnExpiredTime() throws Exception {
+    List<CommandResult> results = List.of(new AppendResult.TimeExpired(5, 258));
+    byte[] bytes = ResultFormat.encode(results);
+    assertThat(bytes).asHexString().isEqualTo("01011E" + "0500000000000000" + "0201000000000000");
+    assertThat(ResultFormat.decode(bytes)).isEqualTo(results);
+  }
+
+  @Test
   void bytesOfAnAppendAndAFanOutWithTheirOwnTimes() {
     Command append =
         new Command.Append(text("a"), new byte[0], OptionalLong.empty(), 5, 1, text("v"), 258);

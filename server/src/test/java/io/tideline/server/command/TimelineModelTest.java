@@ -170,8 +170,17 @@ final class TimelineModelTest {
     OptionalLong expected =
         random.nextInt(6) == 0 ? OptionalLong.of(random.nextInt(10)) : OptionalLong.empty();
     long firstAttempt = random.nextInt(4) == 0 ? Math.max(1, time - random.nextInt(15_000)) : 0;
+    long ownTime = ownTime(random, time);
+    if (ownTime != Command.Append.PRESENT && random.nextBoolean()) {
+      timeline = bytes("history" + random.nextInt(4 * TIMELINES)); // Its times stay old.
+    }
     return new Command.Append(
-        timeline, key, expected, firstAttempt, random.nextInt(2), value(random));
+        timeline, key, expected, firstAttempt, random.nextInt(2), value(random), ownTime);
+  }
+
+  /** None, or one from beyond the longest TTL to the future. */
+  private static long ownTime(Random random, long time) {
+    return random.nextBoolean() ? Command.Append.PRESENT : Math.max(1, time + random.nextInt(-15_000, 1_000));
   }
 
   /** One of two protobuf messages: field 15, a varint. */
@@ -205,7 +214,7 @@ final class TimelineModelTest {
         random.nextInt(4) == 0 ? Math.max(1, time - random.nextInt(15_000)) : 0,
         random.nextInt(2),
         value(random),
-        timelines);
+        timelines, ownTime(random, time));
   }
 
   /** Contents are few, so that many an edit meets what it expects. */
@@ -257,7 +266,7 @@ final class TimelineModelTest {
      * @param stamp the right time, which the partition's may be ahead of
      */
     private record First(
-        long id, long previous, long time, long stamp, long expires, String content) {}
+        long id, long previous, long time, long written, long stamp, long expires, String content) {}
 
     private final SequenceMode mode;
     private final Map<String, TreeMap<Long, Row>> rows = new HashMap<>();
@@ -405,7 +414,7 @@ final class TimelineModelTest {
                 OptionalLong.empty(),
                 fanOut.firstAttemptTimeMillis(),
                 fanOut.kind(),
-                fanOut.value());
+                fanOut.value(), fanOut.appendTimeMillis());
         checkAppend(how, same, result.results().get(i));
       }
     }
@@ -453,10 +462,16 @@ final class TimelineModelTest {
                     append.expectedLastSequenceId().getAsLong(), previous));
         return;
       }
+      long wanted = append.appendTimeMillis() == 0 ? bears : Math.min(bears, append.appendTimeMillis());
+      long at = Math.max(wanted, newest.getOrDefault(timeline, 0L));
+      if (at < expireBefore && (ttl == 0 || at >= time - ttl)) {
+        assertThat(result).as(how).isEqualTo(new AppendResult.TimeExpired(at, expireBefore));
+        return;
+      }
+      newest.put(timeline, at);
       AppendResult.Appended appended = (AppendResult.Appended) result;
       assertThat(appended.duplicate()).as(how).isFalse();
       assertThat(appended.previousSequenceId()).as(how).isEqualTo(previous);
-      long at = appendMillis(timeline);
       assertThat(appended.appendTimeMillis()).as(how).isEqualTo(at);
       if (mode == SequenceMode.SEQUENCE_MODE_DENSE) {
         assertThat(appended.sequenceId()).as(how).isEqualTo(previous + 1);
@@ -466,8 +481,9 @@ final class TimelineModelTest {
       last.put(timeline, appended.sequenceId());
       rowsOf(timeline).put(appended.sequenceId(), new Row(at, append.kind(), text(append.value())));
       if (append.hasMessageKey()) {
+        long written = Math.max(at, bears);
         keys.put(
-            key, new First(appended.sequenceId(), previous, at, stamp, at + window + 1, content));
+            key, new First(appended.sequenceId(), previous, at, written, stamp, written + window + 1, content));
         checkPromise(how, appended.dedupSinceMillis());
       }
     }
@@ -481,7 +497,7 @@ final class TimelineModelTest {
       boolean ahead = since < time - window;
       assertThat(ahead && stamp >= time).as(how).isFalse();
       for (First first : keys.values()) {
-        if (ahead ? first.stamp() >= since + CLOCKS_DIFFER : first.time() >= since) {
+        if (ahead ? first.stamp() >= since + CLOCKS_DIFFER : first.written() >= since) {
           assertThat(first.expires()).as(how + ", since " + since).isGreaterThan(time);
         }
       }

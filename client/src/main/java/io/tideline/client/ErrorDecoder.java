@@ -73,7 +73,9 @@ final class ErrorDecoder {
       case ERROR_REASON_DEDUP_WINDOW_EXPIRED ->
           "the first attempt is too long ago to know whether it was written";
       case ERROR_REASON_NOT_RETAINED ->
-          detail.getField().endsWith("append_time_ms") ? "an earlier TTL of the store has expired this time for good; write older history to a new store" : "";
+          detail.getField().endsWith("append_time_ms")
+              ? "an earlier TTL of the store has expired this time for good; write older history to a new store"
+              : "";
       default -> "";
     };
   }

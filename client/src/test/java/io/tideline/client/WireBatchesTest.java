@@ -36,7 +36,10 @@ class WireBatchesTest {
             .setTimeline(single.getTimeline())
             .setMessageKey(single.getMessageKey())
             .setFirstAttemptTimeMs(single.getFirstAttemptTimeMs());
-    wire = single.hasTimedMessage() ? wire.setTimedMessage(single.getTimedMessage()) : wire.setMessage(single.getMessage());
+    wire =
+        single.hasTimedMessage()
+            ? wire.setTimedMessage(single.getTimedMessage())
+            : wire.setMessage(single.getMessage());
     return single.hasExpectedLastSequenceId()
         ? wire.setExpectedLastSequenceId(single.getExpectedLastSequenceId())
         : wire;
@@ -55,7 +58,10 @@ class WireBatchesTest {
         AppendItem.of(new TimelineKey("chats", Identifier.ofValues(identifier)), message.build());
     item = random.nextBoolean() ? item : item.withMessageKey("键" + number());
     item = random.nextBoolean() ? item : item.withExpectedLastSequenceId(number());
-    item = random.nextBoolean() ? item : item.withAppendTime(Instant.ofEpochMilli(1L << random.nextInt(63)));
+    item =
+        random.nextBoolean()
+            ? item
+            : item.withAppendTime(Instant.ofEpochMilli(1L << random.nextInt(63)));
     return random.nextBoolean() ? item : item.withFirstAttemptTime(Instant.ofEpochMilli(number()));
   }
 

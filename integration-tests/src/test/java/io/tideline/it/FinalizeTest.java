@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.AppendItem;
-import java.time.Instant;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
@@ -28,6 +27,7 @@ import io.tideline.server.node.TestNode;
 import io.tideline.tools.cli.ExitCode;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -136,7 +136,9 @@ class FinalizeTest {
     assertThat(field.folding()).isEqualTo(TextFolding.CASE);
     assertRefused("folding FULL", () -> alter(client, field.withFolding(TextFolding.FULL)));
     assertRefused("language", () -> alter(client, field.withLanguage("en")));
-    AppendItem history = AppendItem.of(TimelineKey.of("chat", "old"), Message.of("text", "hi")).withAppendTime(Instant.ofEpochMilli(1));
+    AppendItem history =
+        AppendItem.of(TimelineKey.of("chat", "old"), Message.of("text", "hi"))
+            .withAppendTime(Instant.ofEpochMilli(1));
     assertRefused("its own time", () -> client.append(history));
     for (SearchSpec search :
         List.of(

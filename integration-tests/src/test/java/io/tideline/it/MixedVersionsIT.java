@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.AppendItem;
-import io.tideline.client.FanOut;
-import java.time.Instant;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import io.tideline.client.ClusterVersions;
+import io.tideline.client.FanOut;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
 import io.tideline.client.StoreSpec;
@@ -28,6 +26,7 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -38,6 +37,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -119,13 +119,19 @@ class MixedVersionsIT {
 
   /** It does not know the field of an entry's own time, and must not write without it. */
   private void assertTheOldNodeWritesNoHistory() {
-    AppendItem history = AppendItem.of(TIMELINE, Message.of("text", "old")).withAppendTime(Instant.ofEpochMilli(1));
-    FanOut fanOut = FanOut.builder(history.message()).inboxes("chat", List.of(TIMELINE.identifier())).appendTime(Instant.ofEpochMilli(1)).build();
+    AppendItem history =
+        AppendItem.of(TIMELINE, Message.of("text", "old")).withAppendTime(Instant.ofEpochMilli(1));
+    FanOut fanOut =
+        FanOut.builder(history.message())
+            .inboxes("chat", List.of(TIMELINE.identifier()))
+            .appendTime(Instant.ofEpochMilli(1))
+            .build();
     try (TidelineClient client = connect(0)) {
-      for (ThrowingCallable call : List.<ThrowingCallable>of(
-          () -> client.append(history),
-          () -> client.appendAll(List.of(history)).getFirst().orThrow(),
-          () -> client.fanOut(fanOut).orThrow())) {
+      for (ThrowingCallable call :
+          List.<ThrowingCallable>of(
+              () -> client.append(history),
+              () -> client.appendAll(List.of(history)).getFirst().orThrow(),
+              () -> client.fanOut(fanOut).orThrow())) {
         assertThatThrownBy(call).hasMessageContainingAll("FEATURE_NOT_ACTIVE", "the node is older");
       }
     }

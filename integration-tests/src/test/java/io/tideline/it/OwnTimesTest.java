@@ -50,7 +50,8 @@ class OwnTimesTest {
   private static final Message HELLO = Message.of("text", "hello");
 
   /** Certificates are made for the real time. */
-  private static final AtomicReference<Instant> now = new AtomicReference<>(Instant.now().truncatedTo(ChronoUnit.MILLIS));
+  private static final AtomicReference<Instant> now =
+      new AtomicReference<>(Instant.now().truncatedTo(ChronoUnit.MILLIS));
 
   private static ClosedNode node;
   private static TidelineClient client;
@@ -76,7 +77,8 @@ class OwnTimesTest {
     var _ = client.append(live, HELLO);
 
     assertThat(client.append(at(timeline, OLD)).appendTime()).isEqualTo(OLD);
-    assertThat(node.tideline("timeline append chat a --field text=hello --time " + day(1))).isEqualTo("Appended with id 2 at " + day(1) + ".");
+    assertThat(node.tideline("timeline append chat a --field text=hello --time " + day(1)))
+        .isEqualTo("Appended with id 2 at " + day(1) + ".");
     try (BatchingAppender appender = client.batchingAppender()) {
       assertThat(appender.add(at(timeline, day(20))).join().appendTime()).isEqualTo(day(20));
     }
@@ -84,11 +86,18 @@ class OwnTimesTest {
 
     for (int round = 0; round < 2; round++) {
       assertThat(times(ScanSpec.of(timeline))).containsExactly(OLD, day(1), day(20), day(21));
-      assertThat(times(ScanSpec.builder(timeline).fromTime(day(2)).build())).containsExactly(day(20), day(21));
+      assertThat(times(ScanSpec.builder(timeline).fromTime(day(2)).build()))
+          .containsExactly(day(20), day(21));
       assertThat(client.head(inbox).lastAppendTime()).isEqualTo(day(21));
-      assertThat(node.tideline("search chat time:2019-10 --output json").lines().filter(line -> line.contains("append_time_ms")))
-   .satisfiesExactly(hit -> assertThat(hit).contains(":" + day(1).toEpochMilli()), hit -> assertThat(hit).contains(":" + OLD.toEpochMilli()));
-      assertThat(found("chat", "hello")).containsExactly(now.get(), day(21), day(21), day(20), day(1), OLD);
+      assertThat(
+              node.tideline("search chat time:2019-10 --output json")
+                  .lines()
+                  .filter(line -> line.contains("append_time_ms")))
+          .satisfiesExactly(
+              hit -> assertThat(hit).contains(":" + day(1).toEpochMilli()),
+              hit -> assertThat(hit).contains(":" + OLD.toEpochMilli()));
+      assertThat(found("chat", "hello"))
+          .containsExactly(now.get(), day(21), day(21), day(20), day(1), OLD);
       var _ = client.admin().compact("chat");
     }
   }
@@ -111,12 +120,21 @@ class OwnTimesTest {
         .containsExactly(day(1), day(1), OLD, now.get(), now.get(), now.get());
 
     Instant future = now.get().plusSeconds(61);
-    List<AppendOutcome> refused = client.appendAll(List.of(at(timeline, OLD), at(timeline, future)));
-    assertRefused(ErrorCode.OUT_OF_RANGE, "items[1].timed_message.append_time_ms is " + future, refused.getFirst()::orThrow);
+    List<AppendOutcome> refused =
+        client.appendAll(List.of(at(timeline, OLD), at(timeline, future)));
+    assertRefused(
+        ErrorCode.OUT_OF_RANGE,
+        "items[1].timed_message.append_time_ms is " + future,
+        refused.getFirst()::orThrow);
     assertRefused(ErrorCode.OUT_OF_RANGE, "ahead", () -> client.append(at(timeline, future)));
-    assertRefused(ErrorCode.OUT_OF_RANGE, "ahead", () -> client.fanOut(fanOut(timeline, timeline, future)).orThrow());
-    assertThat(times(ScanSpec.of(timeline))).containsExactly(day(1), day(1), now.get(), now.get(), now.get());
-    assertThatThrownBy(() -> at(timeline, Instant.EPOCH)).isInstanceOf(IllegalArgumentException.class);
+    assertRefused(
+        ErrorCode.OUT_OF_RANGE,
+        "ahead",
+        () -> client.fanOut(fanOut(timeline, timeline, future)).orThrow());
+    assertThat(times(ScanSpec.of(timeline)))
+        .containsExactly(day(1), day(1), now.get(), now.get(), now.get());
+    assertThatThrownBy(() -> at(timeline, Instant.EPOCH))
+        .isInstanceOf(IllegalArgumentException.class);
   }
 
   @ParameterizedTest
@@ -137,11 +155,14 @@ class OwnTimesTest {
     Page page = client.scanPage(ScanSpec.builder(timeline).from(1).build());
     assertThat(page.entries()).map(Entry::appendTime).containsExactly(nearlyExpired, recent);
     assertThat(page.coverage().isTrimmed()).isTrue();
-    assertThat(client.scanPage(ScanSpec.builder(whole).from(1).build()).coverage().isTrimmed()).isFalse();
+    assertThat(client.scanPage(ScanSpec.builder(whole).from(1).build()).coverage().isTrimmed())
+        .isFalse();
     assertThat(found(store, "hello")).containsExactly(recent, recent, nearlyExpired);
 
     now.updateAndGet(time -> time.plusSeconds(120));
-    await().atMost(PATIENCE).untilAsserted(() -> assertThat(times(ScanSpec.of(timeline))).containsExactly(recent));
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(() -> assertThat(times(ScanSpec.of(timeline))).containsExactly(recent));
     var _ = client.admin().compact(store);
     assertThat(found(store, "hello")).containsExactly(recent, recent);
     AppendResult again = client.append(expired.withAppendTime(day(1)));
@@ -158,7 +179,10 @@ class OwnTimesTest {
     Instant oldest = now.get().minus(TTL);
 
     assertRefused(ErrorCode.NOT_RETAINED, "new store", () -> client.append(at(timeline, OLD)));
-    assertRefused(ErrorCode.NOT_RETAINED, "new store", client.appendAll(List.of(at(timeline, oldest.minusMillis(1)))).getFirst()::orThrow);
+    assertRefused(
+        ErrorCode.NOT_RETAINED,
+        "new store",
+        client.appendAll(List.of(at(timeline, oldest.minusMillis(1)))).getFirst()::orThrow);
 
     assertThat(client.append(at(timeline, oldest)).sequenceId()).isEqualTo(1);
     assertThat(times(ScanSpec.of(timeline))).containsExactly(oldest);
@@ -174,7 +198,11 @@ class OwnTimesTest {
       for (ThrowingCallable call :
           List.<ThrowingCallable>of(
               () -> other.append(at(written, OLD)),
-              () -> other.appendAll(List.of(AppendItem.of(written, HELLO), at(written, OLD))).getFirst().orThrow(),
+              () ->
+                  other
+                      .appendAll(List.of(AppendItem.of(written, HELLO), at(written, OLD)))
+                      .getFirst()
+                      .orThrow(),
               () -> other.fanOut(fanOut(managed, written, OLD)).orThrow(),
               () -> other.fanOut(fanOut(written, managed, OLD)).orThrow())) {
         assertRefused(ErrorCode.PERMISSION_DENIED, "manage on store \"written\"", call);
@@ -191,7 +219,9 @@ class OwnTimesTest {
   }
 
   private static StoreSpec.Builder spec(String name) {
-    return StoreSpec.builder(name).identifierField("c", IdentifierType.STRING).messageIndex(IndexSchema.builder().text("text").build());
+    return StoreSpec.builder(name)
+        .identifierField("c", IdentifierType.STRING)
+        .messageIndex(IndexSchema.builder().text("text").build());
   }
 
   private static void create(StoreSpec.Builder store) {
@@ -207,7 +237,11 @@ class OwnTimesTest {
   }
 
   private static FanOut fanOut(TimelineKey conversation, TimelineKey inbox, Instant time) {
-    return FanOut.builder(HELLO).conversation(conversation).inboxes(inbox.store(), List.of(inbox.identifier())).appendTime(time).build();
+    return FanOut.builder(HELLO)
+        .conversation(conversation)
+        .inboxes(inbox.store(), List.of(inbox.identifier()))
+        .appendTime(time)
+        .build();
   }
 
   private static List<Instant> times(ScanSpec scan) {
@@ -215,7 +249,13 @@ class OwnTimesTest {
   }
 
   private static List<Instant> found(String store, String text) {
-    return client.search().messages(SearchSpec.builder(store, Query.searchBox("text", text)).build()).hits().stream().map(hit -> hit.entry().appendTime()).toList();
+    return client
+        .search()
+        .messages(SearchSpec.builder(store, Query.searchBox("text", text)).build())
+        .hits()
+        .stream()
+        .map(hit -> hit.entry().appendTime())
+        .toList();
   }
 
   private static void assertRefused(ErrorCode code, String text, ThrowingCallable call) {

@@ -20,7 +20,6 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TIMELINE_NOT_FOUND;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 
-import io.tideline.proto.v1.TimedMessage;
 import io.grpc.Status;
 import io.tideline.it.harness.Wire;
 import io.tideline.proto.v1.AppendRequest;
@@ -30,6 +29,7 @@ import io.tideline.proto.v1.GeoPoint;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.PutRequest;
 import io.tideline.proto.v1.RouteHint;
+import io.tideline.proto.v1.TimedMessage;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TrimRequest;
 import io.tideline.proto.v1.Value;
@@ -158,14 +158,20 @@ final class BadWrites {
             "0..9223372036854775807"),
         invalid(
             "timed message without a time",
-            call(append().clearMessage().setTimedMessage(TimedMessage.newBuilder().setMessage(Samples.fields(1)))),
+            call(
+                append()
+                    .clearMessage()
+                    .setTimedMessage(TimedMessage.newBuilder().setMessage(Samples.fields(1)))),
             ERROR_REASON_OUT_OF_RANGE,
             "timed_message.append_time_ms",
             "0",
             "1..9223372036854775807"),
         missing(
             "time without a message",
-            call(append().clearMessage().setTimedMessage(TimedMessage.newBuilder().setAppendTimeMs(1))),
+            call(
+                append()
+                    .clearMessage()
+                    .setTimedMessage(TimedMessage.newBuilder().setAppendTimeMs(1))),
             "timed_message.message"),
         invalid(
             "sent before 1970",

@@ -120,7 +120,8 @@ public final class ResultFormat {
           out.putByte(DEDUP_WINDOW_EXPIRED)
               .putLong(r.firstAttemptTimeMillis())
               .putLong(r.dedupSinceMillis());
-      case AppendResult.TimeExpired r -> out.putByte(TIME_EXPIRED).putLong(r.appendTimeMillis()).putLong(r.expireBeforeMillis());
+      case AppendResult.TimeExpired r ->
+          out.putByte(TIME_EXPIRED).putLong(r.appendTimeMillis()).putLong(r.expireBeforeMillis());
       case AppendResult.IdRequired r -> out.putByte(ID_REQUIRED);
       case AppendResult.TooManyEntries r ->
           out.putByte(TOO_MANY_ENTRIES)

@@ -298,9 +298,13 @@ public final class TimelineStateMachine implements StateMachine {
     if (expectedLast.isPresent() && expectedLast.getAsLong() != last) {
       return new AppendResult.ConditionFailed(expectedLast.getAsLong(), last);
     }
-    long appendMillis = append.appendTimeMillis() == Command.Append.PRESENT ? context.appendMillis(timeline) : context.appendMillis(timeline, append.appendTimeMillis());
+    long appendMillis =
+        append.appendTimeMillis() == Command.Append.PRESENT
+            ? context.appendMillis(timeline)
+            : context.appendMillis(timeline, append.appendTimeMillis());
     long expiredBefore = context.view.state().expireBeforeMillis();
-    if (appendMillis < expiredBefore && appendMillis >= context.state().expireBeforeMillis(context.now)) {
+    if (appendMillis < expiredBefore
+        && appendMillis >= context.state().expireBeforeMillis(context.now)) {
       return new AppendResult.TimeExpired(appendMillis, expiredBefore);
     }
     long sequenceId = context.append(timeline, appendMillis, append.kind(), append.value());

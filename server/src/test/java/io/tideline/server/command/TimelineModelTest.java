@@ -180,7 +180,9 @@ final class TimelineModelTest {
 
   /** None, or one from beyond the longest TTL to the future. */
   private static long ownTime(Random random, long time) {
-    return random.nextBoolean() ? Command.Append.PRESENT : Math.max(1, time + random.nextInt(-15_000, 1_000));
+    return random.nextBoolean()
+        ? Command.Append.PRESENT
+        : Math.max(1, time + random.nextInt(-15_000, 1_000));
   }
 
   /** One of two protobuf messages: field 15, a varint. */
@@ -214,7 +216,8 @@ final class TimelineModelTest {
         random.nextInt(4) == 0 ? Math.max(1, time - random.nextInt(15_000)) : 0,
         random.nextInt(2),
         value(random),
-        timelines, ownTime(random, time));
+        timelines,
+        ownTime(random, time));
   }
 
   /** Contents are few, so that many an edit meets what it expects. */
@@ -266,7 +269,13 @@ final class TimelineModelTest {
      * @param stamp the right time, which the partition's may be ahead of
      */
     private record First(
-        long id, long previous, long time, long written, long stamp, long expires, String content) {}
+        long id,
+        long previous,
+        long time,
+        long written,
+        long stamp,
+        long expires,
+        String content) {}
 
     private final SequenceMode mode;
     private final Map<String, TreeMap<Long, Row>> rows = new HashMap<>();
@@ -414,7 +423,8 @@ final class TimelineModelTest {
                 OptionalLong.empty(),
                 fanOut.firstAttemptTimeMillis(),
                 fanOut.kind(),
-                fanOut.value(), fanOut.appendTimeMillis());
+                fanOut.value(),
+                fanOut.appendTimeMillis());
         checkAppend(how, same, result.results().get(i));
       }
     }
@@ -462,7 +472,8 @@ final class TimelineModelTest {
                     append.expectedLastSequenceId().getAsLong(), previous));
         return;
       }
-      long wanted = append.appendTimeMillis() == 0 ? bears : Math.min(bears, append.appendTimeMillis());
+      long wanted =
+          append.appendTimeMillis() == 0 ? bears : Math.min(bears, append.appendTimeMillis());
       long at = Math.max(wanted, newest.getOrDefault(timeline, 0L));
       if (at < expireBefore && (ttl == 0 || at >= time - ttl)) {
         assertThat(result).as(how).isEqualTo(new AppendResult.TimeExpired(at, expireBefore));
@@ -483,7 +494,15 @@ final class TimelineModelTest {
       if (append.hasMessageKey()) {
         long written = Math.max(at, bears);
         keys.put(
-            key, new First(appended.sequenceId(), previous, at, written, stamp, written + window + 1, content));
+            key,
+            new First(
+                appended.sequenceId(),
+                previous,
+                at,
+                written,
+                stamp,
+                written + window + 1,
+                content));
         checkPromise(how, appended.dedupSinceMillis());
       }
     }

@@ -186,8 +186,16 @@ final class ArchiveMaker {
     call("Delete", "? sequence_id: 4", dense);
     fanOut(timeline);
     String old = timeline + "-old";
-    call("Append", "? timed_message { message ? append_time_ms: 1000 }", at("monotonic", old), message(1));
-    call("FanOut", "message_key: 'old' timed_message { message ? append_time_ms: 2000 } inbox_store: 'monotonic' inboxes ?", message(2), id(old));
+    call(
+        "Append",
+        "? timed_message { message ? append_time_ms: 1000 }",
+        at("monotonic", old),
+        message(1));
+    call(
+        "FanOut",
+        "message_key: 'old' timed_message { message ? append_time_ms: 2000 } inbox_store: 'monotonic' inboxes ?",
+        message(2),
+        id(old));
     call("PutMeta", "? fields ?", dense, message(5));
     call("UpdateMeta", "? remove_fields: 'seen'", dense);
     for (String reader : List.of("ana", "bob")) {

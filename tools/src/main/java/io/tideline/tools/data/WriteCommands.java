@@ -1,6 +1,5 @@
 package io.tideline.tools.data;
 
-import java.time.Instant;
 import io.tideline.client.AppendItem;
 import io.tideline.client.AppendResult;
 import io.tideline.client.Message;
@@ -10,6 +9,7 @@ import io.tideline.client.TimelineKey;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolContext;
+import java.time.Instant;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;

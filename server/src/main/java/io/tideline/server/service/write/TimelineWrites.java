@@ -9,7 +9,6 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SEQUENCE_ID_EXISTS;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SEQUENCE_MODE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TIMELINE_NOT_FOUND;
 
-import java.time.Instant;
 import com.google.protobuf.ByteString;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.AppendRequest;
@@ -41,6 +40,7 @@ import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.TimelineValidator;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.OptionalLong;
 
@@ -197,9 +197,12 @@ public final class TimelineWrites {
                   .withValue(Long.toString(expired.firstAttemptTimeMillis()))
                   .withLimit("at least " + expired.dedupSinceMillis());
           case AppendResult.TimeExpired expired ->
-              Failure.of(ERROR_REASON_NOT_RETAINED,
+              Failure.of(
+                      ERROR_REASON_NOT_RETAINED,
                       "the entry's time is %s, but an earlier TTL of the store has expired all before %s for good; write older history to a new store"
-                          .formatted(Instant.ofEpochMilli(expired.appendTimeMillis()), Instant.ofEpochMilli(expired.expireBeforeMillis())))
+                          .formatted(
+                              Instant.ofEpochMilli(expired.appendTimeMillis()),
+                              Instant.ofEpochMilli(expired.expireBeforeMillis())))
                   .withField(path.field("timed_message").field("append_time_ms").toString())
                   .withValue(Long.toString(expired.appendTimeMillis()))
                   .withLimit("at least " + expired.expireBeforeMillis());

@@ -64,7 +64,7 @@ class CopyFromVersion01IT {
     for (int round = 0; round < 3; round++) {
       traffic.write(120);
       run(ExitCode.OK, "store copy " + store + " --delete" + nodes);
-      traffic.assertSameIn(target, store);
+      traffic.assertSameIn(target, store, mode != SequenceMode.MANUAL);
     }
     assertThat(run(ExitCode.OK, "store copy " + store + nodes)).contains("of which 0 changed");
 
@@ -90,13 +90,14 @@ class CopyFromVersion01IT {
             .setDedupWindowMs(1)
             .setStorageTypeValue(Math.toIntExact(Duration.ofDays(7).toMillis())));
 
-    run(ExitCode.OK, "store copy options" + nodes);
+    assertThat(run(ExitCode.FAILED, "store copy options" + nodes)).contains("asks for HDD");
+    run(ExitCode.OK, "store copy options --storage-type any" + nodes);
 
     StoreOptions options = target.stores().describe("options").store().options();
     assertThat(options.ttl()).contains(Duration.ofDays(400));
     assertThat(options.retentionMaxEntries()).hasValue(500);
     assertThat(options.retentionMaxBytes()).hasValue(1 << 20);
-    assertThat(options.storageType()).isEqualTo(StorageType.HDD);
+    assertThat(options.storageType()).isEqualTo(StorageType.ANY);
     assertThat(options.replicas()).isOne();
     assertThat(options.dedupWindow()).isEqualTo(Duration.ofDays(7));
   }

@@ -90,7 +90,7 @@ class CopyTest {
     for (int round = 0; round < 3; round++) {
       traffic.write(120);
       copy(ExitCode.OK, store + " --delete --as new-" + store);
-      traffic.assertSameIn(target, "new-" + store);
+      traffic.assertSameIn(target, "new-" + store, true);
     }
     assertThat(target.stores().describe("new-" + store).store().options())
         .isEqualTo(source.stores().describe(store).store().options());

@@ -18,6 +18,7 @@ import io.tideline.client.TimelineKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 
 /**
@@ -60,11 +61,10 @@ final class Traffic {
         IntStream.range(0, 110).mapToObj(n -> Identifier.of(2L, "small-" + n)).toList();
     List<Identifier> targets = new ArrayList<>(small);
     IntStream.range(0, 2_100).forEach(_ -> targets.add(large));
-    source
-        .appendAll(
-            targets.stream()
-                .map(id -> AppendItem.of(new TimelineKey(store, id), message()))
-                .toList())
+    targets.stream()
+        .map(id -> AppendItem.of(new TimelineKey(store, id), message()))
+        .gather(Gatherers.windowFixed(1_000))
+        .flatMap(batch -> source.appendAll(batch).stream())
         .forEach(outcome -> assertThat(outcome.orThrow().sequenceId()).isPositive());
     timelines.add(large);
     timelines.addAll(small);
@@ -116,11 +116,18 @@ final class Traffic {
         .build();
   }
 
-  void assertSameIn(TidelineClient target, String copy) {
+  /**
+   * @param isCountExact false where the source leaves a put below the last id out of its count
+   */
+  void assertSameIn(TidelineClient target, String copy, boolean isCountExact) {
     for (Identifier timeline : timelines) {
-      assertThat(answers(target, new TimelineKey(copy, timeline)))
-          .as("%s of %s", timeline, store)
-          .isEqualTo(answers(source, new TimelineKey(store, timeline)));
+      TimelineKey original = new TimelineKey(store, timeline);
+      TimelineKey copied = new TimelineKey(copy, timeline);
+      assertThat(answers(target, copied)).as("%s", copied).isEqualTo(answers(source, original));
+      long count = source.head(original).appendedCount();
+      assertThat(target.head(copied).appendedCount())
+          .as("count of %s", copied)
+          .isBetween(count, isCountExact ? count : Long.MAX_VALUE);
     }
   }
 
@@ -150,7 +157,6 @@ final class Traffic {
             head.lastSequenceId(),
             head.firstRetainedSequenceId(),
             head.trimmedThroughSequenceId(),
-            head.appendedCount(),
             head.epoch(),
             head.lastAppendTime()));
     Page first = client.scanPage(ScanSpec.builder(timeline).from(1).build());

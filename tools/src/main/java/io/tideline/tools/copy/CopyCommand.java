@@ -1,6 +1,7 @@
 package io.tideline.tools.copy;
 
 import io.tideline.client.ErrorCode;
+import io.tideline.client.StorageType;
 import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.StoreOptions;
@@ -74,6 +75,12 @@ public final class CopyCommand implements Callable<Integer> {
   private @Nullable Integer replicas;
 
   @Option(
+      names = "--storage-type",
+      paramLabel = "any|ssd|hdd",
+      description = "Of a store that the copy creates (default: as in the source).")
+  private @Nullable StorageType storageType;
+
+  @Option(
       names = "--delete",
       description =
           "Remove meta and MANUAL entries that the source lacks, even if others may have written"
@@ -143,6 +150,9 @@ public final class CopyCommand implements Callable<Integer> {
         StoreCreation.builder(model, targetName).loading(prefix == null ? WHOLE : PART);
     if (replicas != null) {
       store.replicas(replicas);
+    }
+    if (storageType != null) {
+      store.storageType(storageType);
     }
     return client.stores().create(store.build()).store();
   }

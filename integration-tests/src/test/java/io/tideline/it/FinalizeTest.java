@@ -136,6 +136,11 @@ class FinalizeTest {
     assertThat(field.folding()).isEqualTo(TextFolding.CASE);
     assertRefused("folding FULL", () -> alter(client, field.withFolding(TextFolding.FULL)));
     assertRefused("language", () -> alter(client, field.withLanguage("en")));
+    assertRefused(
+        "loading a store", () -> client.stores().create(spec("half", 1).loading("a").build()));
+    assertRefused(
+        "loading a store",
+        () -> client.stores().alter("chat", StoreAlteration.builder().loading("").build()));
     AppendItem history =
         AppendItem.of(TimelineKey.of("chat", "old"), Message.of("text", "hi"))
             .withAppendTime(Instant.ofEpochMilli(1));

@@ -205,6 +205,13 @@ final class ArchiveMaker {
           id(timeline),
           reader);
     }
+    call(
+        "LoadTimelines",
+        "store: 'monotonic' pieces { timeline ? entries { sequence_id: 9000000000 append_time_ms: 5"
+            + " kind: ENTRY_KIND_MESSAGE revision: 2 message ? } head { exists: true"
+            + " last_sequence_id: 9000000009 appended_count: 7 epoch: 1 last_append_time_ms: 6 } }",
+        id(timeline + "-loaded"),
+        message(1));
     String gone = timeline + "-gone";
     append("dense", gone, 1);
     call("PutMeta", "? fields ?", at("dense", gone), message(1));

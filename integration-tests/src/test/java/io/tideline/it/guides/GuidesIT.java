@@ -73,6 +73,11 @@ class GuidesIT {
   }
 
   @Test
+  void bringYourHistory() throws IOException {
+    follow("history.md", page -> page);
+  }
+
+  @Test
   void httpWithCurl() throws IOException {
     follow("../coding/http.md", page -> changed(page, CLOSED_NODES, CLOSED_NODES + CLOSED_NODE));
   }

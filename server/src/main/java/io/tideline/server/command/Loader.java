@@ -74,7 +74,7 @@ final class Loader {
       } else {
         addLast(timeline, id, row.timeMillis(), row.kind(), row.value());
       }
-      written++;
+      count(isManual ? row.timeMillis() : context.head(timeline).lastMillis());
       return;
     }
     ApplyContext.Row present = context.row(timeline, id);
@@ -84,6 +84,16 @@ final class Loader {
       long millis = present == null || isManual ? row.timeMillis() : present.timestampMillis();
       context.out.put(timeline, id, millis, row.kind(), row.value());
       OldestTime.note(context, timeline, millis);
+      count(millis);
+    }
+  }
+
+  /** What an earlier, shorter TTL has expired stays hidden, although the present one keeps it. */
+  private void count(long rowMillis) {
+    if (rowMillis < context.view.state().expireBeforeMillis()
+        && rowMillis >= context.state().expireBeforeMillis(context.now)) {
+      leftOutRows++;
+    } else {
       written++;
     }
   }

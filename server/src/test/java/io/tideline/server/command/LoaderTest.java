@@ -65,6 +65,20 @@ final class LoaderTest {
   }
 
   @Test
+  void aRowThatAnEarlierTtlHidesCountsAsLeftOut() throws Exception {
+    try (MachineFixture fixture = new MachineFixture()) {
+      fixture.apply(NOW, MachineFixture.options(SEQUENCE_MODE_DENSE, DAY, DAY));
+      fixture.apply(NOW, MachineFixture.options(SEQUENCE_MODE_DENSE, 0, DAY));
+
+      assertThat(fixture.apply(NOW, load(1, NOW - DAY - 1), load(2, NOW - DAY)))
+          .containsExactly(new LoadResult(0, 1, 0), new LoadResult(1, 0, 0));
+      try (ReadView view = fixture.engine.view()) {
+        assertThat(view.firstRetainedSequenceId(bytes("a"))).contains(2L);
+      }
+    }
+  }
+
+  @Test
   void bytesOfALoad() throws Exception {
     LoadedPiece whole =
         new LoadedPiece(

@@ -1,11 +1,17 @@
 package io.tideline.tools.dump;
 
 import io.tideline.client.Entry;
+import io.tideline.client.SequenceMode;
+import io.tideline.client.StoreInfo;
+import io.tideline.client.StoreOptions;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineHead;
 import io.tideline.client.TimelinePiece;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +24,9 @@ public final class ClusterSink implements StoreSink {
 
   private final PieceBatches batches;
 
+  /** A store without a TTL takes missing ids for deleted, and would not tell readers of them. */
+  private final boolean trimsExpired;
+
   /** Kept back until the timeline's last entry, for ids that a head has passed take no entry. */
   private @Nullable TimelineHead head;
 
@@ -26,11 +35,22 @@ public final class ClusterSink implements StoreSink {
 
   private long entriesBytes;
 
+  /** Of that head's timeline so far. */
+  private long entryCount;
+
+  /** Of that head's first entry, or of its last append if it has none. */
+  private Instant oldestTime = Instant.EPOCH;
+
   /**
    * @param client stays the caller's to close
+   * @param source the options of the store that the items are from
    */
-  public ClusterSink(TidelineClient client, String store) {
-    this.batches = new PieceBatches(client, store);
+  public ClusterSink(TidelineClient client, StoreOptions source, StoreInfo store) {
+    this.batches = new PieceBatches(client, store.name());
+    this.trimsExpired =
+        source.ttl().isPresent()
+            && store.options().ttl().isEmpty()
+            && source.sequenceMode() != SequenceMode.MANUAL;
   }
 
   @Override
@@ -40,8 +60,16 @@ public final class ClusterSink implements StoreSink {
     }
     TimelinePiece piece = TimelinePiece.of(item.timeline());
     switch (item) {
-      case StoreItem.Head given -> head = given.head();
+      case StoreItem.Head given -> {
+        head = given.head();
+        entryCount = 0;
+        oldestTime = head.lastAppendTime();
+      }
       case StoreItem.Entries page -> {
+        if (entryCount == 0) {
+          oldestTime = page.entries().getFirst().appendTime();
+        }
+        entryCount += page.entries().size();
         if (entries.size() >= PIECE_ENTRIES || entriesBytes >= PIECE_BYTES) {
           addWithEntries(piece);
         }
@@ -55,9 +83,29 @@ public final class ClusterSink implements StoreSink {
 
   private void endEntries() {
     if (head != null) {
-      addWithEntries(TimelinePiece.of(head.timeline().identifier()).withHead(head));
+      addWithEntries(TimelinePiece.of(head.timeline().identifier()).withHead(loaded(head)));
       head = null;
     }
+  }
+
+  private TimelineHead loaded(TimelineHead source) {
+    long goneThrough = source.firstRetainedSequenceId() - 1;
+    if (!trimsExpired
+        || entryCount >= source.appendedCount()
+        || goneThrough <= source.trimmedThroughSequenceId().orElse(0)) {
+      return source;
+    }
+    return new TimelineHead(
+        source.timeline(),
+        source.lastSequenceId(),
+        source.firstRetainedSequenceId(),
+        OptionalLong.of(goneThrough),
+        source.appendedCount(),
+        source.epoch(),
+        source.lastAppendTime(),
+        source.exists(),
+        Optional.of(oldestTime),
+        source.skippedIds());
   }
 
   private void addWithEntries(TimelinePiece piece) {

@@ -63,7 +63,10 @@ final class DumpReader implements StoreSource {
                 + HeaderLine.VERSION,
             "Use the version of tideline that made the dump, or a newer one.");
       }
-      return HeaderLine.read(json);
+      DumpHeader header = HeaderLine.read(json);
+      // Refuses options that no store can have.
+      var _ = StoreCreation.builder(header.store(), header.store().name()).build();
+      return header;
     } catch (IllegalArgumentException wrong) {
       throw malformed(1, wrong);
     }

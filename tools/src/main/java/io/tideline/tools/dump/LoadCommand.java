@@ -120,10 +120,11 @@ public final class LoadCommand implements Callable<Integer> {
       StoreInfo store = createOrFind(client, dump, name);
       long done =
           LoadJob.timelinesDone(store, dump.checksum()).orElseThrow(() -> notOfThisDump(store));
+      requireGivenTtl(store);
       if (done > 0) {
         output.note("Resuming after " + ItemCounts.counted(done, "timeline", "timelines") + ".");
       }
-      LoadJob job = new LoadJob(client, context, store, dump.checksum());
+      LoadJob job = new LoadJob(client, context, dump.store().options(), store, dump.checksum());
       try (DumpReader reader = DumpReader.open(Files.newInputStream(path))) {
         job.run(reader, done, dump.counts().entries());
       } catch (BadDumpException changed) {
@@ -135,6 +136,9 @@ public final class LoadCommand implements Callable<Integer> {
                 + ", and load again.",
             changed);
       } catch (TidelineException failure) {
+        if (failure.field().startsWith("pieces[")) {
+          throw refusedContent(name, failure);
+        }
         ToolException told = Objects.requireNonNull(ClientErrors.translate(failure));
         throw new ToolException(
             told.exitCode(),
@@ -152,6 +156,27 @@ public final class LoadCommand implements Callable<Integer> {
                 + " of these entries. A load with --ttl 0s keeps them.");
       }
     }
+  }
+
+  /** What a resumed load has written may have expired under the first TTL. */
+  private void requireGivenTtl(StoreInfo store) {
+    if (ttl != null && ttl.toMillis() != store.options().ttl().orElse(Duration.ZERO).toMillis()) {
+      throw new ToolException(
+          ExitCode.FAILED,
+          "the load of store " + store.name() + " began with another TTL than --ttl gives",
+          "Resume it without --ttl, or drop and purge the store and load again.");
+    }
+  }
+
+  private ToolException refusedContent(String name, TidelineException failure) {
+    return new ToolException(
+        ExitCode.DATA,
+        shownFile() + " has content that the node refuses: " + failure.getMessage(),
+        "Store "
+            + name
+            + " is incomplete. If the node's limit can be raised, do so and repeat the command."
+            + " Otherwise correct the file, drop and purge the store, and load again.",
+        failure);
   }
 
   private Checked check(Path path) throws IOException {

@@ -2,6 +2,7 @@ package io.tideline.tools.dump;
 
 import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreInfo;
+import io.tideline.client.StoreOptions;
 import io.tideline.client.TidelineClient;
 import io.tideline.tools.cli.Progress;
 import io.tideline.tools.cli.ToolContext;
@@ -36,12 +37,17 @@ final class LoadJob {
 
   private long expiredCount;
 
-  LoadJob(TidelineClient client, ToolContext context, StoreInfo store, String checksum) {
+  LoadJob(
+      TidelineClient client,
+      ToolContext context,
+      StoreOptions source,
+      StoreInfo store,
+      String checksum) {
     this.client = client;
     this.context = context;
     this.store = store;
     this.checksum = checksum;
-    this.sink = new ClusterSink(client, store.name());
+    this.sink = new ClusterSink(client, source, store);
   }
 
   /** The value of the option {@code loading}. */

@@ -139,7 +139,7 @@ final class TimelineLines {
                       timeline,
                       json.text("reader"),
                       json.digits("sequence_id"),
-                      json.has("update_time_ms") ? json.time("update_time_ms") : null)));
+                      json.time("update_time_ms"))));
     };
   }
 

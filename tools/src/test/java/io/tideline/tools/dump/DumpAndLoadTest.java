@@ -6,12 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.client.AppendItem;
 import io.tideline.client.AppendResult;
+import io.tideline.client.CoverageStatus;
 import io.tideline.client.Entry;
 import io.tideline.client.Identifier;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
 import io.tideline.client.Meta;
 import io.tideline.client.MetaListSpec;
+import io.tideline.client.Page;
+import io.tideline.client.ScanSpec;
 import io.tideline.client.SequenceMode;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.StoreSpec;
@@ -33,6 +36,7 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -219,6 +223,8 @@ class DumpAndLoadTest {
         .contains("2 timelines");
     assertThat(run(target, ExitCode.FAILED, "load", other, "--as", "half"))
         .contains("another source");
+    assertThat(run(target, ExitCode.FAILED, "load", file, "--as", "half", "--ttl", "1d"))
+        .contains("another TTL");
 
     assertThat(run(target, ExitCode.OK, "load", file, "--as", "half"))
         .contains("Resuming after 2 timelines");
@@ -298,6 +304,56 @@ class DumpAndLoadTest {
 
     TimelineHead head = target.client.timelines(TimelineListSpec.of("old")).iterator().next();
     assertThat(head.firstRetainedSequenceId()).isEqualTo(head.lastSequenceId() + 1);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"DENSE", "MONOTONIC"})
+  void readersAreToldOfExpiredEntriesInAStoreWithoutTtl(SequenceMode mode) {
+    String store = "brief_" + JsonFields.word(mode);
+    source
+        .client
+        .stores()
+        .create(
+            StoreSpec.builder(store)
+                .identifierField("user", IdentifierType.STRING)
+                .sequenceMode(mode)
+                .ttl(Duration.ofDays(1))
+                .build());
+    TimelineKey expired = TimelineKey.of(store, "expired");
+    TimelineKey whole = TimelineKey.of(store, "whole");
+    source
+        .client
+        .appendAll(
+            List.of(
+                AppendItem.of(expired, HELLO).withAppendTime(Instant.ofEpochSecond(1_000_000)),
+                AppendItem.of(expired, HELLO),
+                AppendItem.of(whole, HELLO)))
+        .forEach(outcome -> outcome.orThrow());
+    run(source, ExitCode.OK, "dump", store, file(store));
+
+    run(target, ExitCode.OK, "load", file(store), "--ttl", "0s");
+
+    for (TimelineKey timeline : List.of(expired, whole)) {
+      ScanSpec scan = ScanSpec.builder(timeline).from(1).build();
+      Page page = target.client.scanPage(scan);
+      assertThat(page.entries()).isEqualTo(source.client.scanPage(scan).entries()).hasSize(1);
+      assertThat(page.coverage().status())
+          .isEqualTo(timeline.equals(whole) ? CoverageStatus.COMPLETE : CoverageStatus.TRIMMED);
+    }
+  }
+
+  @Test
+  void contentThatTheNodeRefusesIsNamedByItsTimeline() throws IOException {
+    TimelineKey timeline = TimelineKey.of("pairs", "ana", 7);
+    StoreInfo store = source.client.stores().describe("pairs").store();
+    ByteArrayOutputStream dump = new ByteArrayOutputStream();
+    DumpWriter writer = new DumpWriter(dump, new DumpHeader(store, List.of(), Instant.EPOCH));
+    writer.accept(new StoreItem.Metadata(new Meta(timeline, Message.empty(), 1, Instant.EPOCH)));
+    writer.finish();
+    in = new ByteArrayInputStream(dump.toByteArray());
+
+    assertThat(run(target, ExitCode.DATA, "load", "-", "--as", "refused"))
+        .contains("meta.fields", timeline.identifier().toString(), "correct the file");
   }
 
   @Test

@@ -178,6 +178,8 @@ class DumpFormatTest {
           "sequence_id":"3" | "sequence_id":3  | line 4: field 'sequence_id' is 3; it must be a 64-bit integer in quotes
           "dense"           | "sparse"         | line 1: field 'sequence_mode' is "sparse"; it must be one of [dense, monotonic, manual]
           "ana",-1,         | "ana","x",       | does not fit the schema user:string,thread:int64,device:bytes
+          :86400000         | :-5              | line 1: dedup window PT-0.005S is not positive
+          "update_time_ms":1700000008000 | "time":1 | line 7: field 'update_time_ms' is missing
           "count":5         | "count":null     | line 3: field 'count': null is not a value
           "last_sequence_id":"1700000005000001" | "last_sequence_id":"2" | line 4: id 3 is beyond the head's last id 2
           """)

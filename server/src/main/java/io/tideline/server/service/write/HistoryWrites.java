@@ -23,6 +23,7 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.SessionToken;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.Outcomes;
@@ -90,7 +91,16 @@ public final class HistoryWrites {
       byte[] key =
           Identifiers.encode(
               path.field("timeline"), piece.hasTimeline(), piece.getTimeline(), store.schema());
-      validator.validate(path, piece);
+      try {
+        validator.validate(path, piece);
+      } catch (FailureException wrong) {
+        // Clients cut pieces into calls, so the index alone tells their callers nothing.
+        throw wrong
+            .failure()
+            .withStore(store.name())
+            .withTimeline(piece.getTimeline())
+            .toException();
+      }
       keys.add(key);
       bytes += (long) key.length * (HistoryValidator.items(piece) + IDENTIFIERS_OF_PIECE);
     }

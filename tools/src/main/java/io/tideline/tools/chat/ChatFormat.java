@@ -140,10 +140,9 @@ public final class ChatFormat {
 
   private static String wellFormed(String field, String text) throws MalformedLineException {
     for (int i = 0; i < text.length(); i++) {
-      if (Character.isSurrogatePair(
-          text.charAt(i), i + 1 < text.length() ? text.charAt(i + 1) : 0)) {
-        i++;
-      } else if (Character.isSurrogate(text.charAt(i))) {
+      char unit = text.charAt(i);
+      if (Character.isSurrogate(unit)
+          && (++i == text.length() || !Character.isSurrogatePair(unit, text.charAt(i)))) {
         throw new MalformedLineException(
             "'" + field + "' has half a surrogate pair, which UTF-8 cannot carry");
       }

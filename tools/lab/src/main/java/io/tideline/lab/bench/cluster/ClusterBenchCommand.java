@@ -2,6 +2,7 @@ package io.tideline.lab.bench.cluster;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
 import io.tideline.lab.LabCommand;
 import io.tideline.lab.LabMain;
@@ -25,6 +26,7 @@ import io.tideline.worlds.World;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -185,7 +187,7 @@ public final class ClusterBenchCommand extends LabCommand {
       split = ",",
       converter = ConnectionOptions.EndpointConverter.class,
       description =
-          "Measure a cluster that runs, in a store 'bench' that is made, with the cluster's default number of copies, and dropped. What its servers use is not measured. It gets all the load that it takes.")
+          "Measure a cluster that runs, in a store 'bench' that is made, with the cluster's default number of copies, and deleted for good. What its servers use is not measured. It gets all the load that it takes.")
   private List<String> endpoints = new ArrayList<>();
 
   public ClusterBenchCommand(ToolContext context) {
@@ -211,7 +213,7 @@ public final class ClusterBenchCommand extends LabCommand {
               + " for "
               + (warmUpSeconds + seconds)
               + " s ...");
-      ObjectNode figures = json("running cluster", running()).remove(OF_SERVERS);
+      ObjectNode figures = json("running cluster", running(output)).remove(OF_SERVERS);
       output.list(
           COLUMNS.stream().filter(column -> !column.cell().apply(figures).isEmpty()).toList(),
           Stream.of(figures),
@@ -281,15 +283,27 @@ public final class ClusterBenchCommand extends LabCommand {
   }
 
   /** A store of that name that is there already is refused, and stays. */
-  private Figures running() throws IOException, InterruptedException {
+  private Figures running(Output output) throws IOException, InterruptedException {
     try (TidelineClient client = TidelineClient.connect(endpoints.toArray(String[]::new))) {
       var _ = client.admin().nodeStatus(); // Creating would wait for minutes.
       createStore(endpoints, DEFAULT_REPLICAS);
       try {
         return measure(endpoints, warmUpSeconds, () -> new ProcessUse(0, 0, 0, 0));
       } finally {
-        var _ = client.stores().drop(BenchStore.NAME);
+        deleteStore(client, output);
       }
+    }
+  }
+
+  /** Frees the name for the next run. Nodes that cannot purge do not cost the figures. */
+  private static void deleteStore(TidelineClient client, Output output) {
+    Instant keptUntil = client.stores().drop(BenchStore.NAME);
+    try {
+      client.stores().purge(BenchStore.NAME);
+    } catch (TidelineException refused) {
+      output.warn(
+          "warning: the dropped store %s keeps its name and its data until %s: %s"
+              .formatted(BenchStore.NAME, keptUntil, refused.getMessage()));
     }
   }
 

@@ -2,6 +2,7 @@ package io.tideline.lab.bench.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.client.TidelineClient;
 import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
@@ -19,7 +20,7 @@ class ClusterBenchCommandTest {
   private final TestSurroundings surroundings = new TestSurroundings();
 
   @Test
-  void aRunningClusterOfOneNodeIsMeasured() throws IOException, InterruptedException {
+  void aRunningClusterOfOneNodeIsMeasuredAndKeepsNoStore() throws IOException, InterruptedException {
     try (WorkDirectory where = new WorkDirectory(surroundings.contextWithRunningClock(), null);
         LocalCluster cluster = where.cluster(1, List.of())) {
       cluster.startAll();
@@ -32,6 +33,9 @@ class ClusterBenchCommandTest {
       assertThat(exitCode).as(surroundings.err()).isEqualTo(ExitCode.OK);
       assertThat(Json.parseObject(surroundings.out()).path("appends_per_second").asDouble())
           .isPositive();
+      try (TidelineClient client = TidelineClient.connect(cluster.endpoints().getFirst())) {
+        assertThat(client.stores().listWithDropped()).isEmpty();
+      }
     }
   }
 

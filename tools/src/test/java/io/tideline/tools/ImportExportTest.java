@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -385,6 +386,18 @@ class ImportExportTest {
   }
 
   @Test
+  void aDryRunMeetsAMessageThatTheNodeWouldRefuse() throws Exception {
+    List<String> lines = new ArrayList<>(Collections.nCopies(11, "a 1 small"));
+    lines.add("a 2 " + "x".repeat(client.access().caller().messageBytesMax()));
+    String file = log(lines.toArray(String[]::new));
+
+    assertThat(run(ExitCode.DATA, "import", file, "--dry-run"))
+        .contains("line 12", "limits.message_bytes_max");
+    assertThat(run(ExitCode.OK, "import", file, "--dry-run", "--skip-bad", "1"))
+        .contains("skipped line 12", "read 11 messages", "malformed records (1)");
+  }
+
+  @Test
   void aDryRunShowsTheFirstRowsAndLeavesNothingBehind() throws Exception {
     String file = log("a 2 two", "b 1 one");
 
@@ -434,11 +447,12 @@ class ImportExportTest {
       passTheDedupWindow();
     }
 
-    assertThat(texts("conversations", "stdin:1")).containsExactly("go on", "go on", "stop");
+    assertThat(texts("conversations", "stdin:1:1283a39a"))
+        .containsExactly("go on", "go on", "stop");
     assertThat(texts("inbox", "user")).containsExactly("go on", "go on", "stop");
     assertThat(
             client
-                .get(TimelineKey.of("conversations", "stdin:1"), 1)
+                .get(TimelineKey.of("conversations", "stdin:1:1283a39a"), 1)
                 .orElseThrow()
                 .message()
                 .fields())

@@ -4,14 +4,19 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.tideline.tools.chat.MalformedLineException;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
+import java.util.zip.CRC32;
 
 /**
  * Conversations with language models, one in each record. They have no times, and the sender is a
- * role. A record without an {@code id} is named by its file and its number in it.
+ * role. A record without an {@code id} is named by its file, its number in it, and its opening.
  *
  * @param turns the field that holds the turns
  */
@@ -21,6 +26,8 @@ record AgentReader(String turns) implements JsonReader {
 
   /** Data sets mix the names that the two formats give to the fields of a turn. */
   private static final Set<String> MAPPED = Set.of("role", "from", "content", "value");
+
+  private static final Set<String> INSTRUCTING_ROLES = Set.of("system", "developer");
 
   @Override
   public boolean recognizes(JsonShape shape) {
@@ -42,9 +49,34 @@ record AgentReader(String turns) implements JsonReader {
     input.numberedRecords(
         (record, number, place) -> {
           String id = record.first("id");
-          readConversation(
-              id.isEmpty() ? source + ":" + number : prefix + id, record, place, input);
+          String name = id.isEmpty() ? source + ":" + number + ":" + opening(record) : prefix + id;
+          readConversation(name, record, place, input);
         });
+  }
+
+  /**
+   * A checksum of the instructions, the first question and the first answer. It tells apart the
+   * records of two files of one name, and stays the same when a conversation goes on. It is part of
+   * stored names: after a change, a repeated import would write everything again.
+   */
+  private String opening(Item record) throws MalformedLineException {
+    ArrayNode opening = JsonInput.JSON.createArrayNode().add(record.first("system"));
+    Set<String> speakers = new HashSet<>();
+    for (Item turn : record.requiredList(turns)) {
+      String role = turn.first("role", "from");
+      if (INSTRUCTING_ROLES.contains(role) ? speakers.isEmpty() : speakers.add(role)) {
+        opening.add(role);
+        Stream.of("content", "value", "tool_calls", "function_call")
+            .filter(turn::has)
+            .forEach(field -> opening.add(turn.at(field)));
+      }
+      if (speakers.size() == 2) {
+        break;
+      }
+    }
+    CRC32 checksum = new CRC32();
+    checksum.update(opening.toString().getBytes(StandardCharsets.UTF_8));
+    return HexFormat.of().toHexDigits((int) checksum.getValue());
   }
 
   private void readConversation(String conversation, Item record, String place, JsonInput input)

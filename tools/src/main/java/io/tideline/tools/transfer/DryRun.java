@@ -10,10 +10,12 @@ import io.tideline.tools.chat.ChatMessage;
 import io.tideline.tools.chat.LogRecord;
 import io.tideline.tools.chat.MalformedLineException;
 import io.tideline.tools.cli.Column;
+import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.ToolContext;
+import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,6 +37,7 @@ final class DryRun {
   private final Output output;
   private final ImportOptions options;
   private final ImportFile file;
+  private long oversized;
 
   DryRun(ToolContext context, Output output, ImportOptions options, ImportFile file) {
     this.context = context;
@@ -43,12 +46,26 @@ final class DryRun {
     this.file = file;
   }
 
-  /** Asks the cluster only about the stores, and does without an answer. */
+  /** Asks the cluster only about its size limit and the stores, and does without an answer. */
   void run(TidelineClient client) throws IOException {
-    EntryTimes times = file.format().hasTimes() ? times(client) : EntryTimes.ofTheImport(false);
+    boolean isDated = file.format().hasTimes();
+    int bytesMax = 0;
+    EntryTimes times =
+        isDated ? own(Optional.empty(), Optional.empty()) : EntryTimes.ofTheImport(false);
+    try {
+      bytesMax = client.access().caller().messageBytesMax();
+      if (isDated) {
+        times = times(client);
+      }
+    } catch (TidelineException unanswered) {
+      output.warn(
+          "warning: the size limit and the stores' TTLs were not checked: "
+              + unanswered.getMessage());
+    }
     try (ImportInput input = file.openChecked(options.times(), times)) {
       Survey survey = input.survey();
-      output.list(COLUMNS, firstRows(input).stream(), "");
+      SizeLimit limit = new SizeLimit(bytesMax, options.target(), isDated);
+      output.list(COLUMNS, firstRows(input, limit).stream(), "");
       output.gap();
       survey.bad().shown().forEach(bad -> context.err().println("skipped " + bad));
       survey.warnings(options.target()).forEach(output::warn);
@@ -60,21 +77,14 @@ final class DryRun {
   }
 
   private EntryTimes times(TidelineClient client) {
-    try {
-      Optional<StoreInfo> conversations = find(client, options.target().conversations());
-      Optional<StoreInfo> inboxes = options.target().inboxes().flatMap(name -> find(client, name));
-      Optional<String> refusal =
-          StoreTimes.refusal(
-              client,
-              Stream.concat(conversations.stream(), inboxes.stream())
-                  .map(StoreInfo::name)
-                  .toList());
-      refusal.ifPresent(output::warn);
-      return refusal.isPresent() ? EntryTimes.ofTheImport(true) : own(conversations, inboxes);
-    } catch (TidelineException unanswered) {
-      output.warn("warning: the stores' TTLs were not checked: " + unanswered.getMessage());
-      return own(Optional.empty(), Optional.empty());
-    }
+    Optional<StoreInfo> conversations = find(client, options.target().conversations());
+    Optional<StoreInfo> inboxes = options.target().inboxes().flatMap(name -> find(client, name));
+    Optional<String> refusal =
+        StoreTimes.refusal(
+            client,
+            Stream.concat(conversations.stream(), inboxes.stream()).map(StoreInfo::name).toList());
+    refusal.ifPresent(output::warn);
+    return refusal.isPresent() ? EntryTimes.ofTheImport(true) : own(conversations, inboxes);
   }
 
   private EntryTimes own(Optional<StoreInfo> conversations, Optional<StoreInfo> inboxes) {
@@ -99,18 +109,32 @@ final class DryRun {
     }
   }
 
-  private List<ObjectNode> firstRows(ImportInput input) throws IOException {
+  /** Goes on to the end, to meet every message that is too large. */
+  private List<ObjectNode> firstRows(ImportInput input, SizeLimit limit) throws IOException {
     List<ObjectNode> rows = new ArrayList<>();
-    LogRecord record;
-    while (rows.size() < ROWS && (record = input.next()) != null) {
-      ChatMessage message;
-      try {
-        message = input.parse(record);
-      } catch (MalformedLineException impossible) {
-        throw new AssertionError("the first reading took " + record.place(), impossible);
+    for (LogRecord record = input.next(); record != null; record = input.next()) {
+      if (rows.size() == ROWS && !limit.mayRefuse(record)) {
+        continue;
       }
-      ObjectNode row = Json.parseObject(message.toJson());
-      rows.add(file.format().hasTimes() ? row : row.putNull(ChatFormat.TIME_MILLIS));
+      try {
+        ChatMessage message = input.parse(record);
+        limit.check(record, message);
+        if (rows.size() < ROWS) {
+          ObjectNode row = Json.parseObject(message.toJson());
+          rows.add(file.format().hasTimes() ? row : row.putNull(ChatFormat.TIME_MILLIS));
+        }
+      } catch (MalformedLineException tooLarge) {
+        BadRecords bad = input.survey().bad();
+        if (bad.count() >= options.skipBad()) {
+          throw new ToolException(
+              ExitCode.DATA,
+              record.place() + ": " + tooLarge.reason(),
+              "Correct it, or skip up to N malformed records with --skip-bad N. Nothing was written.",
+              tooLarge);
+        }
+        bad.add(record.place(), tooLarge.reason());
+        oversized++;
+      }
     }
     return rows;
   }
@@ -122,7 +146,7 @@ final class DryRun {
   private String sentence(Survey survey) {
     return "Dry run: read %s messages of %s conversations%s from %s. Nothing was written."
         .formatted(
-            Humans.count(survey.messages()),
+            Humans.count(survey.messages() - oversized),
             Humans.count(survey.conversations()),
             hasTimes(survey)
                 ? " (%s to %s)"
@@ -138,7 +162,7 @@ final class DryRun {
             .put("dry_run", true)
             .put("format", file.format().toString())
             .put("conversations", survey.conversations())
-            .put("messages", survey.messages())
+            .put("messages", survey.messages() - oversized)
             .put("bad_lines", leftOut.malformed());
     if (hasTimes(survey)) {
       json.put("oldest_ts_ms", survey.oldestMillis()).put("newest_ts_ms", survey.newestMillis());

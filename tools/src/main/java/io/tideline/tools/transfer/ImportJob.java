@@ -1,6 +1,5 @@
 package io.tideline.tools.transfer;
 
-import io.tideline.client.Message;
 import io.tideline.tools.chat.ChatMessage;
 import io.tideline.tools.chat.LogRecord;
 import io.tideline.tools.chat.MalformedLineException;
@@ -33,9 +32,6 @@ final class ImportJob {
   private static final int BATCH_LINES_MAX = 1_000;
   private static final int BATCH_BYTES_MAX = 1 << 20;
 
-  /** No message is this many times as long as its line. */
-  private static final int GROWTH_MAX = 16;
-
   static final String NAME_THE_FORMAT = "If it is another program's export, name its --format.";
 
   /** Between this machine, which knows when it began to send, and the node that stamped entries. */
@@ -50,6 +46,7 @@ final class ImportJob {
   private final TimeFormat times;
   private final LineKeys keys = new LineKeys();
   private final Participants participants;
+  private final SizeLimit sizeLimit;
   private final ImportPlan plan;
   private final ChatWriter writer;
   private final List<ImportPlan.Line> batch = new ArrayList<>();
@@ -106,6 +103,9 @@ final class ImportJob {
     this.bad = reader.survey().bad();
     this.times = options.times().or(resumed.times());
     this.participants = new Participants(options.inboxCap());
+    this.sizeLimit =
+        new SizeLimit(
+            destination.messageBytesMax(), options.target(), destination.times().isDated());
     this.plan =
         new ImportPlan(
             destination.source(),
@@ -205,7 +205,7 @@ final class ImportJob {
     try {
       ChatMessage message = reader.parse(record);
       List<String> recipients = speak(message);
-      checkSize(record, message);
+      sizeLimit.check(record, message);
       plan.passOver(message, recipients, record.number() <= resumed.endLine());
     } catch (MalformedLineException skippedBefore) {
       noteBad(record, skippedBefore);
@@ -271,7 +271,7 @@ final class ImportJob {
     ChatMessage message = reader.parse(record);
     // First: a resumed import knows who takes part, but not what the limit was at that time.
     List<String> recipients = speak(message);
-    checkSize(record, message);
+    sizeLimit.check(record, message);
     Optional<String> sentKey =
         record.number() <= resumed.lineKeysThrough() ? Optional.of(lineKey) : Optional.empty();
     batch.add(new ImportPlan.Line(position, message, recipients, sentKey));
@@ -317,27 +317,6 @@ final class ImportJob {
                 ? NAME_THE_FORMAT
                 : "The messages before it are written; the next run continues there."),
         malformed);
-  }
-
-  /** Refuses a line that the node would refuse, so that it can be skipped like any bad line. */
-  private void checkSize(LogRecord record, ChatMessage chat) throws MalformedLineException {
-    int bytesMax = destination.messageBytesMax();
-    if (bytesMax == 0 || (long) record.bytes().length * GROWTH_MAX < bytesMax) {
-      return;
-    }
-    boolean isDated = destination.times().isDated();
-    Message largest =
-        options.target().inboxes().isPresent()
-            ? ChatMapping.forInbox(chat, isDated)
-            : ChatMapping.forConversation(chat, isDated);
-    if (largest.encodedBytes() > bytesMax) {
-      throw new MalformedLineException(
-          "its message takes "
-              + largest.encodedBytes()
-              + " bytes, more than the "
-              + bytesMax
-              + " of the node's limits.message_bytes_max");
-    }
   }
 
   private void save(ChatWriter.Position position, long attemptedSinceMillis, long endLine)

@@ -15,6 +15,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.ZoneId;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -145,25 +146,48 @@ class JsonReadersTest {
   }
 
   @Test
-  void openAiConversationsAreNamedByFileAndNumber() throws IOException {
+  void openAiConversationsAreNamedByFileNumberAndOpening() throws IOException {
     Found found = sample(ExportFormat.OPENAI);
     assertThat(found.rows())
         .containsExactly(
-            "chat:1|user|0|Bést\nmove?|{'attachments':['data:image/png']}",
-            "chat:1|assistant|0||{'tool_calls':'[{\\'id\\':\\'t\\'}]'}",
-            "chat:1|tool|0|e4|{'tool_call_id':'t'}",
-            "chat:3|user|0|Again|{'weight':0}");
+            "chat:1:c8ef707e|user|0|Bést\nmove?|{'attachments':['data:image/png']}",
+            "chat:1:c8ef707e|assistant|0||{'tool_calls':'[{\\'id\\':\\'t\\'}]'}",
+            "chat:1:c8ef707e|tool|0|e4|{'tool_call_id':'t'}",
+            "chat:3:12450374|user|0|Again|{'weight':0}");
     assertThat(found.leftOut).isEqualTo(Map.of("empty conversations", 1));
+  }
+
+  @Test
+  void filesOfOneNameShareAConversationOnlyIfItGoesOn() throws IOException {
+    String name = nameOf("system Coach.", "user e4?", "assistant Yes");
+
+    assertThat(nameOf("system Coach.", "user e4?", "assistant Yes", "user d4?")).isEqualTo(name);
+    assertThat(
+            List.of(
+                name,
+                nameOf("system Rival.", "user e4?", "assistant Yes"),
+                nameOf("system Coach.", "user d4?", "assistant Yes"),
+                nameOf("system Coach.", "user e4?", "assistant No")))
+        .doesNotHaveDuplicates();
+  }
+
+  /** Each turn is a role and a word. */
+  private String nameOf(String... turns) throws IOException {
+    List<String> json = new ArrayList<>();
+    for (String turn : turns) {
+      json.add("{\"role\":\"" + turn.replace(" ", "\",\"content\":\"") + "\"}");
+    }
+    return Found.in(file("{\"messages\":" + json + "}")).messages.getFirst().conversation();
   }
 
   @Test
   void shareGptKeepsItsIdsAndTakesAName() throws IOException {
     assertThat(sample(ExportFormat.SHAREGPT).rows())
-        .containsExactly("7|system|0|Coach.|{}", "7|human|0|é4?|{}", "chat:2|gpt|0||{}");
+        .containsExactly("7|system|0|Coach.|{}", "7|human|0|é4?|{}", "chat:2:4c1a5701|gpt|0||{}");
     ReadOptions named = new ReadOptions(TimeFormat.UNKNOWN, Map.of(), Optional.of("may"));
     assertThat(Found.in(directory.resolve("chat.json"), ExportFormat.SHAREGPT, named).messages)
         .extracting(ChatMessage::conversation)
-        .containsExactly("may:7", "may:7", "may:2");
+        .containsExactly("may:7", "may:7", "may:2:4c1a5701");
     assertThatThrownBy(() -> Found.in(directory.resolve("chat.json"), ExportFormat.DISCORD, named))
         .hasMessageContaining("--conversation does not apply");
   }

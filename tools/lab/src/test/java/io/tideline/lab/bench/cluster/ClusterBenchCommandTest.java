@@ -20,7 +20,8 @@ class ClusterBenchCommandTest {
   private final TestSurroundings surroundings = new TestSurroundings();
 
   @Test
-  void aRunningClusterOfOneNodeIsMeasuredAndKeepsNoStore() throws IOException, InterruptedException {
+  void aRunningClusterOfOneNodeIsMeasuredAndKeepsNoStore()
+      throws IOException, InterruptedException {
     try (WorkDirectory where = new WorkDirectory(surroundings.contextWithRunningClock(), null);
         LocalCluster cluster = where.cluster(1, List.of())) {
       cluster.startAll();

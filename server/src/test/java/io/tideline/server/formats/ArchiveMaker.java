@@ -39,6 +39,7 @@ final class ArchiveMaker {
   private static final Pattern HOLE = Pattern.compile("\\?");
   private static final Duration PAUSE = Duration.ofHours(1);
   private static final List<String> STORES = List.of("dense", "monotonic", "manual", "brief");
+  private static final List<String> LOADED = List.of("monotonic", "half");
   private static final List<String> RESTORED = List.of("restored_tables", "restored_log");
   private static final List<String> TIMELINES = List.of("a-tables", "z-tables", "a-log", "z-log");
 
@@ -122,6 +123,7 @@ final class ArchiveMaker {
     create("brief", "sequence_mode: SEQUENCE_MODE_DENSE ttl_ms: " + PAUSE.toMillis() / 2);
     create("dropped", "sequence_mode: SEQUENCE_MODE_DENSE");
     create("purged", "sequence_mode: SEQUENCE_MODE_DENSE");
+    create("half", "sequence_mode: SEQUENCE_MODE_MONOTONIC loading: 'store copy'");
     String indexes = "message_index " + INDEX + "meta_index " + INDEX;
     return create("dense", "sequence_mode: SEQUENCE_MODE_DENSE " + indexes)
         .getPartitions(0)
@@ -205,13 +207,16 @@ final class ArchiveMaker {
           id(timeline),
           reader);
     }
-    call(
-        "LoadTimelines",
-        "store: 'monotonic' pieces { timeline ? entries { sequence_id: 9000000000 append_time_ms: 5"
-            + " kind: ENTRY_KIND_MESSAGE revision: 2 message ? } head { exists: true"
-            + " last_sequence_id: 9000000009 appended_count: 7 epoch: 1 last_append_time_ms: 6 } }",
-        id(timeline + "-loaded"),
-        message(1));
+    for (String store : LOADED) {
+      call(
+          "LoadTimelines",
+          "store: '?' pieces { timeline ? entries { sequence_id: 9000000000 append_time_ms: 5"
+              + " kind: ENTRY_KIND_MESSAGE revision: 2 message ? } head { exists: true"
+              + " last_sequence_id: 9000000009 appended_count: 7 epoch: 1 last_append_time_ms: 6 } }",
+          store,
+          id(timeline + "-loaded"),
+          message(1));
+    }
     String gone = timeline + "-gone";
     append("dense", gone, 1);
     call("PutMeta", "? fields ?", at("dense", gone), message(1));
@@ -248,6 +253,10 @@ final class ArchiveMaker {
       long afterFirstRound = UpgradeTest.NOW.minus(PAUSE).toEpochMilli() + 1;
       call("Scan", "? from_time_ms: ?", at("dense", timeline), afterFirstRound);
       call("Scan", "?", at("monotonic", timeline + "-old"));
+      for (String store : LOADED) {
+        ScanResponse scan = (ScanResponse) call("Scan", "?", at(store, timeline + "-loaded"));
+        assertThat(scan.getEntriesList()).hasSize(1);
+      }
     }
     for (String query : QUERIES) {
       assertThat(search(query).getHitsList()).as(query).isNotEmpty();

@@ -140,7 +140,7 @@ public final class StoreDescriptor {
     return facts.getCreateTimeMs();
   }
 
-  /** No entry is older: those of a restored store are older than the store. */
+  /** No entry is older, unless it came with its own time. A restored store is younger than this. */
   public long oldestEntryTimeMillis() {
     return facts.hasRestore() ? facts.getRestore().getOldestEntryTimeMs() : createTimeMillis();
   }

@@ -319,6 +319,21 @@ final class RestoreTest {
   }
 
   @Test
+  void theTtlThatWouldExpireHistoryOlderThanItsStoreIsToldBeforehand() throws Exception {
+    var _ = client.stores().create(Chats.store("history").ttl(Duration.ofDays(30)).build());
+    var _ =
+        client.append(
+            AppendItem.of(TimelineKey.of("history", "a"), Message.of("text", "tide"))
+                .withAppendTime(Instant.now().minus(Duration.ofDays(29))));
+    RestoreSpec spec = backUp().withStore("history").withNewName("shorter");
+
+    assertThat(client.restores().plan(spec.withTtl(Duration.ofDays(20))).warnings())
+        .singleElement()
+        .asString()
+        .contains("any entries from before");
+  }
+
+  @Test
   void theTtlThatWouldExpireEverythingIsToldBeforehandAndCanBeReplaced() throws Exception {
     var _ = client.stores().create(Chats.store("brief").ttl(Duration.ofHours(1)).build());
     var _ = client.append(TimelineKey.of("brief", "a"), Message.of("text", "tide"));

@@ -129,8 +129,8 @@ final class StorePlanner {
       options = options.toBuilder().setTtlMs(request.getTtlMs()).build();
     }
     long expiredBefore = nowMillis - options.getTtlMs();
-    long keptSince =
-        Math.max(source.oldestEntryTimeMillis(), replay.timeMillis() - source.options().getTtlMs());
+    // The store's age is no bound: entries that came with their own times can be older.
+    long keptSince = replay.timeMillis() - source.options().getTtlMs();
     if (options.getTtlMs() != 0 && expiredBefore > keptSince) {
       warnings.accept(
           "store %s: %s at once, because of the store's TTL. A restore with a longer TTL keeps them"
@@ -138,7 +138,9 @@ final class StorePlanner {
                   name,
                   expiredBefore > replay.timeMillis()
                       ? "ALL restored entries expire"
-                      : "entries from before " + Instant.ofEpochMilli(expiredBefore) + " expire"));
+                      : "any entries from before "
+                          + Instant.ofEpochMilli(expiredBefore)
+                          + " expire"));
     }
     return options;
   }

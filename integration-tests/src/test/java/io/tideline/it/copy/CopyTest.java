@@ -3,6 +3,7 @@ package io.tideline.it.copy;
 import static io.tideline.it.harness.InProcessCli.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.client.AppendItem;
 import io.tideline.client.EntryUpdate;
 import io.tideline.client.Identifier;
 import io.tideline.client.IdentifierType;
@@ -20,6 +21,8 @@ import io.tideline.server.node.TidelineServer;
 import io.tideline.tools.cli.ExitCode;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -37,6 +40,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class CopyTest {
 
   private static final Message HELLO = Message.of("text", "hello");
+  private static final Instant LONG_AGO = Instant.parse("2019-10-22T08:00:00Z");
   private static final Duration CALL_MAX = Duration.ofMinutes(1);
 
   @TempDir static Path directory;
@@ -125,6 +129,62 @@ class CopyTest {
     assertThat(target.scan(ScanSpec.of(first))).hasSize(18);
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"DENSE", "MONOTONIC"})
+  void readersOfACopyWithoutTtlAreToldOfExpiredEntries(SequenceMode mode) {
+    String store = "expired-" + mode.name().toLowerCase(Locale.ROOT);
+    create(source, store, mode);
+    create(target, "lasting-" + store, mode);
+    TimelineKey deleted = TimelineKey.of(store, 1L, "deleted");
+    var _ = source.delete(deleted, source.append(deleted, HELLO).sequenceId(), false);
+    copy(ExitCode.OK, store + " --as early-" + store);
+    assertThat(isTrimmed("early-" + store, "deleted")).isFalse();
+
+    run(ExitCode.OK, "store alter " + store + " --ttl 1d --yes" + asAdmin());
+    TimelineKey room = TimelineKey.of(store, 1L, "room");
+    var _ = source.append(AppendItem.of(room, HELLO).withAppendTime(LONG_AGO));
+    var _ = source.append(room, HELLO);
+    var _ = source.append(TimelineKey.of(store, 1L, "whole"), HELLO);
+    copy(ExitCode.OK, store + " --as lasting-" + store);
+    run(ExitCode.OK, "store alter " + store + " --ttl 0s" + asAdmin());
+    copy(ExitCode.OK, store);
+
+    for (String copy : List.of(store, "lasting-" + store)) {
+      assertThat(isTrimmed(copy, "room")).as(copy).isTrue();
+      assertThat(isTrimmed(copy, "whole")).as(copy).isFalse();
+      assertThat(copy(ExitCode.OK, store + " --as " + copy)).contains("of which 0 changed");
+    }
+    run(ExitCode.OK, "store alter " + store + " --ttl 1d --yes" + asAdmin());
+    run(ExitCode.OK, "store alter " + store + " --ttl 1d --yes --timeout 1m --endpoint " + to);
+    assertThat(copy(ExitCode.OK, store)).contains("of which 0 changed");
+  }
+
+  private static boolean isTrimmed(String store, String name) {
+    ScanSpec scan = ScanSpec.builder(TimelineKey.of(store, 1L, name)).from(1).build();
+    return target.scanPage(scan).coverage().isTrimmed();
+  }
+
+  @Test
+  void entriesThatAnEarlierTtlOfTheTargetHidesFailEveryCopy() {
+    var _ = copied("longer");
+    for (String ttl : List.of("1d", "0s")) {
+      run(ExitCode.OK, "store alter longer --yes --timeout 1m -e " + to + " --ttl " + ttl);
+    }
+    TimelineKey old = TimelineKey.of("longer", 2L, "old");
+    var _ = source.append(AppendItem.of(old, HELLO).withAppendTime(LONG_AGO));
+
+    assertThat(copy(ExitCode.FAILED, "longer")).contains("did not take 1", "shorter TTL");
+    assertThat(copy(ExitCode.FAILED, "longer")).contains("2,old", "TTL was shorter");
+  }
+
+  @Test
+  void sourceThatIsStillLoadingIsRefused() {
+    create(source, "half", SequenceMode.DENSE);
+    var _ = source.stores().alter("half", StoreAlteration.builder().loading("a load").build());
+
+    assertThat(copy(ExitCode.FAILED, "half")).contains("the source's store half is incomplete");
+  }
+
   record Stranger(String name, Consumer<TimelineKey> write, String refusal) {
     @Override
     public String toString() {
@@ -200,9 +260,8 @@ class CopyTest {
   void accountThatMayOnlyReadCopiesByItsTokenAndErrorsNameTheSource() {
     var _ = copied("shared");
     Path token = directory.resolve("reader.token");
-    String asAdmin = " --timeout 1m --endpoint " + from + " --certs " + admin;
-    run(ExitCode.OK, "account create mover reader:shared --service" + asAdmin);
-    run(ExitCode.OK, "token create mover --out " + token + asAdmin);
+    run(ExitCode.OK, "account create mover reader:shared --service" + asAdmin());
+    run(ExitCode.OK, "token create mover --out " + token + asAdmin());
     String command = "store copy shared --as again --timeout 1m --from " + from + " -e " + to;
     String ca = " --from-ca " + admin.resolve("ca.crt");
 
@@ -211,6 +270,10 @@ class CopyTest {
     assertThat(run(ExitCode.USAGE, command + " --from-token-file " + token)).contains("no TLS");
     assertThat(run(ExitCode.OK, command + ca + " --from-token-file " + token))
         .contains("3 were written");
+  }
+
+  private static String asAdmin() {
+    return " --timeout 1m --endpoint " + from + " --certs " + admin;
   }
 
   private static void mark(String loading) {

@@ -79,7 +79,9 @@ final class Ancestry {
     if (copied.epoch() > head.epoch()) {
       throw written(timeline, "was deleted here, and not in the source");
     }
-    if (Differences.trimMark(copied) > Differences.trimMark(head)) {
+    // An earlier copy may have trimmed what has expired in the source.
+    long goneThrough = isManual() ? Differences.trimMark(head) : head.firstRetainedSequenceId() - 1;
+    if (Differences.trimMark(copied) > goneThrough) {
       throw written(timeline, "is trimmed further than the source's");
     }
     saw(copied.lastAppendTime().equals(head.lastAppendTime()), copied.lastAppendTime());
@@ -174,7 +176,7 @@ final class Ancestry {
     return new ToolException(
         ExitCode.FAILED,
         differs(timeline, how),
-        "Others have written to it, or it is another store. " + wayOut());
+        "Others have written to it, its TTL was shorter, or it is another store. " + wayOut());
   }
 
   private ToolException anotherStore(String why) {

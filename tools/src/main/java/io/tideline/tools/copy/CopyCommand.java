@@ -97,6 +97,7 @@ public final class CopyCommand implements Callable<Integer> {
     Login login = from.login(context.environment());
     try (Source source = Source.open(login, connection, name);
         TidelineClient client = connection.connect()) {
+      requireComplete(source.store());
       List<Value> leading = prefix(source.store());
       StoreInfo target = findOrCreate(client, source.store());
       requireUsable(source.store(), target);
@@ -124,6 +125,17 @@ public final class CopyCommand implements Callable<Integer> {
           "the source's timelines could not be listed: " + failure.getMessage(),
           "Check the source's files and the room for temporary files, and repeat the command.",
           failure);
+    }
+  }
+
+  /** Else the copy would pass for a whole store. */
+  private static void requireComplete(StoreInfo source) {
+    if (!source.options().loading().isEmpty()) {
+      throw new ToolException(
+          ExitCode.FAILED,
+          "the source's store %s is incomplete: loading has not finished (%s)"
+              .formatted(source.name(), source.options().loading()),
+          "Finish that load or copy, and repeat the command.");
     }
   }
 
@@ -177,9 +189,10 @@ public final class CopyCommand implements Callable<Integer> {
     if (counts.leftOut() > 0) {
       throw new ToolException(
           ExitCode.FAILED,
-          "store %s did not take %s entries and cursors, because others wrote to it meanwhile"
+          ("store %s did not take %s entries and cursors: an earlier, shorter TTL of it has expired"
+                  + " their times for good, or others wrote to it meanwhile")
               .formatted(target.name(), Humans.count(counts.leftOut())),
-          "Stop those writers. Then copy under another name with --as, or drop and purge the store.");
+          "Stop any other writers. Then copy under another name with --as, or drop and purge the store.");
     }
   }
 

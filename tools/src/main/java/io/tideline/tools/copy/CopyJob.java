@@ -53,7 +53,7 @@ final class CopyJob {
   }
 
   Counts run(Progress progress) throws IOException {
-    try (StoreSource from = source.read(prefix);
+    try (StoreSource from = source.read(prefix, target);
         StoreSource to = readTarget()) {
       Differences differences = new Differences(from, to, ancestry, progress);
       while (!differences.isTargetChecked()) {
@@ -64,7 +64,7 @@ final class CopyJob {
         return write(differences);
       }
     }
-    try (StoreSource from = source.read(prefix);
+    try (StoreSource from = source.read(prefix, target);
         StoreSource to = readTarget()) {
       return write(new Differences(from, to, ancestry, progress));
     }

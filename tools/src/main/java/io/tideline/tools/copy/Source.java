@@ -70,12 +70,15 @@ final class Source implements AutoCloseable {
   }
 
   /** A new stream, which has every write that was acknowledged before. */
-  StoreSource read(List<Value> prefix) throws IOException {
+  StoreSource read(List<Value> prefix, StoreInfo target) throws IOException {
     OldHeads heads = old == null ? null : OldHeads.list(old, client, store.name(), prefix);
     ClusterSource items =
         heads == null
             ? new ClusterSource(client, store, prefix, null)
             : new ClusterSource(client, store, prefix, null, heads);
+    if (target.options().ttl().isEmpty()) {
+      items.trimExpired();
+    }
     return new StoreSource() {
       @Override
       public StoreInfo store() {

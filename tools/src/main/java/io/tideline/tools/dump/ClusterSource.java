@@ -3,6 +3,7 @@ package io.tideline.tools.dump;
 import io.tideline.client.Identifier;
 import io.tideline.client.Meta;
 import io.tideline.client.MetaListSpec;
+import io.tideline.client.SequenceMode;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.SyncResult;
 import io.tideline.client.SyncSpec;
@@ -25,6 +26,10 @@ import org.jspecify.annotations.Nullable;
  * snapshot: a timeline ends at the last id of its head, but its entries, meta and cursors are each
  * as they were when they were read.
  *
+ * <p>A store that never had a TTL takes missing ids for deleted, and does not tell readers of them.
+ * So if the source's TTL was removed, its heads say that what has expired was trimmed. Those of a
+ * MANUAL store cannot: a trim would bar ids that are still free.
+ *
  * <p>Timelines are read in windows. One {@code Sync} fetches the entries of a window's small
  * timelines, and the cursors of all of them are asked for at once.
  */
@@ -39,9 +44,11 @@ public final class ClusterSource implements StoreSource {
   private final StoreInfo store;
   private final Iterator<TimelineHead> heads;
   private final Iterator<Meta> metas;
-  private final ExecutorService cursorReads =
-      Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("dump-cursors").factory());
+  private final ExecutorService sideReads =
+      Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("dump-reads").factory());
   private final Deque<TimelineReader> window = new ArrayDeque<>();
+
+  private boolean trimsExpired;
 
   /** Taken from the listing, and not in a window yet. */
   private @Nullable TimelineHead nextHead;
@@ -75,6 +82,7 @@ public final class ClusterSource implements StoreSource {
     this.client = client;
     this.store = store;
     this.heads = heads;
+    this.trimsExpired = store.options().ttl().isEmpty();
     MetaListSpec list = MetaListSpec.of(store.name()).withPageSize(PAGE_SIZE);
     list = prefix.isEmpty() ? list : list.withPrefix(prefix.toArray());
     this.metas = client.meta().list(start == null ? list : list.withStart(start)).iterator();
@@ -85,6 +93,11 @@ public final class ClusterSource implements StoreSource {
     TimelineListSpec list = TimelineListSpec.of(store).withPageSize(PAGE_SIZE);
     list = prefix.isEmpty() ? list : list.withPrefix(prefix.toArray());
     return client.timelines(start == null ? list : list.withStart(start)).iterator();
+  }
+
+  /** Gives expired entries as trimmed although the source has a TTL, for a target without one. */
+  public void trimExpired() {
+    trimsExpired = true;
   }
 
   @Override
@@ -138,7 +151,7 @@ public final class ClusterSource implements StoreSource {
         break;
       }
       nextHead = null;
-      window.addLast(new TimelineReader(client, head, cursorReads));
+      window.addLast(new TimelineReader(client, head, sideReads));
     }
     if (window.isEmpty()) {
       return;
@@ -151,6 +164,9 @@ public final class ClusterSource implements StoreSource {
     window.forEach(reader -> sync.after(reader.identifier(), reader.position()));
     Iterator<SyncResult> results = client.sync(sync.build()).iterator();
     window.forEach(reader -> reader.begin(results.next().orThrow()));
+    if (trimsExpired && store.options().sequenceMode() != SequenceMode.MANUAL) {
+      window.forEach(reader -> reader.trimExpired(sideReads));
+    }
   }
 
   /** No more than a page. */
@@ -162,6 +178,6 @@ public final class ClusterSource implements StoreSource {
 
   @Override
   public void close() {
-    cursorReads.shutdownNow();
+    sideReads.shutdownNow();
   }
 }

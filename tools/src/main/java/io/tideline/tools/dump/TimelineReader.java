@@ -12,6 +12,8 @@ import io.tideline.client.TimelineHead;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -23,6 +25,9 @@ final class TimelineReader {
 
   /** Complete when the first page has come. */
   private CompletableFuture<Iterator<Cursor>> cursors;
+
+  /** Whether the source tells readers that entries between trim mark and first entry are gone. */
+  private CompletableFuture<Boolean> hasExpired = CompletableFuture.completedFuture(false);
 
   private TimelineHead head;
   private boolean headGiven;
@@ -70,6 +75,31 @@ final class TimelineReader {
     nextId = newer.firstRetainedSequenceId();
   }
 
+  /** Has the head say that expired entries were trimmed. After {@link #begin}; not in MANUAL. */
+  void trimExpired(Executor reads) {
+    long from = head.trimmedThroughSequenceId().orElse(0) + 1;
+    long to = head.firstRetainedSequenceId();
+    if (from < to && entries.size() < head.appendedCount()) {
+      ScanSpec gap = ScanSpec.builder(head.timeline()).from(from).to(to).build();
+      hasExpired =
+          CompletableFuture.supplyAsync(() -> client.scanPage(gap).coverage().isTrimmed(), reads);
+    }
+  }
+
+  private TimelineHead trimmedToFirstEntry() {
+    return new TimelineHead(
+        head.timeline(),
+        head.lastSequenceId(),
+        head.firstRetainedSequenceId(),
+        OptionalLong.of(head.firstRetainedSequenceId() - 1),
+        head.appendedCount(),
+        head.epoch(),
+        head.lastAppendTime(),
+        head.exists(),
+        Optional.empty(),
+        head.skippedIds());
+  }
+
   private void take(List<Entry> page, Coverage coverage) {
     long last = head.lastSequenceId();
     entries = page.stream().filter(entry -> entry.sequenceId() <= last).toList();
@@ -83,7 +113,7 @@ final class TimelineReader {
     }
     if (!headGiven) {
       headGiven = true;
-      return new StoreItem.Head(head);
+      return new StoreItem.Head(await(hasExpired) ? trimmedToFirstEntry() : head);
     }
     while (entries.isEmpty() && nextId <= head.lastSequenceId()) {
       Page page =
@@ -102,7 +132,7 @@ final class TimelineReader {
 
   /** The next page of cursors, null at the end. A cursor beyond the head is set back to it. */
   @Nullable StoreItem nextCursors() {
-    Iterator<Cursor> listing = awaitCursors();
+    Iterator<Cursor> listing = await(cursors);
     List<Cursor> page = new ArrayList<>();
     while (head.exists() && page.size() < ClusterSource.PAGE_SIZE && listing.hasNext()) {
       Cursor cursor = listing.next();
@@ -112,9 +142,9 @@ final class TimelineReader {
     return page.isEmpty() ? null : new StoreItem.Cursors(identifier(), page);
   }
 
-  private Iterator<Cursor> awaitCursors() {
+  private static <T> T await(CompletableFuture<T> read) {
     try {
-      return cursors.join();
+      return read.join();
     } catch (CompletionException failed) {
       throw failed.getCause() instanceof RuntimeException cause ? cause : failed;
     }

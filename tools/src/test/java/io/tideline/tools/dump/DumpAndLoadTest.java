@@ -14,6 +14,7 @@ import io.tideline.client.Message;
 import io.tideline.client.Meta;
 import io.tideline.client.MetaListSpec;
 import io.tideline.client.Page;
+import io.tideline.client.RestoreSpec;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.SequenceMode;
 import io.tideline.client.StoreInfo;
@@ -233,6 +234,22 @@ class DumpAndLoadTest {
     assertThat(content(rawOut.toByteArray())).isEqualTo(content(file));
     assertThat(run(target, ExitCode.FAILED, "load", file, "--as", "half"))
         .contains("exists already", "--as");
+  }
+
+  @Test
+  void aRestoreTellsThatAStoreWasHalfLoadedAndItsLoadResumes() {
+    String file = file("backed_up.jsonl");
+    run(source, ExitCode.OK, "dump", "pairs", file);
+    interruptLoad(file, "backed_up");
+    target.client.backups().create(file("backups"));
+
+    RestoreSpec restore =
+        RestoreSpec.from(file("backups")).withStore("backed_up").withNewName("restored");
+    assertThat(target.client.restores().restore(restore).warnings())
+        .anyMatch(warning -> warning.contains("store restored is incomplete"));
+
+    run(target, ExitCode.OK, "load", file, "--as", "restored");
+    assertThat(run(target, ExitCode.OK, "dump", "restored", "-")).contains("24 entries");
   }
 
   @Test

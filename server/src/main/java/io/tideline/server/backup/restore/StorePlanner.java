@@ -57,6 +57,11 @@ final class StorePlanner {
         throw nameTaken(name, holder.get().state());
       }
       StoreOptions options = fitted(name, withTtl(name, source));
+      if (!options.getLoading().isEmpty()) {
+        warnings.accept(
+            "store %s is incomplete: it was being loaded at that time. Repeat the load to finish it"
+                .formatted(name));
+      }
       stores.add(
           new PlannedStore(source, name, options, nodes(options.getStorageType()), pieces(source)));
     }

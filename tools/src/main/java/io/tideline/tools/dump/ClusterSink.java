@@ -41,6 +41,9 @@ public final class ClusterSink implements StoreSink {
   /** Of that head's first entry, or of its last append if it has none. */
   private Instant oldestTime = Instant.EPOCH;
 
+  /** The id before that first entry, or the last id. Entries expire after their head was read. */
+  private long goneThrough;
+
   /**
    * @param client stays the caller's to close
    * @param source the options of the store that the items are from
@@ -64,10 +67,12 @@ public final class ClusterSink implements StoreSink {
         head = given.head();
         entryCount = 0;
         oldestTime = head.lastAppendTime();
+        goneThrough = head.lastSequenceId();
       }
       case StoreItem.Entries page -> {
         if (entryCount == 0) {
           oldestTime = page.entries().getFirst().appendTime();
+          goneThrough = page.entries().getFirst().sequenceId() - 1;
         }
         entryCount += page.entries().size();
         if (entries.size() >= PIECE_ENTRIES || entriesBytes >= PIECE_BYTES) {
@@ -89,7 +94,6 @@ public final class ClusterSink implements StoreSink {
   }
 
   private TimelineHead loaded(TimelineHead source) {
-    long goneThrough = source.firstRetainedSequenceId() - 1;
     if (!trimsExpired
         || entryCount >= source.appendedCount()
         || goneThrough <= source.trimmedThroughSequenceId().orElse(0)) {
@@ -98,7 +102,7 @@ public final class ClusterSink implements StoreSink {
     return new TimelineHead(
         source.timeline(),
         source.lastSequenceId(),
-        source.firstRetainedSequenceId(),
+        goneThrough + 1,
         OptionalLong.of(goneThrough),
         source.appendedCount(),
         source.epoch(),

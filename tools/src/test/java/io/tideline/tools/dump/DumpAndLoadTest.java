@@ -43,6 +43,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -357,6 +359,49 @@ class DumpAndLoadTest {
       assertThat(page.coverage().status())
           .isEqualTo(timeline.equals(whole) ? CoverageStatus.COMPLETE : CoverageStatus.TRIMMED);
     }
+  }
+
+  /** Entries expire after a dump has read their head, and a person can edit the file. */
+  @ParameterizedTest
+  @ValueSource(longs = {1, 4})
+  void aLoadTrimsUpToTheDumpsFirstEntryWhateverItsHeadSays(long firstRetained) throws IOException {
+    String name = "first_" + firstRetained;
+    StoreSpec spec =
+        StoreSpec.builder(name)
+            .identifierField("user", IdentifierType.STRING)
+            .sequenceMode(SequenceMode.DENSE)
+            .ttl(Duration.ofDays(1))
+            .build();
+    StoreInfo store = source.client.stores().create(spec).store();
+    TimelineKey timeline = TimelineKey.of(name, "ana");
+    for (int i = 0; i < 4; i++) {
+      source.client.append(timeline, HELLO);
+    }
+    List<Entry> kept = source.client.scanPage(ScanSpec.builder(timeline).from(3).build()).entries();
+    TimelineHead head =
+        new TimelineHead(
+            timeline,
+            4,
+            firstRetained,
+            OptionalLong.empty(),
+            4,
+            0,
+            kept.getLast().appendTime(),
+            true,
+            Optional.empty(),
+            List.of());
+    ByteArrayOutputStream dump = new ByteArrayOutputStream();
+    DumpWriter writer = new DumpWriter(dump, new DumpHeader(store, List.of(), Instant.EPOCH));
+    writer.accept(new StoreItem.Head(head));
+    writer.accept(new StoreItem.Entries(timeline.identifier(), kept));
+    writer.finish();
+    in = new ByteArrayInputStream(dump.toByteArray());
+
+    run(target, ExitCode.OK, "load", "-", "--ttl", "0s");
+
+    Page page = target.client.scanPage(ScanSpec.builder(timeline).from(2).build());
+    assertThat(page.entries()).isEqualTo(kept);
+    assertThat(page.coverage().status()).isEqualTo(CoverageStatus.TRIMMED);
   }
 
   @Test

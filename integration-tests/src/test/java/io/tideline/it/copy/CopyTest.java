@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code store copy} from a secured cluster into an open one. */
 @Tag("slow")
@@ -157,6 +158,30 @@ class CopyTest {
     run(ExitCode.OK, "store alter " + store + " --ttl 1d --yes" + asAdmin());
     run(ExitCode.OK, "store alter " + store + " --ttl 1d --yes --timeout 1m --endpoint " + to);
     assertThat(copy(ExitCode.OK, store)).contains("of which 0 changed");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"30d", "0s"})
+  void copyThatKeepsEntriesLongerAnswersAsItsSourceWhenTheyHaveExpiredThere(String ttl) {
+    String store = "outlasting-" + ttl;
+    create(source, store, SequenceMode.MONOTONIC);
+    TimelineKey room = TimelineKey.of(store, 1L, "room");
+    Instant now = Instant.now();
+    for (int hours : List.of(240, 12, 1)) {
+      Instant time = now.minus(Duration.ofHours(hours));
+      var _ = source.append(AppendItem.of(room, HELLO).withAppendTime(time));
+    }
+    copy(ExitCode.OK, store);
+    run(ExitCode.OK, "store alter " + store + " --yes --timeout 1m -e " + to + " --ttl " + ttl);
+    run(ExitCode.OK, "store alter " + store + " --ttl 1d --yes" + asAdmin());
+    var _ = source.append(room, HELLO);
+
+    copy(ExitCode.OK, store);
+
+    assertThat(target.scan(ScanSpec.of(room))).hasSize(3);
+    assertThat(isTrimmed(store, "room")).isTrue();
+    ScanSpec recent = ScanSpec.builder(room).fromTime(now.minus(Duration.ofHours(6))).build();
+    assertThat(target.scanPage(recent).coverage().isTrimmed()).isFalse();
   }
 
   private static boolean isTrimmed(String store, String name) {

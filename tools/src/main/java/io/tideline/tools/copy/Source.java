@@ -15,6 +15,8 @@ import io.tideline.tools.dump.ClusterSource;
 import io.tideline.tools.dump.StoreItem;
 import io.tideline.tools.dump.StoreSource;
 import java.io.IOException;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +71,10 @@ final class Source implements AutoCloseable {
     return store;
   }
 
+  private static Duration lifetime(StoreInfo store) {
+    return store.options().ttl().orElse(ChronoUnit.FOREVER.getDuration());
+  }
+
   /** A new stream, which has every write that was acknowledged before. */
   StoreSource read(List<Value> prefix, StoreInfo target) throws IOException {
     OldHeads heads = old == null ? null : OldHeads.list(old, client, store.name(), prefix);
@@ -76,7 +82,7 @@ final class Source implements AutoCloseable {
         heads == null
             ? new ClusterSource(client, store, prefix, null)
             : new ClusterSource(client, store, prefix, null, heads);
-    if (target.options().ttl().isEmpty()) {
+    if (lifetime(target).compareTo(lifetime(store)) > 0) {
       items.trimExpired();
     }
     return new StoreSource() {

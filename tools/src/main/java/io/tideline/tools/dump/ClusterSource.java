@@ -95,7 +95,7 @@ public final class ClusterSource implements StoreSource {
     return client.timelines(start == null ? list : list.withStart(start)).iterator();
   }
 
-  /** Gives expired entries as trimmed although the source has a TTL, for a target without one. */
+  /** Gives expired entries as trimmed despite the source's TTL, for a target that keeps longer. */
   public void trimExpired() {
     trimsExpired = true;
   }

@@ -3,8 +3,11 @@ package io.tideline.it.harness;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -46,15 +49,21 @@ public enum PreviousRelease {
   }
 
   /** Skips the test if the checkout lacks the release's commit, as a shallow clone does. */
-  public Path distribution() throws IOException {
+  public synchronized Path distribution() throws IOException {
     String given = System.getProperty(property, "");
     if (!given.isEmpty()) {
       return Path.of(given);
     }
     Path cache = Files.createDirectories(Path.of("target", "release-" + version).toAbsolutePath());
     Path distribution = cache.resolve("dist");
-    if (!Files.isDirectory(distribution)) {
-      build(cache);
+    // Tests run in several processes. One builds, and the others wait.
+    try (FileChannel channel =
+            FileChannel.open(
+                cache.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        FileLock _ = channel.lock()) {
+      if (!Files.isDirectory(distribution)) {
+        build(cache);
+      }
     }
     return distribution;
   }

@@ -141,7 +141,7 @@ final class Terminal implements AutoCloseable {
       measure(command, "\\S");
     } else if (words.matches("tideline (dev|server) .*")) {
       start(command);
-    } else if (!words.matches("(tideline|curl) .*") || words.matches(NEED_A_SCENE)) {
+    } else if (!words.matches("(tideline|curl|jq|printf) .*") || words.matches(NEED_A_SCENE)) {
       fail("No test runs '%s'. Say in Scenes how, or name a test with by=.", command);
     } else if (LOOKS.matcher(command.toString()).matches()) {
       await().pollInSameThread().atMost(PATIENCE).untilAsserted(() -> prepareAndRun(command));

@@ -111,7 +111,7 @@ public final class EarlierClient {
                 StoreSpec.builder(store)
                     .identifierField("round", IdentifierType.INT64)
                     .sequenceMode(mode)
-                    .replicas(copies)
+                    .replicas(Integer.valueOf(copies)) // That release lacks replicas(int).
                     .messageIndex(IndexSchema.builder().text("text").build())
                     .build());
   }

@@ -83,7 +83,7 @@ public final class DumpCommand implements Callable<Integer> {
       description = "Dump the store although its loading has not finished.")
   private boolean allowIncomplete;
 
-  private final ItemCounts counts = new ItemCounts();
+  private ItemCounts counts = new ItemCounts();
 
   public DumpCommand(ToolContext context) {
     this.context = context;
@@ -91,6 +91,7 @@ public final class DumpCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
+    counts = new ItemCounts();
     Output output = outputOptions.output(context);
     boolean toStandardOutput = file.equals("-");
     if (toStandardOutput && (output.isJson() || resume)) {

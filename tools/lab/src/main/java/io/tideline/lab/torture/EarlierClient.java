@@ -9,6 +9,7 @@ import io.tideline.client.RetryPolicy;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.SequenceMode;
 import io.tideline.client.StoreAlteration;
+import io.tideline.client.StoreSettings;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
@@ -104,16 +105,13 @@ public final class EarlierClient {
   }
 
   private void create(String store, SequenceMode mode) {
-    var _ =
-        client
-            .stores()
-            .create(
-                StoreSpec.builder(store)
-                    .identifierField("round", IdentifierType.INT64)
-                    .sequenceMode(mode)
-                    .replicas(Integer.valueOf(copies)) // That release lacks replicas(int).
-                    .messageIndex(IndexSchema.builder().text("text").build())
-                    .build());
+    // That release has the setters only in this class, and not in the builder.
+    StoreSettings<StoreSpec.Builder> settings =
+        StoreSpec.builder(store)
+            .identifierField("round", IdentifierType.INT64)
+            .sequenceMode(mode)
+            .messageIndex(IndexSchema.builder().text("text").build());
+    var _ = client.stores().create(settings.replicas(copies).build());
   }
 
   private void changeStore(String store) {

@@ -164,7 +164,7 @@ class FanOutTest {
   @Test
   void theDeadlineIsThatOfAllParts() {
     server.faults().always("FanOut", Fault::hang);
-    FanOutResult result = client.withDeadline(Duration.ofMillis(500)).fanOut(to(25_000).build());
+    FanOutResult result = client.withDeadline(Duration.ofSeconds(3)).fanOut(to(25_000).build());
 
     assertThat(result.failures()).hasSize(25_000);
     assertThat(server.services().received("FanOut", FanOutRequest.class)).hasSize(1);

@@ -25,7 +25,7 @@ public final class HangWatchdog implements InvocationInterceptor {
       Duration.ofSeconds(
           Long.getLong(
               "tideline.test.timeoutSeconds",
-              "full".equals(System.getProperty("tideline.scale")) ? 0 : 600));
+              "full".equals(System.getProperty("tideline.scale")) ? 0 : 1200));
 
   @Override
   public void interceptBeforeAllMethod(

@@ -1,6 +1,5 @@
 package io.tideline.server.backup.create;
 
-import com.google.common.util.concurrent.Striped;
 import io.tideline.lsm.EngineSnapshot.FileInfo;
 import io.tideline.proto.internal.v1.SnapshotFile;
 import io.tideline.server.backup.repository.Tables;
@@ -10,10 +9,12 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 
 /**
@@ -39,7 +40,7 @@ final class TableUploads {
   private final Set<SnapshotFile> sent = ConcurrentHashMap.newKeySet();
 
   /** The successors of a split share files, and only one of them should send each. */
-  private final Striped<Lock> sending = Striped.lock(256);
+  private final Map<SnapshotFile, Lock> sending = new ConcurrentHashMap<>();
 
   /** The caller holds a lease, so what the target has now stays. */
   TableUploads(Tables tables, Throttle throttle, BackupProgress progress) throws IOException {
@@ -63,7 +64,7 @@ final class TableUploads {
       throws IOException, InterruptedException {
     SnapshotFile described = Tables.describe(file);
     SnapshotFile content = described.toBuilder().clearName().build();
-    Lock lock = sending.get(content);
+    Lock lock = sending.computeIfAbsent(content, _ -> new ReentrantLock());
     lock.lockInterruptibly();
     try {
       if (wasPresent.test(described) || sent.contains(content)) {

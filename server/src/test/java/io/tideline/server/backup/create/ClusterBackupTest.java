@@ -63,6 +63,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ClusterBackupTest {
 
   private static final Duration LONG = Duration.ofMinutes(2);
+  private static final List<String> TIMELINES = List.of("a", "az", "b", "c", "d", "e", "f");
   private static final HeldSnapshots SNAPSHOTS = new HeldSnapshots();
 
   @TempDir private static Path home;
@@ -127,6 +128,7 @@ final class ClusterBackupTest {
       }
       try {
         await().atMost(LONG).until(() -> acknowledged.get() > 200);
+        awaitFollowers("busy", List.of("c0", "c2", "c4"));
         var _ = create(node(1).channel(), target);
         before = acknowledged.get();
         var _ = create(node(2).channel(), target);
@@ -170,7 +172,7 @@ final class ClusterBackupTest {
     split(feed.getFirst(), "c");
     merge(im.get(1), im.get(2));
     merge(im.get(3), im.get(4));
-    changeLeader(im.get(5));
+    changeLeader(im.get(5), "");
     move("lone", lone.getFirst());
     drop("doomed");
     var _ = createStore("late", 3, "c");
@@ -234,8 +236,11 @@ final class ClusterBackupTest {
   @Test
   void b5AnotherReplicaTakesOverFromANodeThatStops() throws Exception {
     Set<Long> ids = Set.copyOf(createStore("kept", 3));
+    // Else the stop may cause an election, during which n1 is no replica to copy.
+    ids.forEach(id -> changeLeader(id, "n1"));
     appendToAll("kept");
     var _ = create(node(2).channel(), target);
+    assertThat(copiedFrom(ids)).containsExactly("n3");
     appendToAll("kept");
 
     Iterator<CreateBackupResponse> backup = beginHeld(ids);
@@ -248,10 +253,24 @@ final class ClusterBackupTest {
     }
 
     assertThat(entries(target)).isEqualTo(Map.of("kept", 14L));
-    assertThat(backups(target).getLast().getPartitionsList())
-        .filteredOn(snapshot -> ids.contains(snapshot.getLineage().getPartitionId()))
-        .extracting(PartitionBackup::getNodeId)
-        .containsExactly("n1");
+    assertThat(copiedFrom(ids)).containsExactly("n1");
+  }
+
+  /** The nodes whose replicas the newest backup holds. */
+  private List<String> copiedFrom(Set<Long> ids) throws IOException {
+    return backups(target).getLast().getPartitionsList().stream()
+        .filter(snapshot -> ids.contains(snapshot.getLineage().getPartitionId()))
+        .map(PartitionBackup::getNodeId)
+        .toList();
+  }
+
+  /** A backup passes over a replica that is behind. A read on each node waits until none is. */
+  private static void awaitFollowers(String store, List<String> timelines) {
+    for (TestNode node : cluster.nodes()) {
+      for (String timeline : timelines) {
+        patiently(() -> node.scanned(store, timeline));
+      }
+    }
   }
 
   private Iterator<CreateBackupResponse> beginHeld(Set<Long> partitionIds) throws IOException {
@@ -315,11 +334,12 @@ final class ClusterBackupTest {
   /** Seven entries for each store, and at least one for each partition. */
   private static void appendToAll(String... names) {
     for (String store : names) {
-      for (String timeline : List.of("a", "az", "b", "c", "d", "e", "f")) {
+      for (String timeline : TIMELINES) {
         var request = TestNode.appending(store, timeline, "hello").toBuilder();
         request.setMessageKey(UUID.randomUUID().toString());
         patiently(() -> node(0).timelines().append(request.build()));
       }
+      awaitFollowers(store, TIMELINES);
     }
   }
 
@@ -346,8 +366,8 @@ final class ClusterBackupTest {
         .until(() -> node(0).admin().mergePartitions(request).hasMerged());
   }
 
-  private static void changeLeader(long id) {
-    TransferLeaderRequest request = TransferLeaderRequest.newBuilder().setPartitionId(id).build();
+  private static void changeLeader(long id, String to) {
+    TransferLeaderRequest request = TransferLeaderRequest.newBuilder().setPartitionId(id).setTargetNodeId(to).build();
     patiently(() -> node(0).admin().transferLeader(request));
   }
 

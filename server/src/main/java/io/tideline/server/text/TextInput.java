@@ -116,6 +116,11 @@ public final class TextInput {
    *     several
    */
   public static String decode(byte[] utf8) throws NotTextException {
+    // Many times faster than a decoder, but it writes U+FFFD for what is wrong.
+    String lenient = new String(utf8, UTF_8);
+    if (lenient.indexOf('\uFFFD') < 0) {
+      return lenient;
+    }
     ByteBuffer bytes = ByteBuffer.wrap(utf8);
     CharBuffer chars = CharBuffer.allocate(utf8.length);
     boolean wrong = UTF_8.newDecoder().decode(bytes, chars, true).isError();
@@ -125,7 +130,7 @@ public final class TextInput {
     }
     String lastLine = text.substring(text.lastIndexOf('\n') + 1);
     long line = text.chars().filter(c -> c == '\n').count() + 1;
-    boolean hasLines = line > 1 || new String(utf8, UTF_8).contains("\n");
+    boolean hasLines = line > 1 || lenient.contains("\n");
     throw new NotTextException(
         String.format(
             Locale.ROOT,

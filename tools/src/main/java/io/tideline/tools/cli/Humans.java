@@ -98,6 +98,11 @@ public final class Humans {
     return String.format(Locale.ROOT, "%,d", count);
   }
 
+  /** With a noun whose plural ends in s, for example {@code 1 message} or {@code 2 messages}. */
+  public static String count(long count, String noun) {
+    return count(count) + " " + noun + (count == 1 ? "" : "s");
+  }
+
   /** Things per second, for example {@code 12,345/s}. */
   public static String rate(double perSecond) {
     return String.format(Locale.ROOT, perSecond < 100 ? "%.1f/s" : "%,.0f/s", perSecond);

@@ -144,10 +144,10 @@ final class DryRun {
   }
 
   private String sentence(Survey survey) {
-    return "Dry run: read %s messages of %s conversations%s from %s. Nothing was written."
+    return "Dry run: read %s of %s%s from %s. Nothing was written."
         .formatted(
-            Humans.count(survey.messages() - oversized),
-            Humans.count(survey.conversations()),
+            Humans.count(survey.messages() - oversized, "message"),
+            Humans.count(survey.conversations(), "conversation"),
             hasTimes(survey)
                 ? " (%s to %s)"
                     .formatted(

@@ -97,10 +97,9 @@ final class ExportJob {
 
     String sentence() {
       return "Exported "
-          + Humans.count(messages)
-          + " messages of "
-          + Humans.count(conversations)
-          + " conversations"
+          + Humans.count(messages, "message")
+          + " of "
+          + Humans.count(conversations, "conversation")
           + (trimmed.count() == 0
               ? "."
               : ", " + Humans.count(trimmed.count()) + " of them without their beginning.")

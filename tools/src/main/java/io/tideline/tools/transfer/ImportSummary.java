@@ -115,10 +115,10 @@ record ImportSummary(
           : text + "Nothing new: " + Humans.count(oldMessages) + " messages were there already.";
     }
     text.append("Wrote ")
-        .append(Humans.count(newMessages))
-        .append(" messages of ")
-        .append(Humans.count(findings.conversations()))
-        .append(" conversations and ")
+        .append(Humans.count(newMessages, "message"))
+        .append(" of ")
+        .append(Humans.count(findings.conversations(), "conversation"))
+        .append(" and ")
         .append(Humans.count(newCopies))
         .append(" inbox entries in ")
         .append(Humans.duration(elapsed))

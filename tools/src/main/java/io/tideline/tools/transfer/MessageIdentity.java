@@ -5,7 +5,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Base64;
-import java.util.List;
 
 /**
  * What makes two messages the same: conversation, sender, time and text, as a digest of 128 bits.
@@ -17,15 +16,21 @@ import java.util.List;
  */
 record MessageIdentity(long fingerprint, long rest) {
 
+  private static final ThreadLocal<MessageDigest> SHA_256 =
+      ThreadLocal.withInitial(LineKeys::sha256);
+
   static MessageIdentity of(ChatMessage chat) {
-    MessageDigest digest = LineKeys.sha256();
-    for (String field : List.of(chat.conversation(), chat.sender(), chat.text())) {
-      byte[] bytes = field.getBytes(StandardCharsets.UTF_8);
-      digest.update(ByteBuffer.allocate(Integer.BYTES).putInt(bytes.length).array());
-      digest.update(bytes);
-    }
-    digest.update(ByteBuffer.allocate(Long.BYTES).putLong(chat.timeMillis()).array());
-    ByteBuffer bytes = ByteBuffer.wrap(digest.digest());
+    byte[] conversation = chat.conversation().getBytes(StandardCharsets.UTF_8);
+    byte[] sender = chat.sender().getBytes(StandardCharsets.UTF_8);
+    byte[] text = chat.text().getBytes(StandardCharsets.UTF_8);
+    ByteBuffer fields =
+        ByteBuffer.allocate(
+            3 * Integer.BYTES + conversation.length + sender.length + text.length + Long.BYTES);
+    fields.putInt(conversation.length).put(conversation);
+    fields.putInt(sender.length).put(sender);
+    fields.putInt(text.length).put(text);
+    fields.putLong(chat.timeMillis());
+    ByteBuffer bytes = ByteBuffer.wrap(SHA_256.get().digest(fields.array()));
     return new MessageIdentity(bytes.getLong(), bytes.getLong());
   }
 

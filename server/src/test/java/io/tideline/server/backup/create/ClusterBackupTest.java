@@ -367,7 +367,8 @@ final class ClusterBackupTest {
   }
 
   private static void changeLeader(long id, String to) {
-    TransferLeaderRequest request = TransferLeaderRequest.newBuilder().setPartitionId(id).setTargetNodeId(to).build();
+    TransferLeaderRequest request =
+        TransferLeaderRequest.newBuilder().setPartitionId(id).setTargetNodeId(to).build();
     patiently(() -> node(0).admin().transferLeader(request));
   }
 

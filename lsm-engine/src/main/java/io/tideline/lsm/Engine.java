@@ -393,10 +393,27 @@ public final class Engine implements Closeable {
    */
   public void merge(Engine right, byte[] boundary, EnginePart target, Set<Integer> tablesOfLeft)
       throws IOException {
+    merge(right, boundary, target, tablesOfLeft, Set.of());
+  }
+
+  /**
+   * As above.
+   *
+   * @param tablesOfBoth copied record tables of which the new engine gets the records of both. Such
+   *     a record is never changed or deleted, and its key determines its value and its expiry
+   */
+  public void merge(
+      Engine right,
+      byte[] boundary,
+      EnginePart target,
+      Set<Integer> tablesOfLeft,
+      Set<Integer> tablesOfBoth)
+      throws IOException {
     PartRanges.checkTables(tablesOfLeft);
+    PartRanges.checkTables(tablesOfBoth);
     try (VersionSet.Durable mine = flushedNow();
         VersionSet.Durable theirs = right.flushedNow()) {
-      new MergeJob(resources.fileSystem(), tablesOfLeft)
+      new MergeJob(resources.fileSystem(), tablesOfLeft, tablesOfBoth)
           .run(
               new MergeJob.Side(directory, mine),
               new MergeJob.Side(right.directory, theirs),
@@ -547,6 +564,14 @@ public final class Engine implements Closeable {
   /** Bytes of live tables; of files that are shared with other engines, what this one sees. */
   public long liveBytes() {
     return versions.published().version().runs().stream().mapToLong(Run::liveBytes).sum();
+  }
+
+  /** The part of {@link #liveBytes} that a record table takes. Reads the indexes of its files. */
+  public long recordBytes(int table) throws IOException {
+    checkOpen();
+    try (VersionSet.Durable durable = versions.acquireDurable()) {
+      return SplitJob.liveBytes(durable.runs(), PartRanges.only(table));
+    }
   }
 
   private void checkOpen() {

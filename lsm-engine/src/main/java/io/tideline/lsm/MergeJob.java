@@ -21,19 +21,21 @@ import java.util.UUID;
 
 /**
  * Makes one engine of two neighbours by linking the tables of both. Reads need the runs of each
- * side in their own order of age and no more, for no key is in both. Between the sides the newest
- * row decides, so that what expires first lies below, as expiry needs it.
+ * side in their own order of age and no more, for no key differs between them. Between the sides
+ * the newest row decides, so that what expires first lies below, as expiry needs it.
  */
 final class MergeJob {
 
   private final FileSystem fileSystem;
   private final Set<Integer> tablesOfLeft;
+  private final Set<Integer> tablesOfBoth;
 
   private long nextFileId = 1;
 
-  MergeJob(FileSystem fileSystem, Set<Integer> tablesOfLeft) {
+  MergeJob(FileSystem fileSystem, Set<Integer> tablesOfLeft, Set<Integer> tablesOfBoth) {
     this.fileSystem = fileSystem;
     this.tablesOfLeft = tablesOfLeft;
+    this.tablesOfBoth = tablesOfBoth;
   }
 
   /** One of the two: where it is and what it has. */
@@ -113,7 +115,7 @@ final class MergeJob {
   /** Else a key could be in both, and the wrong one would be found first. */
   private void requireNeighbours(Side left, Side right, byte[] boundary) throws IOException {
     for (int space = 0; space <= InternalKey.TIMELINES; space++) {
-      if (!tablesOfLeft.contains(space)) {
+      if (!tablesOfLeft.contains(space) && !tablesOfBoth.contains(space)) {
         byte[] from = InternalKey.of(space, boundary);
         requireNone(left, from, InternalKey.startOf(space + 1), "at or after");
         requireNone(right, InternalKey.startOf(space), from, "before");

@@ -24,6 +24,12 @@ final class PartRanges {
     return KeyRanges.union(ranges);
   }
 
+  /** One record table. */
+  static KeyRanges only(int table) {
+    checkTables(Set.of(table));
+    return new KeyRanges(List.of(space(table, KeyRange.ALL)));
+  }
+
   /** Everything but some record tables. */
   static KeyRanges allBut(Set<Integer> tables) {
     List<KeyRanges.Range> ranges = new ArrayList<>();

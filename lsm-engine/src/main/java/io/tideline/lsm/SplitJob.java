@@ -104,6 +104,18 @@ final class SplitJob {
     }
   }
 
+  /** The bytes that a part with these keys would have. */
+  static long liveBytes(List<Run> runs, KeyRanges keys) throws IOException {
+    long bytes = 0;
+    for (Run run : runs) {
+      for (Table table : run.tables()) {
+        TableMeta seen = through(keys, table);
+        bytes += seen == null ? 0 : seen.liveBytes();
+      }
+    }
+    return bytes;
+  }
+
   /** The table as someone sees it who has these keys; null if nothing of it is left. */
   static @Nullable TableMeta through(KeyRanges keys, Table table) throws IOException {
     TableMeta meta = table.meta();

@@ -69,6 +69,7 @@ public final class WriteBatch {
   private int rows;
   private int erasures;
   private boolean dependent;
+  private boolean isAmendment;
 
   private LogPosition position = LogPosition.START;
   private byte @org.jspecify.annotations.Nullable [] configuration;
@@ -92,7 +93,21 @@ public final class WriteBatch {
     configuration = null;
     timeMillis = 0;
     expireBeforeMillis = 0;
+    isAmendment = false;
     return this;
+  }
+
+  /**
+   * As {@link #clear}, for more records at the position that the engine has already. They are
+   * durable once a later position is, so the owner must be able to repeat them until then.
+   */
+  public WriteBatch amend(LogPosition appliedPosition) {
+    clear(appliedPosition).isAmendment = true;
+    return this;
+  }
+
+  boolean isAmendment() {
+    return isAmendment;
   }
 
   /**

@@ -98,7 +98,9 @@ final class WritePath {
     try {
       checkWorking();
       EngineState before = versions.published().state();
-      if (batch.position().index() <= before.position().index()) {
+      if (batch.isAmendment()
+          ? !batch.position().equals(before.position())
+          : batch.position().index() <= before.position().index()) {
         throw new IllegalArgumentException(
             "batch at log index "
                 + batch.position().index()

@@ -279,6 +279,41 @@ class EngineSplitTest {
     }
   }
 
+  @Test
+  void aMergeUnitesACopiedTableAndTakesAmendments() throws Exception {
+    byte[] key = timeline(500);
+    try (Engine engine = thousand()) {
+      engine.split(List.of(part(LEFT, OPEN, key), part(RIGHT, key, OPEN)), Set.of(1));
+    }
+    EnginePart target = part(Path.of("/data/merged"), OPEN, OPEN);
+    LogPosition next = new LogPosition(6, 5);
+    byte[] value = {1};
+    try (Engine left = Engine.open(LEFT, OPTIONS, resources);
+        Engine right = Engine.open(RIGHT, OPTIONS, resources)) {
+      assertThat(left.recordBytes(1)).isPositive().isLessThan(left.liveBytes());
+      left.apply(new WriteBatch().clear(next).putRecord(1, timeline(1001), value, 9_000));
+      right.apply(new WriteBatch().clear(next).putRecord(1, timeline(1002), value, 9_000));
+      left.merge(right, key, target, Set.of(), Set.of(1));
+    }
+    try (Engine merged = Engine.open(target.directory(), OPTIONS, resources)) {
+      assertThatThrownBy(() -> merged.apply(new WriteBatch().amend(next)))
+          .isInstanceOf(IllegalArgumentException.class);
+      merged.apply(
+          new WriteBatch().amend(target.position()).putRecord(1, timeline(1000), value, 9_000));
+      merged.apply(new WriteBatch().clear(next));
+      merged.flush().get();
+    }
+    try (Engine merged = Engine.open(target.directory(), OPTIONS, resources);
+        ReadView view = merged.view();
+        RecordCursor records = view.records(1, null, null)) {
+      for (int i = 0; i <= 1002; i++) {
+        assertThat(records.next()).isTrue();
+        assertThat(records.key()).isEqualTo(timeline(i));
+      }
+      assertThat(records.next()).isFalse();
+    }
+  }
+
   /** Expired runs are dropped from the oldest on: one of the other engine must not hold them up. */
   @Test
   void runsOfMergedEnginesLieInOrderOfAge() throws Exception {

@@ -168,7 +168,7 @@ public final class ClusterBenchCommand extends LabCommand {
       names = "--message-keys",
       arity = "1",
       paramLabel = "true|false",
-      defaultValue = "false",
+      defaultValue = "true",
       description =
           "Whether each append has a key that makes it safe to repeat, as it has in the client if"
               + " nothing else is said; the servers then look for it among those they know (default: ${DEFAULT-VALUE}).")

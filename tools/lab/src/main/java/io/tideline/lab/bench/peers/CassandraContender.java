@@ -7,6 +7,7 @@ import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
 import com.datastax.oss.driver.api.core.cql.BatchStatement;
 import com.datastax.oss.driver.api.core.cql.BatchType;
 import com.datastax.oss.driver.api.core.cql.BatchableStatement;
+import com.datastax.oss.driver.api.core.cql.BoundStatement;
 import com.datastax.oss.driver.api.core.cql.PreparedStatement;
 import com.datastax.oss.driver.api.core.cql.Row;
 import com.datastax.oss.driver.api.core.cql.Statement;
@@ -99,11 +100,18 @@ final class CassandraContender implements Contender {
   public CompletableFuture<?> append(int caller, int[] timelines, long[] ids) {
     List<BatchableStatement<?>> inserts = new ArrayList<>(ids.length);
     for (int i = 0; i < ids.length; i++) {
-      inserts.add(
-          insert.bind(
-              names.get(timelines[i]), ids[i], ByteBuffer.wrap(rows.value(timelines[i], ids[i]))));
+      inserts.add(insert(timelines[i], ids[i], rows.value(timelines[i], ids[i])));
     }
     return execute(BatchStatement.newInstance(BatchType.UNLOGGED, inserts));
+  }
+
+  @Override
+  public CompletableFuture<?> appendOne(int caller, int timeline, long id) {
+    return execute(insert(timeline, id, rows.value(timeline, id)));
+  }
+
+  private BoundStatement insert(int timeline, long id, byte[] value) {
+    return insert.bind(names.get(timeline), id, ByteBuffer.wrap(value));
   }
 
   @Override

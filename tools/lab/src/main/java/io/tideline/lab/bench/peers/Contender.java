@@ -19,6 +19,9 @@ interface Contender extends AutoCloseable {
    */
   CompletableFuture<?> append(int caller, int[] timelines, long[] ids);
 
+  /** The same for one entry, in a request of its own. */
+  CompletableFuture<?> appendOne(int caller, int timeline, long id);
+
   /** One request for the newest {@link Shape#PULL_ENTRIES} entries, the newest first. */
   CompletableFuture<?> newest(int caller, Rows.Expected reply);
 

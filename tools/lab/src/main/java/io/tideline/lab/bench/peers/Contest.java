@@ -78,7 +78,7 @@ final class Contest {
                     Humans.count(tally.perSecondInLastTurn())));
       }
     }
-    if (workload == Workload.APPEND) {
+    if (workload.writes()) {
       readBack();
     }
     return tallies;

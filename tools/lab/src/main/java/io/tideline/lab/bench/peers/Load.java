@@ -37,7 +37,7 @@ final class Load {
   }
 
   private Turn.Caller filler(int caller) {
-    int own = ownTimelines(caller);
+    int own = ownTimelines(caller, shape.batches());
     long all = (long) own * shape.entries();
     return new Turn.Caller() {
       private long sent;
@@ -48,7 +48,7 @@ final class Load {
           return null;
         }
         int[] timelines = new int[(int) Math.min(shape.batchAppends(), all - sent)];
-        Arrays.setAll(timelines, i -> ownTimeline(caller, (int) ((sent + i) % own)));
+        Arrays.setAll(timelines, i -> caller + (int) ((sent + i) % own) * shape.batches());
         sent += timelines.length;
         return append(caller, timelines);
       }
@@ -73,6 +73,7 @@ final class Load {
     int callers =
         switch (workload) {
           case PULL, POLL -> shape.inFlight();
+          case SINGLE_APPEND -> singleAppenders();
           case BATCHED_PULL, APPEND -> shape.batches();
         };
     return IntStream.range(0, callers).mapToObj(number -> caller(workload, number)).toList();
@@ -84,6 +85,7 @@ final class Load {
       case PULL -> () -> pull(number, random.nextInt(shape.timelines()));
       case POLL -> () -> poll(number, random.nextInt(shape.timelines()));
       case BATCHED_PULL -> () -> pullMany(number, random);
+      case SINGLE_APPEND -> () -> appendOne(number, random);
       case APPEND -> () -> appendMany(number, random);
     };
   }
@@ -112,10 +114,19 @@ final class Load {
         replies.size(), answered.thenRun(() -> replies.forEach(Rows.Expected::requireAll)));
   }
 
+  /** Each needs a timeline of its own. */
+  private int singleAppenders() {
+    return Math.min(shape.inFlight(), shape.timelines());
+  }
+
+  private Turn.Call appendOne(int caller, SplittableRandom random) {
+    int timeline = anyOwnTimeline(caller, singleAppenders(), random);
+    return new Turn.Call(1, contender.appendOne(caller, timeline, ++lastIds[timeline]));
+  }
+
   private Turn.Call appendMany(int caller, SplittableRandom random) {
-    int own = ownTimelines(caller);
     int[] timelines = new int[shape.batchAppends()];
-    Arrays.setAll(timelines, _ -> ownTimeline(caller, random.nextInt(own)));
+    Arrays.setAll(timelines, _ -> anyOwnTimeline(caller, shape.batches(), random));
     return append(caller, timelines);
   }
 
@@ -127,11 +138,11 @@ final class Load {
     return new Turn.Call(ids.length, contender.append(caller, timelines, ids));
   }
 
-  private int ownTimelines(int caller) {
-    return Math.ceilDiv(shape.timelines() - caller, shape.batches());
+  private int ownTimelines(int caller, int callers) {
+    return Math.ceilDiv(shape.timelines() - caller, callers);
   }
 
-  private int ownTimeline(int caller, int index) {
-    return caller + index * shape.batches();
+  private int anyOwnTimeline(int caller, int callers, SplittableRandom random) {
+    return caller + random.nextInt(ownTimelines(caller, callers)) * callers;
   }
 }

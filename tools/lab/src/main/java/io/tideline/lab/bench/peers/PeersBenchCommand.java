@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
       "Starts one server of each on this machine and fills them alike. For each workload they warm",
       "up and then take turns, while the others are halted. Every reply is checked. A ratio is",
       "Tideline's rate divided by the peer's. A peer that is not installed is skipped, with a hint.",
-      "Takes six minutes. Linux only.",
+      "Takes seven minutes. Linux only.",
       "",
       "Examples:",
       "  tideline bench peers",
@@ -81,7 +81,7 @@ public final class PeersBenchCommand extends LabCommand {
       names = "--workloads",
       paramLabel = "NAME",
       split = ",",
-      defaultValue = "pull,poll,batched-pull,append",
+      defaultValue = "pull,poll,batched-pull,single-append,append",
       description = "What is measured, always in this order (default: ${DEFAULT-VALUE}).")
   private List<Workload> workloads;
 
@@ -132,7 +132,7 @@ public final class PeersBenchCommand extends LabCommand {
       names = "--in-flight",
       paramLabel = "N",
       defaultValue = "64",
-      description = "Single pulls or polls under way (default: ${DEFAULT-VALUE}).")
+      description = "Single pulls, polls or appends under way (default: ${DEFAULT-VALUE}).")
   private int inFlight;
 
   @Option(
@@ -153,7 +153,7 @@ public final class PeersBenchCommand extends LabCommand {
       names = "--message-keys",
       arity = "1",
       paramLabel = "true|false",
-      defaultValue = "false",
+      defaultValue = "true",
       description =
           "Whether each of Tideline's appends has a key that makes it safe to repeat, as it has in"
               + " the client if nothing else is said (default: ${DEFAULT-VALUE}).")

@@ -9,6 +9,7 @@ import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.StreamMessage;
 import io.lettuce.core.TimeoutOptions;
+import io.lettuce.core.XAddArgs;
 import io.lettuce.core.api.async.RedisAsyncCommands;
 import io.lettuce.core.codec.ByteArrayCodec;
 import io.lettuce.core.resource.ClientResources;
@@ -37,6 +38,9 @@ final class RedisContender implements Contender {
 
   private static final Limit PULL = Limit.from(Shape.PULL_ENTRIES);
 
+  private static final XAddArgs NEXT_ID = new XAddArgs().id(RedisPipelines.ID_PREFIX + "*");
+
+  private final Rows rows;
   private final List<byte[]> keys;
   private final ClientResources resources;
   private final RedisClient client;
@@ -47,6 +51,7 @@ final class RedisContender implements Contender {
   private final List<RedisPipelines> pipelines;
 
   RedisContender(int port, Rows rows, Shape shape) {
+    this.rows = rows;
     this.keys =
         IntStream.range(0, shape.timelines())
             .mapToObj(number -> BenchStore.name(number).getBytes(US_ASCII))
@@ -83,6 +88,14 @@ final class RedisContender implements Contender {
   }
 
   @Override
+  public CompletableFuture<?> appendOne(int caller, int timeline, long id) {
+    return connection(caller)
+        .xadd(keys.get(timeline), NEXT_ID, RedisPipelines.FIELD, rows.value(timeline, id))
+        .toCompletableFuture()
+        .thenAccept(given -> Rows.requireId(timeline, id, RedisPipelines.id(given)));
+  }
+
+  @Override
   public CompletableFuture<?> newest(int caller, Rows.Expected reply) {
     return connection(caller)
         .xrevrange(keys.get(reply.timeline()), Range.unbounded(), PULL)
@@ -104,7 +117,7 @@ final class RedisContender implements Contender {
     return pipelines.get(caller).afterEach(id, replies);
   }
 
-  /** Always the same: the thread that has read a caller's reply also writes his next request. */
+  /** Always the same: the thread that has read a caller's reply also writes its next request. */
   private RedisAsyncCommands<byte[], byte[]> connection(int caller) {
     return connections.get(caller % connections.size());
   }

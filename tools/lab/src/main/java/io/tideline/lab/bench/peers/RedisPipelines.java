@@ -21,9 +21,10 @@ final class RedisPipelines implements AutoCloseable {
   /** Ids are 0-1, 0-2, …: Redis counts the second part if it is asked for "0-*". */
   static final String ID_PREFIX = "0-";
 
+  static final byte[] FIELD = {'v'};
+
   private static final byte[] NEXT_ID = (ID_PREFIX + "*").getBytes(US_ASCII);
   private static final byte[] LAST_ID = {'+'};
-  private static final byte[] FIELD = {'v'};
 
   private final List<byte[]> keys;
   private final Rows rows;

@@ -6,7 +6,7 @@ package io.tideline.lab.bench.peers;
  * @param timelines read and written with equal chance
  * @param entries of each timeline while it is read
  * @param valueBytes of each entry
- * @param inFlight single pulls or polls under way
+ * @param inFlight single pulls, polls or appends under way
  * @param batches batches of appends or of pulls under way
  * @param batchAppends appends of a batch
  */

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
-/** Tideline through its Java client: BatchAppend, Scan backward, and Sync. */
+/** Tideline through its Java client: Append, BatchAppend, Scan backward, and Sync. */
 final class TidelineContender implements Contender {
 
   private static final String FIELD = "v";
@@ -38,9 +38,7 @@ final class TidelineContender implements Contender {
   public CompletableFuture<?> append(int caller, int[] numbers, long[] ids) {
     List<AppendItem> items = new ArrayList<>(numbers.length);
     for (int i = 0; i < numbers.length; i++) {
-      // Made anew, as the peers' commands are.
-      Message message = Message.builder().put(FIELD, rows.value(numbers[i], ids[i])).build();
-      items.add(AppendItem.of(timelines.get(numbers[i]), message));
+      items.add(item(numbers[i], ids[i]));
     }
     return client
         .appendAllAsync(items)
@@ -50,6 +48,19 @@ final class TidelineContender implements Contender {
                 Rows.requireId(numbers[i], ids[i], outcomes.get(i).orThrow().sequenceId());
               }
             });
+  }
+
+  @Override
+  public CompletableFuture<?> appendOne(int caller, int timeline, long id) {
+    return client
+        .appendAsync(item(timeline, id))
+        .thenAccept(result -> Rows.requireId(timeline, id, result.sequenceId()));
+  }
+
+  /** Made anew, as the peers' commands are. */
+  private AppendItem item(int timeline, long id) {
+    Message message = Message.builder().put(FIELD, rows.value(timeline, id)).build();
+    return AppendItem.of(timelines.get(timeline), message);
   }
 
   @Override

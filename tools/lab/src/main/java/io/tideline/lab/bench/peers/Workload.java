@@ -13,8 +13,14 @@ enum Workload {
   POLL,
   /** The entries after a position, of many timelines at once. An operation is one timeline. */
   BATCHED_PULL,
+  /** One durable append. Before the batches, which leave much more to compact. */
+  SINGLE_APPEND,
   /** Durable appends to many timelines at once. An operation is one entry. */
   APPEND;
+
+  boolean writes() {
+    return compareTo(SINGLE_APPEND) >= 0;
+  }
 
   /** In the names of figures. */
   String field() {

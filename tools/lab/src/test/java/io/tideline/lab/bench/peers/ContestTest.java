@@ -99,6 +99,11 @@ class ContestTest {
     }
 
     @Override
+    public CompletableFuture<?> appendOne(int caller, int timeline, long id) {
+      throw new AssertionError("only polls are measured");
+    }
+
+    @Override
     public CompletableFuture<?> newest(int caller, Rows.Expected reply) {
       throw new AssertionError("only polls are measured");
     }

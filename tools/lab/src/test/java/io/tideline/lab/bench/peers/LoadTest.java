@@ -43,6 +43,7 @@ class LoadTest {
     assertThat(oneCallEach(Workload.PULL)).isEqualTo(5);
     assertThat(oneCallEach(Workload.POLL)).isEqualTo(5);
     assertThat(oneCallEach(Workload.BATCHED_PULL)).isEqualTo(3 * 50);
+    assertThat(oneCallEach(Workload.SINGLE_APPEND)).isEqualTo(5);
     assertThat(oneCallEach(Workload.APPEND)).isEqualTo(3 * 7);
     assertThat(runToTheEnd(load.readingBack())).isEqualTo(53);
   }
@@ -95,6 +96,11 @@ class LoadTest {
         Rows.requireId(numbers[i], ids[i], entries.size());
       }
       return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public CompletableFuture<?> appendOne(int caller, int timeline, long id) {
+      return append(caller, new int[] {timeline}, new long[] {id});
     }
 
     @Override

@@ -23,7 +23,8 @@ class PeersBenchCommandTest {
       "--seconds 0.02 --rounds 2 --warm-up 0 --timelines 50 --in-flight 4 --calls 3 --batch 100"
           + " --jvm-option=-XX:TieredStopAtLevel=1 --output json ";
 
-  private static final List<String> WORKLOADS = List.of("pull", "poll", "batched_pull", "append");
+  private static final List<String> WORKLOADS =
+      List.of("pull", "poll", "batched_pull", "single_append", "append");
 
   @Test
   void peersThatAreNotInstalledAreSkippedByName() {
@@ -32,6 +33,7 @@ class PeersBenchCommandTest {
     ObjectNode report = run(surroundings, "--cassandra nowhere");
 
     assertThat(surroundings.err()).contains("skipping redis", "skipping cassandra");
+    assertThat(report.path("message_keys").asBoolean()).isTrue();
     assertThat(report.at("/skipped/redis").asText()).contains("apt-get install redis-server");
     assertThat(report.at("/skipped/cassandra").asText()).contains(CassandraPeer.FETCH);
     for (String workload : WORKLOADS) {

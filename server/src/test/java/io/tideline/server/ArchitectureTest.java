@@ -68,6 +68,7 @@ final class ArchitectureTest {
           .layer("search")
           .layer("tail")
           .layer("records")
+          .layer("multiplex")
           .layer("write")
           .layer("read")
           .layer("routing")

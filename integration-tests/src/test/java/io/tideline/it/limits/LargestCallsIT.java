@@ -102,6 +102,9 @@ class LargestCallsIT {
     try (OtherCaller others = new OtherCaller(node)) {
       for (ServiceDescriptor service : SERVICES) {
         for (MethodDescriptor<?, ?> method : service.getMethods()) {
+          if (!method.getType().clientSendsOneMessage()) {
+            continue; // It carries calls of the other methods.
+          }
           Message request = requests.of(method.getFullMethodName());
           assertThat(alone(method, request))
               .as(method.getFullMethodName())

@@ -102,8 +102,10 @@ final class Api {
 
   private void add(ServerMethodDefinition<?, ?> method) {
     var described = method.getMethodDescriptor();
-    if (!described.getType().clientSendsOneMessage()
-        || !(described.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema)) {
+    if (!described.getType().clientSendsOneMessage()) {
+      return; // A call by HTTP has one request.
+    }
+    if (!(described.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema)) {
       throw new IllegalArgumentException(described.getFullMethodName() + " has no form in HTTP");
     }
     methods.put(

@@ -55,6 +55,7 @@ import io.tideline.server.service.admin.RestoredIndexes;
 import io.tideline.server.service.admin.SplitCalls;
 import io.tideline.server.service.admin.StoreCalls;
 import io.tideline.server.service.admin.UpgradeCalls;
+import io.tideline.server.service.multiplex.Multiplexer;
 import io.tideline.server.service.read.BatchReads;
 import io.tideline.server.service.read.ManyTimelineReads;
 import io.tideline.server.service.read.SyncReads;
@@ -96,6 +97,7 @@ import io.tideline.server.service.write.AppendTimes;
 import io.tideline.server.service.write.BatchWrites;
 import io.tideline.server.service.write.FanOutWrites;
 import io.tideline.server.service.write.HistoryWrites;
+import io.tideline.server.service.write.SingleAppend;
 import io.tideline.server.service.write.TimelineEdits;
 import io.tideline.server.service.write.TimelineWrites;
 import java.time.InstantSource;
@@ -116,6 +118,7 @@ public final class GrpcServices {
   private final LateRefusals lateRefusals;
   private final Memberships memberships;
   private final BatchReads batchReads;
+  private final Multiplexer multiplexer;
   private final RestoreCalls restoreCalls;
   private final List<ServerServiceDefinition> definitions;
 
@@ -127,6 +130,7 @@ public final class GrpcServices {
       LateRefusals lateRefusals,
       Memberships memberships,
       BatchReads batchReads,
+      Multiplexer multiplexer,
       RestoreCalls restoreCalls,
       List<ServerServiceDefinition> definitions) {
     this.tails = tails;
@@ -136,6 +140,7 @@ public final class GrpcServices {
     this.lateRefusals = lateRefusals;
     this.memberships = memberships;
     this.batchReads = batchReads;
+    this.multiplexer = multiplexer;
     this.restoreCalls = restoreCalls;
     this.definitions = definitions;
   }
@@ -155,6 +160,7 @@ public final class GrpcServices {
         "",
         lateRefusals::waiting);
     batchReads.bindTo(metrics);
+    multiplexer.bindTo(metrics);
     metrics.counter(
         "tideline.user.membership.reads",
         "Reads of end users' membership records",
@@ -171,6 +177,7 @@ public final class GrpcServices {
   public void endStreams() {
     restoreCalls.stop();
     lateRefusals.close();
+    multiplexer.stop();
     tails.stop();
     newsElsewhere.close();
     newsCalls.stop();
@@ -185,7 +192,7 @@ public final class GrpcServices {
    * @param peers asks the other nodes
    * @param calls passes calls on to them
    * @param watchers told of news in timelines
-   * @param tailThreads what runs tails
+   * @param tailThreads what runs tails, and the calls of a Multiplex stream that have to wait
    * @param door knows who calls
    * @param node asked per call, for what is known only once the ports are open
    * @param logBytes bytes of the shared log on disk
@@ -268,6 +275,18 @@ public final class GrpcServices {
         new AccessCalls(catalog, controller, members, stores, calls, door, node, messageBytesMax);
     TimelineReads reads = new TimelineReads(stores, forwarding, validator);
     BatchReads batchReads = new BatchReads(stores, reads, sync);
+    AppendTimes times = new AppendTimes(new VersionGate(catalog, stores), clock);
+    Multiplexer multiplexer =
+        new Multiplexer(
+            runner,
+            door,
+            new TimelineWrites(stores, validator, times, clock),
+            reads,
+            sync,
+            messageBytesMax,
+            tailThreads.workers(),
+            callsPerConnection,
+            monotonic);
     SearchCalls search =
         new SearchCalls(
             stores,
@@ -296,6 +315,7 @@ public final class GrpcServices {
         lateRefusals,
         memberships,
         batchReads,
+        multiplexer,
         restoreCalls,
         List.of(
             newsCalls.bindService(),
@@ -318,11 +338,12 @@ public final class GrpcServices {
                 forwarding,
                 messages,
                 validator,
-                new AppendTimes(new VersionGate(catalog, stores), clock),
+                times,
                 clock,
                 sync,
                 tails,
                 batchReads,
+                multiplexer,
                 gate,
                 runner),
             metaService(new MetaCalls(stores, forwarding, messages), metas, gate, runner),
@@ -366,6 +387,7 @@ public final class GrpcServices {
       SyncReads sync,
       Tails tails,
       BatchReads batchReads,
+      Multiplexer multiplexer,
       UserGate gate,
       CallRunner runner) {
     TimelineWrites writes = new TimelineWrites(stores, validator, times, clock);
@@ -379,7 +401,10 @@ public final class GrpcServices {
     UserSyncs userSyncs = new UserSyncs(gate, validator, sync, reads);
     UserTails userTails = new UserTails(validator, userSyncs, tails);
     return new ServiceTable(TimelineServiceGrpc.getServiceDescriptor(), runner, true)
-        .on(TimelineServiceGrpc.getAppendMethod(), writes::append)
+        .on(
+            TimelineServiceGrpc.getAppendMethod(),
+            SingleAppend.reader(messages.bytesMax()),
+            writes::append)
         .on(
             TimelineServiceGrpc.getBatchAppendMethod(),
             BatchWrites.reader(messages.bytesMax()),
@@ -399,6 +424,7 @@ public final class GrpcServices {
         .onRead(TimelineServiceGrpc.getSyncMethod(), sync::sync, userSyncs::sync)
         .onStream(TimelineServiceGrpc.getTailMethod(), tails::open, userTails::open)
         .on(TimelineServiceGrpc.getBatchReadMethod(), batchReads::read)
+        .onDuplex(TimelineServiceGrpc.getMultiplexMethod(), multiplexer::open)
         .build();
   }
 

@@ -61,6 +61,8 @@ import io.tideline.proto.v1.ListAccountsRequest;
 import io.tideline.proto.v1.ListHotTimelinesRequest;
 import io.tideline.proto.v1.ListStoresRequest;
 import io.tideline.proto.v1.MetaScope;
+import io.tideline.proto.v1.MultiplexCall;
+import io.tideline.proto.v1.MultiplexReply;
 import io.tideline.proto.v1.Read;
 import io.tideline.proto.v1.ReadResult;
 import io.tideline.proto.v1.RevokeTokenRequest;
@@ -75,6 +77,7 @@ import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TailResponse;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.node.TestNode;
+import io.tideline.server.service.multiplex.TestStream;
 import io.tideline.server.tls.CertificateFolder;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -446,6 +449,44 @@ final class AccountsTest {
 
     // Slow reads earn the account a few more.
     assertThat(reply.getResultsList().subList(16, 32)).noneMatch(ReadResult::hasScan);
+  }
+
+  @Test
+  void eachCallOnAStreamNeedsItsOwnRightAndValidCredentials() {
+    String token = service(node, "streaming", on("im", RIGHT_READ));
+    MultiplexCall allowed = TestStream.scan("im", "c");
+    try (TestStream stream = TestStream.open(callers.bearer(node, token))) {
+      List<MultiplexCall> calls =
+          List.of(allowed, TestStream.scan("secret", "c"), TestStream.append("im", "c", "m"));
+      assertThat(stream.callAll(calls))
+          .extracting(reply -> reply.getError().getDetail().getReason())
+          .containsExactly(
+              ErrorReason.ERROR_REASON_UNSPECIFIED,
+              ERROR_REASON_PERMISSION_DENIED,
+              ERROR_REASON_PERMISSION_DENIED);
+
+      var _ =
+          access(node.channel())
+              .revokeToken(RevokeTokenRequest.newBuilder().setTokenId(Tokens.id(token)).build());
+
+      assertThat(stream.call(allowed).getError().getDetail().getReason())
+          .isEqualTo(ERROR_REASON_UNAUTHENTICATED);
+      assertThat(stream.isGoingAway()).isTrue();
+    }
+  }
+
+  @Test
+  void eachCallOnAStreamCountsAgainstTheLimit() {
+    Channel hasty = callers.bearer(node, service(node, "hasty", on("im", RIGHT_READ)));
+    limit("hasty", AccountLimits.newBuilder().setCallsPerSecond(2));
+    try (TestStream stream = TestStream.open(hasty)) {
+      // A slow node earns the account a few more.
+      assertThat(stream.callAll(Collections.nCopies(200, TestStream.scan("im", "c"))))
+          .map(MultiplexReply::getError)
+          .filteredOn(error -> error.getDetail().getReason() == ERROR_REASON_RATE_LIMITED)
+          .hasSizeGreaterThan(100)
+          .allMatch(error -> error.getRetryPushbackMs() > 0);
+    }
   }
 
   @Test

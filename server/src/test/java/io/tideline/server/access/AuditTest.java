@@ -34,6 +34,7 @@ import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.access.AuditLog.Begun;
 import io.tideline.server.access.AuditLog.Room;
 import io.tideline.server.node.TestNode;
+import io.tideline.server.service.multiplex.TestStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -270,6 +271,10 @@ final class AuditTest {
       scan(chat, "usual");
       scan(chat, "watched");
       tail(chat, "watched", "idle");
+      try (TestStream stream = TestStream.open(chat)) {
+        var _ = stream.call(TestStream.append("usual", "carried", CONTENT));
+        var _ = stream.call(TestStream.append("watched", "carried", CONTENT));
+      }
       FanOutRequest.Builder second =
           FanOutRequest.newBuilder()
               .setInboxStore("usual")
@@ -301,6 +306,7 @@ final class AuditTest {
         .satisfiesExactlyInAnyOrder(
             line -> assertThat(line).contains("/Scan", "[\"watched\"],\"timelines\":[[\"c\"]]"),
             line -> assertThat(line).contains("/Tail", "[\"watched\"]", "idle"),
+            line -> assertThat(line).contains("/Append", "[\"watched\"]", "carried", "\"OK\""),
             line -> assertThat(line).contains("/FanOut", "\"usual\"", "\"watched\"", "ana"));
   }
 

@@ -94,9 +94,10 @@ final class Visitor {
     return methods;
   }
 
-  /** Whether a method is of the contract with applications, which HTTP serves. */
+  /** Whether HTTP serves a method: it is of the contract with applications, and has one request. */
   static boolean isPublic(MethodDescriptor<?, ?> method) {
-    return method.getFullMethodName().startsWith("tideline.v1.");
+    return method.getFullMethodName().startsWith("tideline.v1.")
+        && method.getType().clientSendsOneMessage();
   }
 
   static Message.Builder requestOf(MethodDescriptor<?, ?> method) {

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 
-/** The public methods, random messages for them, and damage for their bytes. */
+/** The methods that HTTP serves, random messages for them, and damage for their bytes. */
 final class Contract {
 
   static final List<MethodDescriptor> METHODS =
@@ -39,6 +39,7 @@ final class Contract {
               ListNodesRequest.getDescriptor())
           .flatMap(type -> type.getFile().getServices().stream())
           .flatMap(service -> service.getMethods().stream())
+          .filter(method -> !method.isClientStreaming())
           .toList();
 
   private static final long[] EDGES = {

@@ -347,6 +347,9 @@ final class HostileRequestTest {
             BackupServiceGrpc.getServiceDescriptor(),
             AdminServiceGrpc.getServiceDescriptor())) {
       for (MethodDescriptor<?, ?> method : service.getMethods()) {
+        if (!method.getType().clientSendsOneMessage()) {
+          continue; // An empty message is no call there.
+        }
         try {
           call(method, new byte[0]);
         } catch (StatusRuntimeException e) {

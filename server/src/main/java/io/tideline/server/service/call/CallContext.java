@@ -9,6 +9,7 @@ import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.tideline.lsm.MemoryOnly;
+import io.tideline.proto.v1.MultiplexReply;
 import io.tideline.server.access.Permit;
 import io.tideline.server.access.UserPermit;
 import io.tideline.server.cluster.PeerCalls;
@@ -77,6 +78,7 @@ public final class CallContext {
   private final @Nullable String account;
 
   private final PassedOn passedOn = new PassedOn();
+  private final SharedReadIndex readIndex = new SharedReadIndex();
 
   /** Held while a large request is parsed, checked and encoded. */
   private final AtomicReference<@Nullable Pace> heavyWork = new AtomicReference<>();
@@ -451,6 +453,24 @@ public final class CallContext {
     return isOfAUser() ? new Metadata() : passedOn.trailers();
   }
 
+  /** What {@link #trailers} says, as fields of a reply on a stream. Not for end users. */
+  public MultiplexReply passedOn() {
+    return passedOn.fields();
+  }
+
+  /** The read index that the call may share with others. */
+  public SharedReadIndex readIndex() {
+    return readIndex;
+  }
+
+  /** Notes that an attempt could not read a partition linearizably. */
+  public void missedReadIndex(Partition partition) {
+    // A call about several partitions must not spend all its time on one.
+    if (waitsEnd == null) {
+      readIndex.missed(partition);
+    }
+  }
+
   /**
    * Has waits for partitions end from now on when half of the time that is left has passed: one
    * that hangs costs a call about several its own part, and the caller hears of the others in time.
@@ -490,7 +510,8 @@ public final class CallContext {
     return hasTurn;
   }
 
-  private Failure nothingDone() {
+  /** Why a call fails that has given up waiting for a partition, and has written nothing. */
+  public Failure nothingDone() {
     if (callerDeadline != null && callerDeadline.isExpired()) {
       return Failure.of(
           ERROR_REASON_DEADLINE_EXCEEDED,
@@ -510,16 +531,20 @@ public final class CallContext {
     try {
       return await(future);
     } catch (TimeoutException e) {
-      boolean deadline = callerDeadline != null && callerDeadline.isExpired();
-      throw Failure.of(
-              deadline ? ERROR_REASON_DEADLINE_EXCEEDED : ERROR_REASON_OUTCOME_UNKNOWN,
-              (deadline
-                      ? "the deadline passed"
-                      : "the partition did not answer within " + waitMillisMax + " ms")
-                  + " while the write was being replicated; it may or may not have happened: retry"
-                  + " it only with a message_key or request_id, or read the timeline first")
-          .toException();
+      throw writeGivenUp().toException();
     }
+  }
+
+  /** Why a call fails that has given up waiting for its write. */
+  public Failure writeGivenUp() {
+    boolean deadline = callerDeadline != null && callerDeadline.isExpired();
+    return Failure.of(
+        deadline ? ERROR_REASON_DEADLINE_EXCEEDED : ERROR_REASON_OUTCOME_UNKNOWN,
+        (deadline
+                ? "the deadline passed"
+                : "the partition did not answer within " + waitMillisMax + " ms")
+            + " while the write was being replicated; it may or may not have happened: retry"
+            + " it only with a message_key or request_id, or read the timeline first");
   }
 
   /** As {@link #awaitWrite}; throws the failure of a write that was not applied. */

@@ -1,8 +1,22 @@
 package io.tideline.server.service.call;
 
 import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.error.FailureException;
 
 /** What serves a method. */
 public interface Handler<Q> {
   Reply handle(Q request, CallContext context) throws Exception;
+
+  /** Has a handler answer, and again as long as the call {@link CallContext#waitsOut} refusals. */
+  static <Q> Reply repeat(Handler<Q> handler, Q request, CallContext context) throws Exception {
+    while (true) {
+      try {
+        return handler.handle(request, context);
+      } catch (FailureException refused) {
+        if (!context.waitsOut(refused.failure())) {
+          throw refused;
+        }
+      }
+    }
+  }
 }

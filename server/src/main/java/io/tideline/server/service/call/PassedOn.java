@@ -2,9 +2,11 @@ package io.tideline.server.service.call;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Metadata;
+import io.tideline.proto.v1.MultiplexReply;
 import io.tideline.proto.v1.PartitionDescriptor;
 import io.tideline.proto.v1.ReplicaDescriptor;
 import io.tideline.server.replica.Partition;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,17 +53,30 @@ final class PassedOn {
     Metadata trailers = new Metadata();
     if (first != null) {
       trailers.put(PASSED_ON, "1");
-      first
-          .route()
-          .filter(route -> !toSeveral)
-          .map(PassedOn::encode)
-          .filter(route -> route.length <= ROUTE_BYTES_MAX)
-          .ifPresent(route -> trailers.put(ROUTE, route));
+      route(first).ifPresent(route -> trailers.put(ROUTE, route.toByteArray()));
     }
     return trailers;
   }
 
-  private static byte[] encode(Partition.Route route) {
+  /** The same as fields of a reply on a stream. */
+  MultiplexReply fields() {
+    if (first == null) {
+      return MultiplexReply.getDefaultInstance();
+    }
+    MultiplexReply.Builder fields = MultiplexReply.newBuilder().setPassedOn(true);
+    route(first).ifPresent(fields::setRoute);
+    return fields.build();
+  }
+
+  private Optional<PartitionDescriptor> route(Partition partition) {
+    return partition
+        .route()
+        .filter(route -> !toSeveral)
+        .map(PassedOn::describe)
+        .filter(route -> route.getSerializedSize() <= ROUTE_BYTES_MAX);
+  }
+
+  private static PartitionDescriptor describe(Partition.Route route) {
     return PartitionDescriptor.newBuilder()
         .setPartitionId(route.partition().partitionId())
         .setStore(route.store())
@@ -74,7 +89,6 @@ final class PassedOn {
             ReplicaDescriptor.newBuilder()
                 .setNodeId(route.leaderId())
                 .setGrpcAddress(route.leaderAddress()))
-        .build()
-        .toByteArray();
+        .build();
   }
 }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * descriptor: text that is not UTF-8, nesting that is too deep, or bytes that are no protobuf at
  * all. Runs only after a refusal.
  */
-final class WireDiagnosis {
+public final class WireDiagnosis {
 
   /** Offending bytes shown in the error. */
   private static final int SHOWN_BYTES_MAX = 4;
@@ -37,7 +37,7 @@ final class WireDiagnosis {
   }
 
   /** What is wrong with a request of this type that protobuf did not parse. */
-  static Failure of(Descriptor type, byte[] request) {
+  public static Failure of(Descriptor type, byte[] request) {
     WireDiagnosis walk = new WireDiagnosis(request);
     try {
       Failure found = walk.message(type, FieldPath.ROOT, 1);

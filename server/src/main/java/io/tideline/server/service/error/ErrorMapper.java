@@ -10,6 +10,7 @@ import io.grpc.protobuf.StatusProto;
 import io.tideline.proto.v1.ErrorDetail;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.ItemError;
+import io.tideline.proto.v1.MultiplexError;
 import io.tideline.proto.v1.PartitionDescriptor;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -129,13 +130,27 @@ public final class ErrorMapper {
             .setMessage(message)
             .addDetails(Any.pack(detail(failure)));
     Metadata trailers = new Metadata();
-    long waitMillis = failure.retryAfterMillis();
-    if (waitMillis > 0 && !NOT_FOR_BLIND_RETRIES.contains(failure.reason())) {
+    long waitMillis = pushbackMillis(failure);
+    if (waitMillis > 0) {
       told.addDetails(Any.pack(retryInfo(Duration.ofMillis(waitMillis))));
       trailers.put(PUSHBACK, Long.toString(waitMillis));
     }
     trailers.put(DETAILS, told.build().toByteArray());
     return new Told(code.toStatus().withDescription(message), trailers);
+  }
+
+  /** The failure of a call on a stream; it says all that {@link #toStatus} does. */
+  public static MultiplexError toMultiplexError(Failure failure) {
+    return MultiplexError.newBuilder()
+        .setCode(code(failure.reason()).value())
+        .setMessage(Texts.shorten(failure.message(), Limits.ERROR_MESSAGE_CHARS_MAX))
+        .setDetail(detail(failure))
+        .setRetryPushbackMs(pushbackMillis(failure))
+        .build();
+  }
+
+  private static long pushbackMillis(Failure failure) {
+    return NOT_FOR_BLIND_RETRIES.contains(failure.reason()) ? 0 : failure.retryAfterMillis();
   }
 
   private static RetryInfo retryInfo(Duration wait) {

@@ -104,6 +104,12 @@ public final class Limits {
   /** Reads of a batch: more would save little, and each may take a thread. */
   public static final int BATCH_READS_MAX = 32;
 
+  /** Calls in one message of a Multiplex stream: the network's thread admits them in one go. */
+  public static final int MULTIPLEX_CALLS_MAX = 1_000;
+
+  /** Multiplex streams of a connection: one that is not read holds a flow-control window. */
+  public static final int MULTIPLEX_STREAMS_MAX = 32;
+
   /** Timelines of one read: a user's conversations, with a reply that stays one message. */
   public static final int TIMELINES_MAX = 1_000;
 

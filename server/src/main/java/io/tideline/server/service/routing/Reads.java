@@ -1,6 +1,7 @@
 package io.tideline.server.service.routing;
 
 import com.google.protobuf.ByteString;
+import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.ReadView;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.server.replica.Freshness;
@@ -41,7 +42,7 @@ public final class Reads {
 
   /** Waits for the view of a partition; the caller closes it. */
   public ReadView view(Partition partition) throws Exception {
-    CompletableFuture<ReadOutcome> future = partition.read(freshness(partition));
+    CompletableFuture<ReadOutcome> future = ask(partition);
     try {
       return switch (context.awaitRead(future)) {
         case ReadOutcome.Ready(ReadView view) -> {
@@ -55,6 +56,19 @@ public final class Reads {
     } catch (Throwable e) {
       closeWhenReady(future);
       throw e;
+    }
+  }
+
+  private CompletableFuture<ReadOutcome> ask(Partition partition) {
+    Freshness freshness = freshness(partition);
+    if (!(freshness instanceof Freshness.Linearizable(long index)) || index != 0) {
+      return partition.read(freshness);
+    }
+    try {
+      return partition.read(context.readIndex().linearizable(partition));
+    } catch (MemoryOnly.Miss wouldWait) {
+      context.missedReadIndex(partition);
+      throw wouldWait;
     }
   }
 

@@ -36,7 +36,6 @@ import io.tideline.server.service.call.StreamHandler;
 import io.tideline.server.service.error.CallErrors;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
-import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.UserErrors;
 import java.io.IOException;
@@ -180,8 +179,32 @@ public final class CallRunner {
     }
   }
 
+  /** Refuses a call while the node starts or stops. */
+  public void requireServing() {
+    if (stopping) {
+      throw shuttingDown().toException();
+    }
+    requireStarted();
+  }
+
+  /** Of a call that no other node has passed on. In the context whose end ends the call. */
+  public CallContext newContext(@Nullable Deadline deadline, Permit permit) {
+    return new CallContext(
+        deadline, waitMillisMax.getAsLong(), memory, permit, false, PeerCalls.NO_LIMIT);
+  }
+
+  /** As {@link RpcMetrics#start}. */
+  public RpcMetrics.Call measure(String method) {
+    return metrics.start(method);
+  }
+
+  /** Counts a read that the network's thread has answered. */
+  public void noteAnsweredAtOnce() {
+    answeredAtOnce.increment();
+  }
+
   /** Why a call is refused, or a stream ended, once the node stops. */
-  static Failure shuttingDown() {
+  public static Failure shuttingDown() {
     return Failure.of(
         ERROR_REASON_SHUTTING_DOWN,
         "the node is shutting down; retry on another node, or when it is back");
@@ -411,15 +434,9 @@ public final class CallRunner {
     }
 
     private Reply handle(Q parsed) throws Exception {
-      while (true) {
-        try {
-          return served.handler().handle(parsed, context);
-        } catch (FailureException refused) {
-          if (!served.isRepeatable() || !context.waitsOut(refused.failure())) {
-            throw refused;
-          }
-        }
-      }
+      return served.isRepeatable()
+          ? Handler.repeat(served.handler(), parsed, context)
+          : served.handler().handle(parsed, context);
     }
 
     @Override
@@ -441,7 +458,7 @@ public final class CallRunner {
    * The bytes of a request, decompressed. Of one that is larger than it may be one byte more than
    * that, by which the budget or {@link #accept} knows it.
    */
-  private static byte[] read(InputStream request, InboundBudget.@Nullable Arriving arriving) {
+  static byte[] read(InputStream request, InboundBudget.@Nullable Arriving arriving) {
     int bytesMax = arriving == null ? Limits.REQUEST_BYTES_MAX : arriving.bytesMax();
     try {
       if (request instanceof KnownLength && request.available() <= bytesMax) {
@@ -481,10 +498,7 @@ public final class CallRunner {
       CallContext context,
       InboundBudget.@Nullable Arriving arriving)
       throws InterruptedException {
-    if (stopping) {
-      throw shuttingDown().toException();
-    }
-    requireStarted();
+    requireServing();
     if (bytes == null || tooManyRequests) {
       throw notOne(bytes == null ? "no" : "several").toException();
     }
@@ -497,6 +511,12 @@ public final class CallRunner {
     if (arriving != null) {
       arriving.release();
     }
+    return parse(reader, bytes, context);
+  }
+
+  /** Reads a request whose bytes have their memory. A large one waits for its turn. */
+  public static <Q> Q parse(RequestReader<Q> reader, byte[] bytes, CallContext context)
+      throws InterruptedException {
     if (bytes.length > ORDINARY_BYTES_MAX) {
       context.beginHeavyWork();
     }

@@ -33,7 +33,7 @@ public final class CallThreads implements Executor {
   static final int AT_ONCE_REQUEST_BYTES_MAX = 1 << 10;
 
   /** A few bytes that are compressed may be megabytes to unpack. */
-  private static final Metadata.Key<String> ENCODING =
+  static final Metadata.Key<String> ENCODING =
       Metadata.Key.of("grpc-encoding", Metadata.ASCII_STRING_MARSHALLER);
 
   private final Executor threads;
@@ -46,6 +46,9 @@ public final class CallThreads implements Executor {
 
   /** Whether all steps so far ran on the event loop, and the next ones may. Set there. */
   private boolean isOnLoop;
+
+  /** Of a {@link DuplexStream}. Confined to the event loop. */
+  private boolean neverLeavesLoop;
 
   /** Completes when what {@link #goOnElsewhere} has begun is over. Confined to the event loop. */
   private @Nullable CompletableFuture<Void> elsewhere;
@@ -65,6 +68,11 @@ public final class CallThreads implements Executor {
     if (unary != null && !headers.containsKey(ENCODING)) {
       isOnLoop = true;
     }
+  }
+
+  /** Has the event loop run all steps of a call that begins. */
+  void neverLeaveLoop() {
+    neverLeavesLoop = true;
   }
 
   /** Whether the step that asks runs on the event loop. */
@@ -92,7 +100,7 @@ public final class CallThreads implements Executor {
 
   @Override
   public void execute(Runnable steps) {
-    if (!begun) {
+    if (!begun || neverLeavesLoop) {
       begun = true;
       steps.run();
     } else if (unary == null) {
@@ -113,10 +121,10 @@ public final class CallThreads implements Executor {
     public <Q, R> Executor getExecutor(ServerCall<Q, R> call, Metadata headers) {
       // EagerRequests hides how many requests a method takes; all with one reply take one.
       boolean isUnary = call.getMethodDescriptor().getType().serverSendsOneMessage();
-      InboundBudget.Arriving unary = isUnary ? InboundBudget.current() : null;
-      CallThreads ofCall = new CallThreads(threads, unary);
-      if (unary != null) {
-        unary.runsOn(ofCall);
+      InboundBudget.Arriving arriving = InboundBudget.current();
+      CallThreads ofCall = new CallThreads(threads, isUnary ? arriving : null);
+      if (arriving != null) {
+        arriving.runsOn(ofCall);
       }
       return ofCall;
     }

@@ -116,6 +116,13 @@ public final class ServiceTable {
     return this;
   }
 
+  /** Binds a method with a stream in each direction. Its rule must keep end users out. */
+  public ServiceTable onDuplex(MethodDescriptor<?, ?> method, DuplexStream.Opener opener) {
+    requireInContract(method);
+    handlers.put(method.getFullMethodName(), DuplexStream.handler(opener));
+    return this;
+  }
+
   private void requireInContract(MethodDescriptor<?, ?> method) {
     if (!contract.getMethods().contains(method)) {
       throw new IllegalArgumentException(

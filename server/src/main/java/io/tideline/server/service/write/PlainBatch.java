@@ -68,10 +68,7 @@ record PlainBatch(String store, List<Command.Append> commands, long sendMillis, 
     }
     require(!commands.isEmpty());
     long sendMillis = in.optionalNumber(BatchAppendRequest.SEND_TIME_MS_FIELD_NUMBER);
-    RouteHint route =
-        in.takesBytes(BatchAppendRequest.ROUTE_FIELD_NUMBER)
-            ? route(in)
-            : RouteHint.getDefaultInstance();
+    RouteHint route = route(in, BatchAppendRequest.ROUTE_FIELD_NUMBER);
     in.leave(in.bytes.length);
     return new PlainBatch(store, commands, sendMillis, route);
   }
@@ -82,18 +79,9 @@ record PlainBatch(String store, List<Command.Append> commands, long sendMillis, 
     require(in.takesBytes(BatchAppendItem.TIMELINE_FIELD_NUMBER));
     byte[] timeline = timeline(in, identifiers);
     byte[] value = in.takesBytes(BatchAppendItem.MESSAGE_FIELD_NUMBER) ? messages.read() : null;
-    byte[] messageKey = NO_KEY;
-    if (in.takesBytes(BatchAppendItem.MESSAGE_KEY_FIELD_NUMBER)) {
-      int start = in.skipText();
-      require(in.position() - start <= Limits.MESSAGE_KEY_BYTES_MAX);
-      messageKey = Arrays.copyOfRange(in.bytes, start, in.position());
-    }
-    OptionalLong expectedLast = OptionalLong.empty();
-    if (in.takesNumber(BatchAppendItem.EXPECTED_LAST_SEQUENCE_ID_FIELD_NUMBER)) {
-      long last = in.signedNumber();
-      require(last >= 0 && last < Limits.SEQUENCE_ID_ABOVE_ALL);
-      expectedLast = OptionalLong.of(last);
-    }
+    byte[] messageKey = messageKey(in, BatchAppendItem.MESSAGE_KEY_FIELD_NUMBER);
+    OptionalLong expectedLast =
+        expectedLast(in, BatchAppendItem.EXPECTED_LAST_SEQUENCE_ID_FIELD_NUMBER);
     long firstMillis = in.optionalNumber(BatchAppendItem.FIRST_ATTEMPT_TIME_MS_FIELD_NUMBER);
     long appendMillis = Command.Append.PRESENT;
     if (value == null) {
@@ -116,7 +104,28 @@ record PlainBatch(String store, List<Command.Append> commands, long sendMillis, 
         appendMillis);
   }
 
-  private static byte[] timeline(PlainWire in, IdentifierWriter out) throws NotPlain {
+  /** Empty if another field is next. */
+  static byte[] messageKey(PlainWire in, int field) throws NotPlain {
+    if (!in.takesBytes(field)) {
+      return NO_KEY;
+    }
+    int start = in.skipText();
+    require(in.position() - start <= Limits.MESSAGE_KEY_BYTES_MAX);
+    return Arrays.copyOfRange(in.bytes, start, in.position());
+  }
+
+  /** Empty if another field is next. */
+  static OptionalLong expectedLast(PlainWire in, int field) throws NotPlain {
+    if (!in.takesNumber(field)) {
+      return OptionalLong.empty();
+    }
+    long last = in.signedNumber();
+    require(last >= 0 && last < Limits.SEQUENCE_ID_ABOVE_ALL);
+    return OptionalLong.of(last);
+  }
+
+  /** The encoded identifier that is next, behind its tag. */
+  static byte[] timeline(PlainWire in, IdentifierWriter out) throws NotPlain {
     int outer = in.enter();
     int count = 0;
     while (in.takesBytes(TimelineId.FIELDS_FIELD_NUMBER)) {
@@ -142,7 +151,11 @@ record PlainBatch(String store, List<Command.Append> commands, long sendMillis, 
     return out.take();
   }
 
-  private static RouteHint route(PlainWire in) throws NotPlain {
+  /** Empty if another field is next. */
+  static RouteHint route(PlainWire in, int field) throws NotPlain {
+    if (!in.takesBytes(field)) {
+      return RouteHint.getDefaultInstance();
+    }
     int outer = in.enter();
     RouteHint route =
         RouteHint.newBuilder()

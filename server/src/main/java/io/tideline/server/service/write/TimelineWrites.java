@@ -11,13 +11,11 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TIMELINE_NOT_FOUND;
 
 import com.google.protobuf.ByteString;
 import io.tideline.manager.StoreDescriptor;
-import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.AppendResponse;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.PutRequest;
 import io.tideline.proto.v1.PutResponse;
 import io.tideline.proto.v1.SequenceMode;
-import io.tideline.proto.v1.TimedMessage;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TrimRequest;
 import io.tideline.proto.v1.TrimResponse;
@@ -65,38 +63,44 @@ public final class TimelineWrites {
     this.clock = clock;
   }
 
-  public Reply append(AppendRequest request, CallContext context) throws Exception {
-    validator.validate(request);
-    StoreDescriptor store = stores.requireWritable(request.getStore(), context);
-    requireAppends(store);
-    TimedMessage timed = request.getTimedMessage();
-    if (request.hasTimedMessage()) {
-      times.require(store, FieldPath.ROOT, timed.getAppendTimeMs(), context);
+  /** A valid append and its partition. Nothing is written yet. */
+  public record Routed(StoreDescriptor store, Partition partition, Command.Append command) {
+
+    /** The answer to it, once it is applied at this position of the log. */
+    public Reply reply(AppendResult.Appended appended, long position) {
+      return Reply.of(response(appended, token(partition, position)));
     }
-    byte[] key =
-        Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
-    Partition partition = context.writesTo(stores.route(store, key, request.getRoute()));
+
+    /** Why it wrote nothing at this position of the log. */
+    public Failure failure(AppendResult refused, long position) {
+      return toFailure(refused, FieldPath.ROOT, store, Identifiers.decode(command.timeline()))
+          .withSessionToken(token(partition, position));
+    }
+  }
+
+  public Reply append(SingleAppend request, CallContext context) throws Exception {
+    Routed append = route(request, context);
+    Partition partition = context.writesTo(append.partition());
     // A request that was held up may have been repeated elsewhere, and its key forgotten since.
     context.refuseIfOver();
     WriteOutcome.Applied<AppendResult> applied =
-        context.awaitApplied(
-            partition.append(
-                command(
-                    key,
-                    request.hasTimedMessage() ? timed.getMessage() : request.getMessage(),
-                    request.getMessageKey(),
-                    request.hasExpectedLastSequenceId()
-                        ? OptionalLong.of(request.getExpectedLastSequenceId())
-                        : OptionalLong.empty(),
-                    firstAttemptMillis(
-                        clock, request.getFirstAttemptTimeMs(), request.getSendTimeMs()),
-                    timed.getAppendTimeMs())));
+        context.awaitApplied(partition.append(append.command()));
     return switch (applied.result()) {
-      case AppendResult.Appended appended ->
-          Reply.of(response(appended, token(partition, applied.position())));
-      case AppendResult refused ->
-          throw toFailure(refused, FieldPath.ROOT, store, request.getTimeline()).toException();
+      case AppendResult.Appended appended -> append.reply(appended, applied.position());
+      case AppendResult refused -> throw append.failure(refused, applied.position()).toException();
     };
+  }
+
+  /** Checks an append and finds its partition. It may be repeated, and may be an attempt. */
+  public Routed route(SingleAppend request, CallContext context) {
+    request.validate(validator);
+    StoreDescriptor store = stores.requireWritable(request.store(), context);
+    requireAppends(store);
+    if (request.appendMillis() != Command.Append.PRESENT) {
+      times.require(store, FieldPath.ROOT, request.appendMillis(), context);
+    }
+    Command.Append command = request.command(store.schema(), clock);
+    return new Routed(store, stores.route(store, command.timeline(), request.route()), command);
   }
 
   /** The store's mode lets the server give the ids. */

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
+import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.BatchAppendItem;
 import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.GeoPoint;
@@ -96,6 +97,60 @@ final class PlainBatchTest {
     Message large = Samples.messageOfSize(Limits.BATCH_BYTES_MAX / 4);
     assertThat(PlainBatch.read(batch(3, large).toByteArray(), Integer.MAX_VALUE)).isNotNull();
     assertThat(PlainBatch.read(batch(4, large).toByteArray(), Integer.MAX_VALUE)).isNull();
+  }
+
+  @Test
+  void singleAppendsMeanTheSameToo() throws Exception {
+    oddness = 40;
+    int plain = 0;
+    for (int round = 0; round < ROUNDS / 2; round++) {
+      BatchAppendRequest batch = BatchAppendRequest.parseFrom(request());
+      if (batch.getItemsCount() > 0) {
+        ByteString single = firstOf(batch).toByteString();
+        plain += isPlainAndTheSameAlone(round % 4 == 0 ? damage(single) : single) ? 1 : 0;
+      }
+    }
+    assertThat(plain).as("seed %d", seed).isBetween(ROUNDS / 50, ROUNDS * 9 / 20);
+  }
+
+  private static AppendRequest firstOf(BatchAppendRequest batch) {
+    AppendRequest.Builder single = AppendRequest.newBuilder();
+    for (var source : List.of(batch, batch.getItems(0))) {
+      source
+          .getAllFields()
+          .forEach(
+              (field, value) -> {
+                if (!field.isRepeated()) {
+                  single.setField(
+                      AppendRequest.getDescriptor().findFieldByName(field.getName()), value);
+                }
+              });
+    }
+    return single.build();
+  }
+
+  private boolean isPlainAndTheSameAlone(ByteString bytes) throws InvalidProtocolBufferException {
+    PlainAppend plain = PlainAppend.read(bytes.toByteArray(), MESSAGE_BYTES_MAX);
+    if (plain != null) {
+      AppendRequest parsed =
+          DiscardUnknownFieldsParser.wrap(AppendRequest.parser()).parseFrom(bytes);
+      assertThat(meaning(plain))
+          .as("seed %d", seed)
+          .isEqualTo(meaning(new SingleAppend.Parsed(parsed)));
+      assertThat(((AppendRequest) plain.audited()).getTimeline()).isEqualTo(parsed.getTimeline());
+    }
+    return plain != null;
+  }
+
+  private List<Object> meaning(SingleAppend append) {
+    try {
+      append.validate(new TimelineValidator(new MessageValidator(MESSAGE_BYTES_MAX)));
+      byte[] logged =
+          CommandFormat.encode(new CommandBatch(0, List.of(append.command(schema, CLOCK))));
+      return List.of(append.store(), append.route(), ByteString.copyFrom(logged));
+    } catch (FailureException refused) {
+      return List.of(ErrorMapper.toItemError(refused.failure()));
+    }
   }
 
   private ByteString batch(int items, Message message) {

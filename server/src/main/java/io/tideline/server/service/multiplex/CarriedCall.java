@@ -1,0 +1,140 @@
+package io.tideline.server.service.multiplex;
+
+import io.grpc.Context;
+import io.grpc.Deadline;
+import io.grpc.Status;
+import io.tideline.lsm.MemoryOnly;
+import io.tideline.proto.v1.MultiplexReply;
+import io.tideline.server.metrics.RpcMetrics;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.CallMemory;
+import io.tideline.server.service.call.Handler;
+import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.error.CallErrors;
+import io.tideline.server.service.error.ErrorMapper;
+import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.rpc.CallRunner;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One call on a stream, from its admission to its {@link Answer}. It takes the steps of a plain
+ * call in {@link CallRunner}: memory, parsing, rights, handler, audit, metrics.
+ *
+ * <p>Threading: one thread at a time has it.
+ */
+final class CarriedCall<Q> {
+
+  final CarriedMethod<Q> method;
+  final CallContext context;
+  final int requestBytes;
+
+  /** Null if the caller has set none. */
+  final @Nullable Deadline deadline;
+
+  private final long id;
+  private final CallRunner runner;
+  private final RpcMetrics.Call measured;
+
+  /** Null once it is parsed. */
+  private byte @Nullable [] wire;
+
+  private @Nullable Q request;
+
+  /**
+   * In the {@link Context} of the stream.
+   *
+   * @param context has the deadline
+   */
+  CarriedCall(
+      CarriedMethod<Q> method,
+      Envelope envelope,
+      @Nullable Deadline deadline,
+      CallContext context,
+      CallRunner runner) {
+    this.method = method;
+    this.id = envelope.id();
+    this.wire = envelope.request();
+    this.requestBytes = envelope.request().length;
+    this.deadline = deadline;
+    this.context = context;
+    this.runner = runner;
+    this.measured = runner.measure(method.rule().name());
+  }
+
+  /** Takes the memory of the request's bytes, or refuses the call. */
+  void admit() {
+    runner.requireServing();
+    context.reserve(Math.max(CallMemory.CALL_BYTES_MIN, requestBytes));
+    context.claim(runner.rightOfWay());
+  }
+
+  /** Parses the request the first time. Waits only if it is very large. */
+  Q request() throws InterruptedException {
+    if (request == null) {
+      byte[] bytes = Objects.requireNonNull(wire);
+      wire = null;
+      context.refuseIfExpired();
+      request = CallRunner.parse(method.reader(), bytes, context);
+      context.accepted();
+    }
+    return request;
+  }
+
+  /**
+   * Answers a read from memory.
+   *
+   * @throws MemoryOnly.Miss if it would have to wait; it can be begun again then
+   */
+  Answer attempt() {
+    try {
+      Q parsed = request();
+      return answered(new MemoryOnly().call(() -> handle(parsed)));
+    } catch (Exception e) {
+      return failed(CallErrors.toFailure(e));
+    }
+  }
+
+  /** Gives back what an attempt has taken, if there was one. */
+  void forgetAttempt() {
+    if (request != null) {
+      context.forgetAttempt();
+    }
+  }
+
+  /** Answers it as its plain method does; may block. */
+  Answer run() {
+    try {
+      Reply reply = handle(request());
+      return answered(reply, context.passedOn());
+    } catch (Exception e) {
+      return failed(CallErrors.toFailure(e));
+    }
+  }
+
+  private Reply handle(Q parsed) throws Exception {
+    return Handler.repeat(method.handler(), parsed, context);
+  }
+
+  Answer answered(Reply reply) {
+    return answered(reply, MultiplexReply.getDefaultInstance());
+  }
+
+  private Answer answered(Reply reply, MultiplexReply routing) {
+    end(Status.Code.OK, reply.size());
+    context.keepOnly(Math.max(CallMemory.CALL_BYTES_MIN, reply.bytes().length));
+    return Answer.of(id, routing, method.field(), reply, context);
+  }
+
+  Answer failed(Failure failure) {
+    end(ErrorMapper.code(failure.reason()), 0);
+    context.releaseAll();
+    return Answer.ofFailure(id, context.withWhatWasSeen(failure));
+  }
+
+  private void end(Status.Code code, int replyBytes) {
+    context.permit().answered(code.name(), replyBytes);
+    context.giveUpRightOfWay();
+    measured.finish(code.name(), requestBytes, replyBytes);
+  }
+}

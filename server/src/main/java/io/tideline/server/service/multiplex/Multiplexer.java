@@ -1,0 +1,144 @@
+package io.tideline.server.service.multiplex;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
+
+import io.grpc.Grpc;
+import io.tideline.proto.v1.MultiplexCall;
+import io.tideline.proto.v1.ScanRequest;
+import io.tideline.proto.v1.SyncRequest;
+import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.server.access.Doorkeeper;
+import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.metrics.NodeMetrics;
+import io.tideline.server.service.call.RequestReader;
+import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.read.SyncReads;
+import io.tideline.server.service.read.TimelineReads;
+import io.tideline.server.service.rpc.CallRunner;
+import io.tideline.server.service.rpc.DuplexStream;
+import io.tideline.server.service.write.SingleAppend;
+import io.tideline.server.service.write.TimelineWrites;
+import java.net.SocketAddress;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The Multiplex streams of a node, and what they share.
+ *
+ * <p>Threading: safe for many threads.
+ */
+public final class Multiplexer {
+
+  final CallRunner runner;
+  final Doorkeeper door;
+  final TimelineWrites writes;
+  final Executor threads;
+  final MonotonicClock monotonic;
+  final int openCallsMax;
+  final CarriedMethod<SingleAppend> append;
+  final CarriedMethod<ScanRequest> scan;
+  final CarriedMethod<SyncRequest> sync;
+  final LongAdder calls = new LongAdder();
+
+  /** By the caller's address. Guarded by this. */
+  private final Map<@Nullable SocketAddress, Set<MultiplexStream>> streams = new HashMap<>();
+
+  /**
+   * @param threads for calls that have to wait
+   * @param openCallsMax a stream with so many unanswered calls is not read
+   */
+  public Multiplexer(
+      CallRunner runner,
+      Doorkeeper door,
+      TimelineWrites writes,
+      TimelineReads reads,
+      SyncReads syncs,
+      int messageBytesMax,
+      Executor threads,
+      int openCallsMax,
+      MonotonicClock monotonic) {
+    this.runner = runner;
+    this.door = door;
+    this.writes = writes;
+    this.threads = threads;
+    this.openCallsMax = openCallsMax;
+    this.monotonic = monotonic;
+    this.append =
+        new CarriedMethod<>(
+            MultiplexCall.APPEND_FIELD_NUMBER,
+            TimelineServiceGrpc.getAppendMethod(),
+            SingleAppend.reader(messageBytesMax),
+            writes::append);
+    this.scan =
+        new CarriedMethod<>(
+            MultiplexCall.SCAN_FIELD_NUMBER,
+            TimelineServiceGrpc.getScanMethod(),
+            RequestReader.of(ScanRequest.getDefaultInstance()),
+            reads::scan);
+    this.sync =
+        new CarriedMethod<>(
+            MultiplexCall.SYNC_FIELD_NUMBER,
+            TimelineServiceGrpc.getSyncMethod(),
+            RequestReader.of(SyncRequest.getDefaultInstance()),
+            syncs::sync);
+  }
+
+  /** Registers the counts of streams and of their calls. */
+  public void bindTo(NodeMetrics metrics) {
+    metrics.gauge("tideline.multiplex.streams", "Open Multiplex streams", "", this::count);
+    metrics.counter("tideline.multiplex.calls", "Calls that came on such streams", calls::sum);
+  }
+
+  private synchronized long count() {
+    return streams.values().stream().mapToLong(Set::size).sum();
+  }
+
+  /** As {@link DuplexStream.Opener#open}. */
+  public synchronized DuplexStream.Listener open(DuplexStream duplex) {
+    runner.requireServing();
+    Set<MultiplexStream> ofConnection =
+        streams.computeIfAbsent(caller(duplex), _ -> new HashSet<>());
+    if (ofConnection.size() >= Limits.MULTIPLEX_STREAMS_MAX) {
+      throw Failure.of(
+              ERROR_REASON_TOO_MANY,
+              "the connection has %d Multiplex streams; use one of them, or plain calls"
+                  .formatted(ofConnection.size()))
+          .withValue(Integer.toString(ofConnection.size() + 1))
+          .withLimit(Limits.MULTIPLEX_STREAMS_MAX + " streams on a connection")
+          .toException();
+    }
+    MultiplexStream stream = new MultiplexStream(this, duplex);
+    ofConnection.add(stream);
+    return stream;
+  }
+
+  synchronized void ended(MultiplexStream stream, DuplexStream duplex) {
+    streams.computeIfPresent(
+        caller(duplex), (_, open) -> open.remove(stream) && open.isEmpty() ? null : open);
+  }
+
+  private static @Nullable SocketAddress caller(DuplexStream duplex) {
+    return duplex.connection().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+  }
+
+  /** Ends the streams once their calls are answered. The runner must refuse new ones by then. */
+  public synchronized void stop() {
+    streams.values().forEach(open -> open.forEach(MultiplexStream::stop));
+  }
+
+  /** Null if a call has no method in this field. */
+  @Nullable CarriedMethod<?> method(int field) {
+    return switch (field) {
+      case MultiplexCall.APPEND_FIELD_NUMBER -> append;
+      case MultiplexCall.SCAN_FIELD_NUMBER -> scan;
+      case MultiplexCall.SYNC_FIELD_NUMBER -> sync;
+      default -> null;
+    };
+  }
+}

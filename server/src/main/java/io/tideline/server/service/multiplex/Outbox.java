@@ -1,0 +1,133 @@
+package io.tideline.server.service.multiplex;
+
+import io.grpc.Drainable;
+import io.grpc.KnownLength;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.rpc.DuplexStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The replies of a stream that its caller has not taken yet. They leave together, as fast as the
+ * caller reads, and count as memory of their calls until then.
+ *
+ * <p>Threading: confined to the stream's event loop.
+ */
+final class Outbox {
+
+  /** Of a message with several replies. A larger reply leaves alone, so that clients take it. */
+  private static final int MESSAGE_BYTES_MAX = 256 << 10;
+
+  /** One flow-control window: a caller who leaves so much waiting has stopped reading. */
+  private static final int WAITING_BYTES_MAX = 1 << 20;
+
+  private final DuplexStream stream;
+  private final ArrayDeque<Answer> waiting = new ArrayDeque<>();
+
+  /** Calls whose replies are in the network's buffers. */
+  private final List<CallContext> untaken = new ArrayList<>();
+
+  private long waitingBytes;
+
+  Outbox(DuplexStream stream) {
+    this.stream = stream;
+  }
+
+  void add(Answer answer) {
+    waiting.add(answer);
+    waitingBytes += answer.size();
+  }
+
+  /** Replies that were not sent yet. */
+  int count() {
+    return waiting.size();
+  }
+
+  /** Whether more replies would only wait, too. */
+  boolean isFull() {
+    return waitingBytes >= WAITING_BYTES_MAX;
+  }
+
+  /** Sends what the caller has room for. */
+  void flush() {
+    while (stream.isReady()) {
+      releaseUntaken();
+      if (waiting.isEmpty()) {
+        return;
+      }
+      stream.send(nextMessage());
+    }
+  }
+
+  private Message nextMessage() {
+    List<Answer> answers = new ArrayList<>();
+    int size = 0;
+    do {
+      Answer answer = take();
+      answers.add(answer);
+      size += answer.size();
+    } while (!waiting.isEmpty() && size + waiting.getFirst().size() <= MESSAGE_BYTES_MAX);
+    return new Message(answers, size);
+  }
+
+  private Answer take() {
+    Answer answer = waiting.removeFirst();
+    waitingBytes -= answer.size();
+    if (answer.memory() != null) {
+      untaken.add(answer.memory());
+    }
+    return answer;
+  }
+
+  /** Drops all: nobody takes it any more. */
+  void clear() {
+    while (!waiting.isEmpty()) {
+      var _ = take();
+    }
+    releaseUntaken();
+  }
+
+  private void releaseUntaken() {
+    untaken.forEach(CallContext::releaseAll);
+    untaken.clear();
+  }
+
+  /** A MultiplexResponse, which gRPC copies straight into the network's buffers. */
+  private static final class Message extends InputStream implements KnownLength, Drainable {
+    private final List<Answer> answers;
+    private final int size;
+
+    Message(List<Answer> answers, int size) {
+      this.answers = answers;
+      this.size = size;
+    }
+
+    @Override
+    public int available() {
+      return size;
+    }
+
+    @Override
+    public int drainTo(OutputStream target) throws IOException {
+      for (Answer answer : answers) {
+        target.write(answer.head());
+        target.write(answer.body().bytes(), 0, answer.body().size());
+      }
+      return size;
+    }
+
+    @Override
+    public int read() {
+      throw new UnsupportedOperationException("gRPC drains what is Drainable");
+    }
+
+    @Override
+    public int read(byte[] target, int offset, int length) {
+      return read();
+    }
+  }
+}

@@ -1,0 +1,107 @@
+package io.tideline.server.service.multiplex;
+
+import io.tideline.lsm.MemoryOnly;
+import io.tideline.lsm.ReadView;
+import io.tideline.server.replica.Partition;
+import io.tideline.server.replica.ReadOutcome;
+import io.tideline.server.replica.Refusal;
+import io.tideline.server.service.call.AtOnceOdds;
+import io.tideline.server.service.error.CallErrors;
+import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.error.Outcomes;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * Answers the reads that a stream begins in one turn, from memory where it can.
+ *
+ * <p>Linearizable reads that lack only a read index share one for each partition. It is asked for
+ * after they have all arrived, so it covers every write that was acknowledged before any of them.
+ * They are then attempted again. Any other read that has to wait gets a thread.
+ *
+ * <p>Threading: confined to the stream's event loop. Another thread asks for a read index, because
+ * that takes a lock of Raft.
+ */
+final class ReadRounds {
+
+  private final MultiplexStream stream;
+  private final Multiplexer node;
+  private final ParkedCalls parked;
+  private final Map<Partition, List<CarriedCall<?>>> round = new LinkedHashMap<>();
+
+  ReadRounds(MultiplexStream stream, Multiplexer node, ParkedCalls parked) {
+    this.stream = stream;
+    this.node = node;
+    this.parked = parked;
+  }
+
+  /** Answers a read, adds it to the round, or gives it a thread. */
+  void add(CarriedCall<?> call) {
+    AtOnceOdds odds = call.method.odds();
+    if (!odds.isWorthTrying()) {
+      stream.runInThread(call);
+      return;
+    }
+    long start = node.monotonic.nanos();
+    try {
+      stream.reply(call.attempt());
+      odds.note(true, node.monotonic.nanos() - start);
+      node.runner.noteAnsweredAtOnce();
+    } catch (MemoryOnly.Miss wouldWait) {
+      Partition partition = call.context.readIndex().missing();
+      if (partition == null) {
+        odds.note(false, node.monotonic.nanos() - start);
+        stream.runInThread(call);
+      } else {
+        call.forgetAttempt();
+        round.computeIfAbsent(partition, _ -> new ArrayList<>()).add(call);
+      }
+    }
+  }
+
+  /** Asks for the read indexes of what was added. */
+  void submit() {
+    round.forEach(
+        (partition, calls) -> {
+          calls.forEach(parked::park);
+          stream.inThread(() -> ask(partition, calls));
+        });
+    round.clear();
+  }
+
+  /** On another thread. */
+  private void ask(Partition partition, List<CarriedCall<?>> calls) {
+    var _ =
+        CompletableFuture.completedFuture(partition)
+            .thenCompose(Partition::read)
+            .thenApply(outcome -> nextStep(partition, outcome))
+            .exceptionally(defect -> refuse(CallErrors.toFailure(defect)))
+            .thenAccept(
+                step -> stream.onLoop(() -> calls.stream().filter(parked::unpark).forEach(step)));
+  }
+
+  /** On any thread; closes the view. */
+  private Consumer<CarriedCall<?>> nextStep(Partition partition, ReadOutcome outcome) {
+    return switch (outcome) {
+      case ReadOutcome.Ready(ReadView view) -> {
+        long index;
+        try (view) {
+          index = view.state().position().index();
+        }
+        yield call -> {
+          call.context.readIndex().set(partition.partitionId(), index);
+          stream.enqueue(call);
+        };
+      }
+      case ReadOutcome.Refused(Refusal refusal) -> refuse(Outcomes.toFailure(refusal));
+    };
+  }
+
+  private Consumer<CarriedCall<?>> refuse(Failure failure) {
+    return call -> stream.refuse(call, failure);
+  }
+}

@@ -1,0 +1,88 @@
+package io.tideline.server.service.write;
+
+import io.tideline.proto.v1.AppendRequest;
+import io.tideline.proto.v1.IdentifierField;
+import io.tideline.proto.v1.RouteHint;
+import io.tideline.server.command.Command;
+import io.tideline.server.service.call.RequestReader;
+import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.validate.Identifiers;
+import io.tideline.server.service.validate.TimelineValidator;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.OptionalLong;
+
+/** The request of an Append, however it was read. */
+public sealed interface SingleAppend permits SingleAppend.Parsed, PlainAppend {
+
+  FieldPath TIMELINE = FieldPath.of("timeline");
+
+  /**
+   * Reads it in wire form where it can.
+   *
+   * @param messageBytesMax as {@code MessageValidator.bytesMax}
+   */
+  static RequestReader<SingleAppend> reader(int messageBytesMax) {
+    return RequestReader.<AppendRequest, SingleAppend>of(
+        AppendRequest.getDefaultInstance(),
+        Parsed::new,
+        (bytes, context) -> {
+          PlainAppend append = PlainAppend.read(bytes, messageBytesMax);
+          if (append != null) {
+            context.permit().accept(append.store(), append::audited, bytes.length);
+          }
+          return append;
+        });
+  }
+
+  String store();
+
+  RouteHint route();
+
+  /** The time that its entry is to bear, or {@link Command.Append#PRESENT}. */
+  long appendMillis();
+
+  /** Refuses what is wrong whatever the store. */
+  void validate(TimelineValidator validator);
+
+  /** Of a valid request; refuses a timeline that does not fit the schema. */
+  Command.Append command(List<IdentifierField> schema, InstantSource clock);
+
+  /** Any request, as protobuf has parsed it. */
+  record Parsed(AppendRequest request) implements SingleAppend {
+
+    @Override
+    public String store() {
+      return request.getStore();
+    }
+
+    @Override
+    public RouteHint route() {
+      return request.getRoute();
+    }
+
+    @Override
+    public long appendMillis() {
+      return request.getTimedMessage().getAppendTimeMs();
+    }
+
+    @Override
+    public void validate(TimelineValidator validator) {
+      validator.validate(request);
+    }
+
+    @Override
+    public Command.Append command(List<IdentifierField> schema, InstantSource clock) {
+      return TimelineWrites.command(
+          Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), schema),
+          request.hasTimedMessage() ? request.getTimedMessage().getMessage() : request.getMessage(),
+          request.getMessageKey(),
+          request.hasExpectedLastSequenceId()
+              ? OptionalLong.of(request.getExpectedLastSequenceId())
+              : OptionalLong.empty(),
+          TimelineWrites.firstAttemptMillis(
+              clock, request.getFirstAttemptTimeMs(), request.getSendTimeMs()),
+          appendMillis());
+    }
+  }
+}

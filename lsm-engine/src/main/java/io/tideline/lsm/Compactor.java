@@ -1,5 +1,7 @@
 package io.tideline.lsm;
 
+import io.tideline.lsm.compaction.CompactionPicker;
+import io.tideline.lsm.row.KeyHash;
 import io.tideline.lsm.VersionSet.Change;
 import io.tideline.lsm.compaction.CompactionPicker.Candidate;
 import io.tideline.lsm.compaction.CompactionPicker.Urgency;
@@ -347,7 +349,7 @@ final class Compactor {
         output.requireSpace(bytesToWrite(plan, runs, tables(), state));
       }
       RunWriter writer =
-          new RunWriter(output.target(style(), minLogIndex(), maxLogIndex()), retention(), pace);
+          new RunWriter(output.target(style(), minLogIndex(), maxLogIndex()), retention(), older(), pace);
       try (GroupSource groups = leavingOut.apply(groups())) {
         List<Table> written = output.write(writer, groups);
         output.install(writer, written, () -> install(written));
@@ -406,10 +408,30 @@ final class Compactor {
       return new Retention(state.expireBeforeMillis(), state.timeMillis(), endsWithLast(), drops);
     }
 
+    private List<Run> olderRuns() {
+      return all.subList(all.indexOf(runs.getLast()) + 1, all.size());
+    }
+
+    /** Asks the filters of the older runs, unless that costs more than keeping a tombstone. */
+    private RunWriter.Older older() {
+      List<Run> older = olderRuns();
+      if (older.size() > CompactionPicker.RUNS_SOFT_MAX) {
+        return key -> true;
+      }
+      return key -> {
+        long hash = KeyHash.of(key, output.hashSeed());
+        for (Run run : older) {
+          if (run.rows().mayContain(key, hash)) {
+            return true;
+          }
+        }
+        return false;
+      };
+    }
+
     /** Whether all rows here and in anything older have expired. */
     private boolean isExpired() {
-      List<Run> older = all.subList(all.indexOf(runs.getLast()) + 1, all.size());
-      return older.stream().allMatch(run -> run.newestMillis() < dropBeforeMillis())
+      return olderRuns().stream().allMatch(run -> run.newestMillis() < dropBeforeMillis())
           && tables().allMatch(t -> t.properties().maxRowMillis() < dropBeforeMillis());
     }
 

@@ -61,6 +61,11 @@ final class TableOutput {
     return table.origin().engineId().equals(engineId);
   }
 
+  /** The seed of this engine's key hashes. */
+  long hashSeed() {
+    return engineId.getLeastSignificantBits();
+  }
+
   /** Bytes a merge may take: what it writes lies beside what it reads until it is done. */
   long mergeBytesMax(int tables) throws IOException {
     return Math.clamp(room() / 2, 0, tables * tableBytesMax);

@@ -6,7 +6,6 @@ import io.tideline.lsm.row.InternalKey;
 import io.tideline.lsm.row.KeyHash;
 import io.tideline.lsm.row.RowSink;
 import io.tideline.lsm.row.RowSource;
-import io.tideline.lsm.row.RowType;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,7 +69,7 @@ public final class LiveGroups implements GroupSource {
         findEdits(key, hash);
         return true;
       }
-      if (!isIn(others.newer, key, hash) && (isLiveRecord() || isIn(others.older, key, hash))) {
+      if (!isIn(others.newer, key, hash) && (own.isLiveRecord(timeMillis) || isIn(others.older, key, hash))) {
         return true;
       }
     }
@@ -84,13 +83,6 @@ public final class LiveGroups implements GroupSource {
         edits.add(group);
       }
     }
-  }
-
-  private boolean isLiveRecord() throws IOException {
-    RowSource record = own.rows();
-    return record.isValid()
-        && RowType.type(record.meta()) != RowType.DELETE
-        && record.timestampMillis() > timeMillis;
   }
 
   private static boolean isIn(List<RunProbe> runs, byte[] key, long hash) throws IOException {
@@ -144,6 +136,16 @@ public final class LiveGroups implements GroupSource {
   @Override
   public void copyPlain(RowSink sink) throws IOException {
     own.copyPlain(sink);
+  }
+
+  @Override
+  public boolean isLiveRecord(long atMillis) {
+    return own.isLiveRecord(atMillis);
+  }
+
+  @Override
+  public void copyRecord(RowSink sink) {
+    own.copyRecord(sink);
   }
 
   @Override

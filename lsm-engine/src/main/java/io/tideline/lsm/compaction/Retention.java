@@ -44,13 +44,4 @@ public record Retention(
     }
     return type == RowType.APPEND || oldest ? Verdict.DROP : Verdict.BURY;
   }
-
-  /** Of a record. */
-  public Verdict ofRecord(long expiresAtMillis, int meta) {
-    boolean deleted = RowType.type(meta) == RowType.DELETE;
-    if (!deleted && expiresAtMillis > timeMillis) {
-      return Verdict.KEEP;
-    }
-    return oldest ? Verdict.DROP : deleted ? Verdict.KEEP : Verdict.BURY;
-  }
 }

@@ -70,8 +70,15 @@ public final class RunWriter {
       long minLogIndex,
       long maxLogIndex) {}
 
+  /** The layers that are older than the input. A dead record stays only to hide theirs. */
+  public interface Older {
+    /** Never says no wrongly. */
+    boolean mayHold(byte[] internalKey) throws IOException;
+  }
+
   private final Target target;
   private final Retention retention;
+  private final Older older;
   private final Pace pace;
   private final List<TableMeta> finished = new ArrayList<>();
   private final List<Path> created = new ArrayList<>();
@@ -91,23 +98,26 @@ public final class RunWriter {
    * @param pace told what is written; ends {@link #addAll} with a {@link
    *     java.util.concurrent.CancellationException} if it throws one
    */
-  public RunWriter(Target target, Retention retention, Pace pace) {
+  public RunWriter(Target target, Retention retention, Older older, Pace pace) {
     this.target = target;
     this.retention = retention;
+    this.older = older;
     this.pace = pace;
+  }
+
+  /** A writer that knows nothing of older layers but what {@code retention} says. */
+  public RunWriter(Target target, Retention retention, Pace pace) {
+    this(target, retention, key -> true, pace);
   }
 
   /** Writes all groups of {@code source}, from its first. */
   public void addAll(GroupSource source) throws IOException {
     for (boolean more = source.seek(null); more; more = source.next()) {
       keepPace(source.keyLength());
-      if (addPlain(source)) {
-        continue;
-      }
-      if (InternalKey.isTimeline(source.keyBuffer())) {
-        addTimeline(source);
-      } else {
+      if (!InternalKey.isTimeline(source.keyBuffer())) {
         addRecord(source);
+      } else if (!addPlain(source)) {
+        addTimeline(source);
       }
     }
   }
@@ -183,7 +193,7 @@ public final class RunWriter {
         indexBefore = 0;
         writer = begin(source, head, false, true);
       }
-      write(writer, rows, verdict, false);
+      write(writer, rows, verdict);
     }
     if (writer != null) {
       writer.endGroup(true);
@@ -191,27 +201,24 @@ public final class RunWriter {
   }
 
   private void addRecord(GroupSource source) throws IOException {
-    RowSource rows = source.rows();
-    if (!rows.isValid()) {
-      return;
-    }
     recordsSeen++;
-    Retention.Verdict verdict = retention.ofRecord(rows.timestampMillis(), rows.meta());
-    if (verdict != Retention.Verdict.DROP) {
+    if (source.isLiveRecord(retention.timeMillis())) {
+      writer().addRecord(source);
+    } else if (!retention.oldest() && older.mayHold(source.key())) {
       TableWriter writer = begin(source, Heads.NONE, true, false);
-      write(writer, rows, verdict, true);
+      writer.addTombstone(0);
       writer.endGroup(true);
     }
   }
 
-  private void write(TableWriter writer, RowSource rows, Retention.Verdict verdict, boolean record)
+  private void write(TableWriter writer, RowSource rows, Retention.Verdict verdict)
       throws IOException {
     if (verdict == Retention.Verdict.BURY) {
       writer.addTombstone(rows.sequenceId());
       return;
     }
     int meta = rows.meta();
-    if (retention.oldest() && !record) {
+    if (retention.oldest()) {
       meta = RowType.meta(RowType.APPEND, RowType.kind(meta));
     }
     writer.add(rows.sequenceId(), rows.timestampMillis(), meta, rows);

@@ -475,11 +475,22 @@ public final class Memtable {
     return node != 0 && NodeReader.hasFlag(arena, node, Layout.FLAG_UNORDERED);
   }
 
-  /** Tells the hash of each key, in no order. */
-  public void forEachHash(LongConsumer action) {
-    for (int node : nodes.nodesFrom(0)) {
-      action.accept(KeyHash.of(NodeReader.key(arena, node), hashSeed));
+  /** Tells the hash of each key of a space, in no order. */
+  public void forEachHash(int space, LongConsumer action) {
+    byte[] key = new byte[1 + WriteBatch.KEY_BYTES_MAX];
+    for (int reference : nodes.nodesFrom(0)) {
+      long node = SlabArena.address(reference);
+      if (arena.getByte(node + Layout.NODE_KEY) == space) {
+        int length = arena.getUnsignedShort(node + Layout.NODE_KEY_LENGTH);
+        arena.copyOut(node + Layout.NODE_KEY, key, 0, length);
+        action.accept(KeyHash.of(key, length, hashSeed));
+      }
     }
+  }
+
+  /** Whether a key was written here, perhaps only after the caller's limit. */
+  public boolean has(long hash, int space, byte[] key) {
+    return nodes.find(hash, space, key) != 0;
   }
 
   /** The rows of a key at {@code limit}, null if this layer has none. */

@@ -23,11 +23,18 @@ final class MemtableGroups implements GroupSource {
   /** Rows of each of them that a flush touches ahead: all fit the processor's second cache. */
   private static final int TOUCH_ROWS_MAX = 48;
 
+  /** From the first byte of a record's element to the last that is touched: values are short. */
+  private static final int TOUCH_RECORD_BYTES = 64;
+
   private final SlabArena arena;
   private final int[] nodes;
   private final int limit;
   private final MemtableRows rows;
   private int at = -1;
+
+  /** The present group's newest element. */
+  private int newest;
+
   private int touchedTo;
   private int rowsTouchedTo;
 
@@ -88,7 +95,8 @@ final class MemtableGroups implements GroupSource {
       if (at >= touchedTo) {
         touch();
       }
-      if (NodeReader.newest(arena, nodes[at], limit) != 0) {
+      newest = NodeReader.newest(arena, nodes[at], limit);
+      if (newest != 0) {
         takeKey();
         return true;
       }
@@ -206,17 +214,59 @@ final class MemtableGroups implements GroupSource {
       long millis = arena.getLong(element + Layout.MILLIS);
       int meta = arena.getInt(element + Layout.META) & Layout.ROW_META;
       int length = arena.getInt(element + Layout.VALUE_LENGTH);
-      long value = element + Layout.ELEMENT_BYTES;
-      if (length <= SlabArena.leftInSlab(element) - Layout.ELEMENT_BYTES) {
+      if (isInOneSlab(element, length)) {
         long offset = arena.offset(element) + Layout.ELEMENT_BYTES;
         sink.append(id, millis, meta, arena.memory(), offset, length);
       } else {
-        if (split.length < length) {
-          split = new byte[length];
-        }
-        arena.copyOut(value, split, 0, length);
-        sink.append(id, millis, meta, MemorySegment.ofArray(split), 0, length);
+        sink.append(id, millis, meta, joinedValue(element, length), 0, length);
       }
+    }
+  }
+
+  private static boolean isInOneSlab(long element, int valueLength) {
+    return valueLength <= SlabArena.leftInSlab(element) - Layout.ELEMENT_BYTES;
+  }
+
+  /** A copy of a value that crosses a slab's border, valid until the next call. */
+  private MemorySegment joinedValue(long element, int length) {
+    if (split.length < length) {
+      split = new byte[length];
+    }
+    arena.copyOut(element + Layout.ELEMENT_BYTES, split, 0, length);
+    return MemorySegment.ofArray(split);
+  }
+
+  @Override
+  public boolean isLiveRecord(long timeMillis) {
+    if (at >= rowsTouchedTo) {
+      touchRecords();
+    }
+    long element = SlabArena.address(newest);
+    return RowType.type(arena.getInt(element + Layout.META)) != RowType.DELETE
+        && arena.getLong(element + Layout.MILLIS) > timeMillis;
+  }
+
+  /** As {@link #touchRows}, for records: only their newest version is read. */
+  private void touchRecords() {
+    rowsTouchedTo = touchedTo;
+    int sum = 0;
+    for (int i = at; i < touchedTo; i++) {
+      int last = arena.acquireInt(SlabArena.address(nodes[i]) + Layout.NODE_LAST);
+      sum += NodeReader.touch(arena, last, TOUCH_RECORD_BYTES);
+    }
+    touched += sum;
+  }
+
+  @Override
+  public void copyRecord(RowSink sink) {
+    long element = SlabArena.address(newest);
+    long expiresAtMillis = arena.getLong(element + Layout.MILLIS);
+    int length = arena.getInt(element + Layout.VALUE_LENGTH);
+    if (isInOneSlab(element, length)) {
+      long offset = arena.offset(element) + Layout.ELEMENT_BYTES;
+      sink.putRecord(expiresAtMillis, arena.memory(), offset, length);
+    } else {
+      sink.putRecord(expiresAtMillis, joinedValue(element, length), 0, length);
     }
   }
 

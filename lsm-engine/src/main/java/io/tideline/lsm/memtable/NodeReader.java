@@ -24,11 +24,16 @@ final class NodeReader {
    * @return a number to keep, or the reads are optimised away
    */
   static int touch(SlabArena arena, int element) {
+    return touch(arena, element, TOUCH_BYTES);
+  }
+
+  /** The same for the first {@code bytes} of an element. */
+  static int touch(SlabArena arena, int element, int bytes) {
     MemorySegment memory = arena.memory();
     long from = arena.offset(SlabArena.address(element));
     long last = memory.byteSize() - 1;
     int sum = 0;
-    for (int at = 0; at <= TOUCH_BYTES; at += CACHE_LINE_BYTES) {
+    for (int at = 0; at <= bytes; at += CACHE_LINE_BYTES) {
       sum += memory.get(ValueLayout.JAVA_BYTE, Math.min(from + at, last));
     }
     return sum;

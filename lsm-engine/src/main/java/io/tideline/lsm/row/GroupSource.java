@@ -58,6 +58,12 @@ public interface GroupSource extends AutoCloseable {
     throw new UnsupportedOperationException("this layer has no plain groups");
   }
 
+  /** Whether the present group, a record, is neither deleted nor expired at this time. */
+  boolean isLiveRecord(long timeMillis);
+
+  /** Gives a record to {@code sink}; only after {@link #isLiveRecord} said that it is live. */
+  void copyRecord(RowSink sink);
+
   /** Bytes that a row of a plain group counts beside its value. */
   int PLAIN_ROW_BYTES = 16;
 

@@ -229,6 +229,16 @@ public final class MergedGroups implements GroupSource {
   }
 
   @Override
+  public boolean isLiveRecord(long timeMillis) {
+    return newestPresent().isLiveRecord(timeMillis);
+  }
+
+  @Override
+  public void copyRecord(RowSink sink) {
+    newestPresent().copyRecord(sink);
+  }
+
+  @Override
   public void close() {
     for (GroupSource source : newestFirst) {
       source.close();

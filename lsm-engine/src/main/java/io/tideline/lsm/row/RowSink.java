@@ -3,7 +3,10 @@ package io.tideline.lsm.row;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
-/** Takes the rows of a plain group ({@link GroupSource#plainBytes}) in ascending order of ids. */
+/**
+ * Takes the rows of a plain group ({@link GroupSource#plainBytes}) in ascending order of ids, or a
+ * live record.
+ */
 public interface RowSink {
 
   /**
@@ -14,4 +17,7 @@ public interface RowSink {
    */
   void append(long id, long millis, int meta, MemorySegment from, long offset, int length)
       throws IOException;
+
+  /** Takes a live record; its value is given as in {@link #append}. */
+  void putRecord(long expiresAtMillis, MemorySegment from, long offset, int length);
 }

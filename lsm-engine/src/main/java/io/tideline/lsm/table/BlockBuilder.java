@@ -127,10 +127,7 @@ final class BlockBuilder {
     if (!open) {
       throw new AssertionError("no open fragment");
     }
-    if (fragmentCount == fragments.length) {
-      fragments = Arrays.copyOf(fragments, fragmentCount * 2);
-    }
-    fragments[fragmentCount++] = payload.size();
+    noteFragment();
     long base = rows == 0 ? 0 : ids[0];
     int idWidth = BlockFormat.width(rows == 0 ? 0 : ids[rows - 1] - base);
     int millisWidth = BlockFormat.width(rows == 0 ? 0 : newestMillis - oldestMillis);
@@ -153,6 +150,39 @@ final class BlockBuilder {
     payload.putBytes(values.array(), 0, values.size());
     values.clear();
     open = false;
+  }
+
+  private void noteFragment() {
+    if (fragmentCount == fragments.length) {
+      fragments = Arrays.copyOf(fragments, fragmentCount * 2);
+    }
+    fragments[fragmentCount++] = payload.size();
+  }
+
+  /**
+   * Adds the whole fragment of a live record: one row with the id 0, whose id and time are the
+   * bases. No fragment may be open.
+   *
+   * @param recordKey as in {@link #begin}
+   */
+  void addRecord(
+      byte[] recordKey,
+      int recordKeyLength,
+      long expiresAtMillis,
+      MemorySegment from,
+      long offset,
+      int length) {
+    key = recordKey;
+    keyLength = recordKeyLength;
+    lastId = 0;
+    maxMillis = Long.MAX_VALUE; // As in add.
+    noteFragment();
+    int endWidth = BlockFormat.width(length);
+    payload.putShort(keyLength).putByte(BlockFormat.FIRST | BlockFormat.RECORD);
+    payload.putByte(BlockFormat.widthsCode(0, 0, endWidth)).putInt(1).putBytes(key, 0, keyLength);
+    payload.putLong(0).putLong(expiresAtMillis).putByte(RowType.meta(RowType.PUT, 0));
+    int at = payload.putWidth(length, endWidth).grow(length);
+    MemorySegment.copy(from, ValueLayout.JAVA_BYTE, offset, payload.array(), at, length);
   }
 
   private boolean isImplied() {

@@ -158,6 +158,16 @@ final class Fragment {
     }
   }
 
+  /** Whether this record is neither deleted nor expired at a time. */
+  boolean isLiveRecord(long timeMillis) {
+    return rows > 0 && RowType.type(meta(0)) != RowType.DELETE && millis(0) > timeMillis;
+  }
+
+  /** Gives a live record away. */
+  void copyRecord(RowSink sink) {
+    sink.putRecord(millis(0), block, values, (int) valueEnd(0));
+  }
+
   /** The group's head; only of a first fragment. */
   TimelineHead head() {
     if ((flags & BlockFormat.RECORD) != 0) {

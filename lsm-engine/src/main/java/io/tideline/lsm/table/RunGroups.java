@@ -120,6 +120,16 @@ final class RunGroups implements GroupSource {
   }
 
   @Override
+  public boolean isLiveRecord(long timeMillis) {
+    return at.fragment().isLiveRecord(timeMillis);
+  }
+
+  @Override
+  public void copyRecord(RowSink sink) {
+    at.fragment().copyRecord(sink);
+  }
+
+  @Override
   public void close() {
     rows.close();
     at.close();

@@ -171,6 +171,26 @@ public final class TableWriter implements RowSink {
     maxRowMillis = Math.max(maxRowMillis, millis);
   }
 
+  /** Adds the present group of {@code source}, a live record, in one piece. */
+  public void addRecord(GroupSource source) throws IOException {
+    if (block.estimatedBytes() >= style.blockBytes()) {
+      cutBlock();
+    }
+    takeKey(source.keyBuffer(), source.keyLength());
+    source.copyRecord(this);
+  }
+
+  /** Takes the record that {@link #addRecord} adds. */
+  @Override
+  public void putRecord(long expiresAtMillis, MemorySegment from, long offset, int length) {
+    block.addRecord(key, keyLength, expiresAtMillis, from, offset, length);
+    groups++;
+    rows++;
+    minId = Math.min(minId, 0);
+    maxId = Math.max(maxId, 0);
+    flags |= TableProperties.HAS_RECORDS;
+  }
+
   private void checkId(long id) {
     if (anyRow && id <= lastId) {
       throw new AssertionError("table writer: ids must ascend, " + id + " after " + lastId);

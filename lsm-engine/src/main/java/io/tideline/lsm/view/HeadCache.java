@@ -166,7 +166,7 @@ public final class HeadCache {
   /** Adds a frozen memtable to the entries of its timelines that end right before it. */
   public void advance(long engine, Memtable frozen) {
     if (bytes.get() > 0) {
-      frozen.forEachHash(hash -> advance(engine, frozen, hash));
+      frozen.forEachHash(InternalKey.TIMELINES, hash -> advance(engine, frozen, hash));
     }
   }
 

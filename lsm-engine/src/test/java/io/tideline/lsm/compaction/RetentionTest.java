@@ -8,7 +8,7 @@ import io.tideline.lsm.row.RowType;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The watermark is 1000, the engine's time 5000, the trim mark 10. */
+/** The watermark is 1000, the trim mark 10. */
 class RetentionTest {
 
   private static final TimelineHead HEAD = new TimelineHead(100, 10, 100, 0, 2000);
@@ -28,18 +28,5 @@ class RetentionTest {
   void rows(long id, long millis, int type, boolean oldest, Verdict expected) {
     Retention retention = new Retention(1000, 5000, oldest);
     assertThat(retention.ofRow(HEAD, id, millis, RowType.meta(type, 7))).isEqualTo(expected);
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "5001, 1, false, KEEP",
-    "5000, 1, false, BURY",
-    "5000, 1, true, DROP",
-    "0, 2, false, KEEP",
-    "0, 2, true, DROP",
-  })
-  void records(long expires, int type, boolean oldest, Verdict expected) {
-    Retention retention = new Retention(1000, 5000, oldest);
-    assertThat(retention.ofRecord(expires, RowType.meta(type, 0))).isEqualTo(expected);
   }
 }

@@ -1,8 +1,7 @@
 package io.tideline.lsm;
 
-import io.tideline.lsm.compaction.CompactionPicker;
-import io.tideline.lsm.row.KeyHash;
 import io.tideline.lsm.VersionSet.Change;
+import io.tideline.lsm.compaction.CompactionPicker;
 import io.tideline.lsm.compaction.CompactionPicker.Candidate;
 import io.tideline.lsm.compaction.CompactionPicker.Urgency;
 import io.tideline.lsm.compaction.CompactionPicker.Work;
@@ -15,6 +14,7 @@ import io.tideline.lsm.compaction.Slices.Piece;
 import io.tideline.lsm.compaction.Slices.Room;
 import io.tideline.lsm.compaction.Slices.Slice;
 import io.tideline.lsm.row.GroupSource;
+import io.tideline.lsm.row.KeyHash;
 import io.tideline.lsm.row.KeyRanges;
 import io.tideline.lsm.row.MergedGroups;
 import io.tideline.lsm.seeded.SeededBug;
@@ -349,7 +349,8 @@ final class Compactor {
         output.requireSpace(bytesToWrite(plan, runs, tables(), state));
       }
       RunWriter writer =
-          new RunWriter(output.target(style(), minLogIndex(), maxLogIndex()), retention(), older(), pace);
+          new RunWriter(
+              output.target(style(), minLogIndex(), maxLogIndex()), retention(), older(), pace);
       try (GroupSource groups = leavingOut.apply(groups())) {
         List<Table> written = output.write(writer, groups);
         output.install(writer, written, () -> install(written));

@@ -110,7 +110,9 @@ public final class Engine implements Closeable {
             jobs.engineNumber(),
             hashSeed,
             jobs.filterCounters(),
-            this::suspect);
+            this::suspect,
+            options.filteredTable(),
+            maintenance.filters()::noteProbes);
     writes =
         new WritePath(
             memtableBytes,
@@ -468,7 +470,8 @@ public final class Engine implements Closeable {
     try (VersionSet.Durable durable = flushed()) {
       Memtable none =
           new Memtable(resources.memtablePool(), durable.nextGeneration(), shared.hashSeed());
-      Version tables = new Version(none, List.of(), durable.runs(), durable.mixedGeneration());
+      Version tables =
+          new Version(none, List.of(), durable.runs(), durable.mixedGeneration(), null);
       none.release(); // The version holds it from here on.
       return new EngineView(tables, none.limit(), durable.state(), shared);
     }

@@ -151,7 +151,7 @@ final class EngineJobs {
     try (GroupSource groups = rest.memtable().groups(EngineView.NO_LIMIT)) {
       List<Table> tables = output.write(writer, groups);
       output.install(
-          writer, tables, () -> versions.installErasure(excision, state, tables, active, told));
+          writer, tables, () -> versions.installErasure(excision, rest, tables, active, told));
       bytesFlushed.addAndGet(tables.stream().mapToLong(table -> table.meta().size()).sum());
     }
     // Afterwards: a follower cannot make durable what views do not show.

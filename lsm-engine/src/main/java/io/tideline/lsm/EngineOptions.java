@@ -24,6 +24,8 @@ import java.util.function.Consumer;
  *     Engine#unflushedLogBytes}) asks to be flushed: it bounds the replay after a crash. Bytes, at
  *     least 64 KiB. {@link Engine#pressure} slows writers down at the same figure and refuses them
  *     at nearly twice
+ * @param filteredTable the record table in which most look-ups are for absent keys, or {@link
+ *     #NO_TABLE}. One filter in memory covers all its runs
  */
 public record EngineOptions(
     long memtableBytes,
@@ -34,7 +36,11 @@ public record EngineOptions(
     long diskReserveBytes,
     CompactionScheme scheme,
     long flushAgeMillis,
-    long flushLogBytes) {
+    long flushLogBytes,
+    int filteredTable) {
+
+  /** As {@link #filteredTable}: only tables have filters. */
+  public static final int NO_TABLE = -1;
 
   /** Block codecs. The numbers are on disk and never change. */
   public enum Compression {
@@ -68,7 +74,8 @@ public record EngineOptions(
           16L << 20,
           CompactionScheme.LONG_LIVED,
           Duration.ofMinutes(30).toMillis(),
-          256L << 20);
+          256L << 20,
+          NO_TABLE);
 
   public EngineOptions {
     check("memtableBytes", memtableBytes, 64L << 10, 1L << 30);
@@ -78,6 +85,7 @@ public record EngineOptions(
     check("diskReserveBytes", diskReserveBytes, 0, 1L << 40);
     check("flushAgeMillis", flushAgeMillis, 1, Long.MAX_VALUE);
     check("flushLogBytes", flushLogBytes, 64L << 10, Long.MAX_VALUE / 4);
+    check("filteredTable", filteredTable, NO_TABLE, WriteBatch.RECORD_TABLES_MAX - 1);
     Objects.requireNonNull(compression, "compression");
     Objects.requireNonNull(scheme, "scheme");
   }
@@ -118,6 +126,10 @@ public record EngineOptions(
     return with(draft -> draft.flushLogBytes = bytes);
   }
 
+  public EngineOptions withFilteredTable(int table) {
+    return with(draft -> draft.filteredTable = table);
+  }
+
   private EngineOptions with(Consumer<Draft> change) {
     Draft draft = new Draft(this);
     change.accept(draft);
@@ -135,6 +147,7 @@ public record EngineOptions(
     private CompactionScheme scheme;
     private long flushAgeMillis;
     private long flushLogBytes;
+    private int filteredTable;
 
     Draft(EngineOptions from) {
       memtableBytes = from.memtableBytes;
@@ -146,6 +159,7 @@ public record EngineOptions(
       scheme = from.scheme;
       flushAgeMillis = from.flushAgeMillis;
       flushLogBytes = from.flushLogBytes;
+      filteredTable = from.filteredTable;
     }
 
     EngineOptions options() {
@@ -158,7 +172,8 @@ public record EngineOptions(
           diskReserveBytes,
           scheme,
           flushAgeMillis,
-          flushLogBytes);
+          flushLogBytes,
+          filteredTable);
     }
   }
 

@@ -64,6 +64,9 @@ public final class EngineResources implements Closeable {
   /** A week: latent sector errors are found while the other replicas' copies are likely sound. */
   private static final long SCRUB_PERIOD_MILLIS = TimeUnit.DAYS.toMillis(7);
 
+  /** Some milliseconds of probing runs: an engine that spends less needs no record filter. */
+  private static final long FILTER_PROBES_MIN = 50_000;
+
   private final FileSystem fileSystem;
   private final FileCache files;
   private final MemoryPool memtablePool;
@@ -73,6 +76,9 @@ public final class EngineResources implements Closeable {
   private final ExecutorService scrubThread =
       Executors.newSingleThreadExecutor(named("tideline-scrub-"));
   private volatile long scrubPeriodMillis = SCRUB_PERIOD_MILLIS;
+  private final ExecutorService filterThread =
+      Executors.newSingleThreadExecutor(named("tideline-filter-"));
+  private volatile long filterProbesMin = FILTER_PROBES_MIN;
   private final ExecutorService flushThreads;
   private final CompactionThreads compactionThreads;
   private final ByteRateLimiter compactionRate;
@@ -218,7 +224,7 @@ public final class EngineResources implements Closeable {
     return memtablePool.usedBytes();
   }
 
-  /** Off-heap bytes in cached and pinned blocks now. */
+  /** Off-heap bytes in cached and pinned blocks and in record filters now. */
   public long blockCacheBytesUsed() {
     return blockCache.usedBytes();
   }
@@ -359,6 +365,21 @@ public final class EngineResources implements Closeable {
     return scrubThread;
   }
 
+  /** Builds record filters. */
+  Executor filterThread() {
+    return filterThread;
+  }
+
+  /** Probes of runs before which no record filter is built. */
+  long filterProbesMin() {
+    return filterProbesMin;
+  }
+
+  /** For tests of small engines, before these are opened. */
+  void setFilterProbesMin(long probes) {
+    filterProbesMin = probes;
+  }
+
   EngineClock clock() {
     return clock;
   }
@@ -431,6 +452,7 @@ public final class EngineResources implements Closeable {
     tick.cancel(false);
     ticker.close();
     scrubThread.close();
+    filterThread.close();
     flushThreads.close();
     compactionThreads.close();
     blockCache.close();

@@ -15,8 +15,8 @@ package io.tideline.lsm;
  * @param bytesFreed bytes of table files deleted
  * @param filesDropped table files deleted
  * @param rowsExpired rows dropped because they had expired
- * @param filterProbes questions put to table filters
- * @param filterMisses filter answers "not in this table"
+ * @param filterProbes questions put to table filters and to the record filter
+ * @param filterMisses filter answers "not here"
  * @param rowsTrimmed rows dropped because a trim mark had passed them
  * @param tablesDroppedWhole table files whose rows had all expired and were dropped unread; their
  *     heads and records live on in other files

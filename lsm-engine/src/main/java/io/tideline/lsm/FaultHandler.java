@@ -145,10 +145,19 @@ final class FaultHandler {
 
   /** Runs a compaction. */
   Outcome compact(Action action) {
+    return readTables("compaction", action);
+  }
+
+  /** Builds a record filter. */
+  Outcome filter(Action action) {
+    return readTables("building the record filter", action);
+  }
+
+  private Outcome readTables(String work, Action action) {
     try {
-      return attempt("compaction", action);
+      return attempt(work, action);
     } catch (CorruptionException e) {
-      return failedOnce("compaction", e, e.file());
+      return failedOnce(work, e, e.file());
     }
   }
 

@@ -5,8 +5,8 @@ import java.nio.file.Path;
 import java.util.function.Consumer;
 
 /**
- * The background work of one engine: its flushes, its compactions, and what a failure of one means
- * for the other.
+ * The background work of one engine: its flushes, its compactions, its record filter, and what a
+ * failure of one means for the others.
  *
  * <p>Threading: safe for many threads.
  */
@@ -16,6 +16,7 @@ final class Maintenance {
   private final FaultHandler faults;
   private final FlushQueue flushes;
   private final CompactionQueue compactions;
+  private final RecordFilterBuilder filters;
 
   /**
    * @param pressure told of what waits
@@ -41,6 +42,9 @@ final class Maintenance {
             jobs.compactor(),
             new ReclaimQueue(jobs.reclaiming(), faults));
     flushes = new FlushQueue(resources, faults, pressure, jobs::flush, compactions::scheduleIfDue);
+    long hashSeed = jobs.engineId().getLeastSignificantBits();
+    filters =
+        new RecordFilterBuilder(options.filteredTable(), hashSeed, resources, versions, faults);
   }
 
   private final class Faults implements FaultHandler.Listener {
@@ -69,16 +73,21 @@ final class Maintenance {
     return compactions;
   }
 
+  RecordFilterBuilder filters() {
+    return filters;
+  }
+
   /** Called once a tick: tries again what failed a while ago. */
   void tick() {
     flushes.tick();
     compactions.tick();
   }
 
-  /** Waits until no flush and no compaction is due or running. */
+  /** Waits until no flush, compaction or build of a filter is due or running. */
   void awaitQuiescence() throws IOException, InterruptedException {
     flushes.awaitIdle();
     compactions.awaitIdle(); // A flush queues the compaction it makes due before it ends.
+    filters.awaitIdle();
     faults.checkWorking();
   }
 
@@ -87,5 +96,6 @@ final class Maintenance {
     faults.close();
     flushes.close();
     compactions.close();
+    filters.close();
   }
 }

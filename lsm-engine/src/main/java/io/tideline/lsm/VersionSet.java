@@ -8,6 +8,7 @@ import io.tideline.lsm.manifest.VersionEdit.Kept;
 import io.tideline.lsm.manifest.VersionEdit.Removed;
 import io.tideline.lsm.memtable.Memtable;
 import io.tideline.lsm.table.TableMeta;
+import io.tideline.lsm.version.RecordFilter;
 import io.tideline.lsm.version.Run;
 import io.tideline.lsm.version.Table;
 import io.tideline.lsm.version.Version;
@@ -55,7 +56,8 @@ final class VersionSet {
     this.manifest = manifest;
     this.nextFileId = new AtomicLong(nextFileId);
     durable = manifest.state().state();
-    published = new Published(new Version(active, List.of(), runs, 0), active.limit(), durable);
+    published =
+        new Published(new Version(active, List.of(), runs, 0, null), active.limit(), durable);
   }
 
   EngineState durableState() {
@@ -103,8 +105,9 @@ final class VersionSet {
     List<Memtable> immutables = new ArrayList<>(now.version().immutables().size() + 1);
     immutables.add(now.version().active());
     immutables.addAll(now.version().immutables());
+    Version last = now.version();
     Version next =
-        new Version(active, immutables, now.version().runs(), now.version().mixedGeneration());
+        new Version(active, immutables, last.runs(), last.mixedGeneration(), last.recordFilter());
     published = new Published(next, active.limit(), now.state());
     now.version().release();
   }
@@ -121,17 +124,64 @@ final class VersionSet {
       List<Run> runs =
           append(
               frozen.state(), generation + 1, List.of(new Change(generation, List.of(), tables)));
+      RecordFilter filter = filterWith(frozen.memtable());
       synchronized (this) {
         Published now = published;
         List<Memtable> immutables = new ArrayList<>(now.version().immutables());
         immutables.remove(frozen.memtable());
         long mixed = now.version().mixedGeneration();
-        switchTo(new Version(now.version().active(), immutables, runs, mixed), now);
+        switchTo(new Version(now.version().active(), immutables, runs, mixed, filter), now);
       }
       durable = frozen.state();
     } finally {
       manifestLock.unlock();
     }
+  }
+
+  /**
+   * The record filter of a version in which a memtable has become a run; null if there is none, or
+   * if it is full. Needs {@link #manifestLock}, without which the filter does not change.
+   */
+  private @Nullable RecordFilter filterWith(Memtable flushed) {
+    RecordFilter filter = published.version().recordFilter();
+    if (filter == null) {
+      return null;
+    }
+    filter.addAll(flushed);
+    return filter.isFull() ? null : filter;
+  }
+
+  /**
+   * Gives the version an empty record filter, to which flushes add from now on.
+   *
+   * @return the runs that the caller has to add
+   */
+  Durable installFilter(RecordFilter filter) {
+    manifestLock.lock();
+    try {
+      switchFilter(filter);
+      return acquireDurable();
+    } finally {
+      manifestLock.unlock();
+    }
+  }
+
+  /** Goes on without a record filter. */
+  void dropFilter() {
+    manifestLock.lock();
+    try {
+      switchFilter(null);
+    } finally {
+      manifestLock.unlock();
+    }
+  }
+
+  private synchronized void switchFilter(@Nullable RecordFilter filter) {
+    Published now = published;
+    Version last = now.version();
+    switchTo(
+        new Version(last.active(), last.immutables(), last.runs(), last.mixedGeneration(), filter),
+        now);
   }
 
   /**
@@ -163,7 +213,9 @@ final class VersionSet {
         if (changes.size() > 1) {
           mixed = Math.max(mixed, newestIn(now.version(), changes.getFirst().generation));
         }
-        switchTo(new Version(now.version().active(), now.version().immutables(), runs, mixed), now);
+        Version last = now.version();
+        switchTo(
+            new Version(last.active(), last.immutables(), runs, mixed, last.recordFilter()), now);
       }
     } finally {
       manifestLock.unlock();
@@ -190,13 +242,15 @@ final class VersionSet {
   /**
    * Makes a batch with erasures durable and visible in one step. All before it is flushed.
    *
-   * @param tables what its other changes became, in the generation of the empty active memtable
+   * @param rest has its other changes
+   * @param tables what these became, in the generation of the empty active memtable
    * @param active takes the place of that memtable
    * @param told runs just before views show the batch
    */
   void installErasure(
-      Excision excision, EngineState state, List<Table> tables, Memtable active, Runnable told)
+      Excision excision, FrozenMemtable rest, List<Table> tables, Memtable active, Runnable told)
       throws IOException {
+    EngineState state = rest.state();
     manifestLock.lock();
     try {
       Version before = published.version();
@@ -205,10 +259,11 @@ final class VersionSet {
       changes.add(new Change(generation, List.of(), tables));
       List<Run> runs = append(state, generation + 1, changes);
       makeObsolete(changes);
+      RecordFilter filter = filterWith(rest.memtable());
       told.run();
       synchronized (this) {
         // Mixed up to here: no remembered head is trusted any more.
-        Version next = new Version(active, List.of(), runs, generation);
+        Version next = new Version(active, List.of(), runs, generation, filter);
         published = new Published(next, active.limit(), state);
         before.release();
       }

@@ -68,7 +68,11 @@ class DeadRecordsTest {
             .putRecord(TABLE, key("a-replaced"), VALUE, WriteBatch.NEVER)
             .putRecord(TABLE, key("z"), tooLargeToBeCompactedWithFlushes, WriteBatch.NEVER));
     flush(expiring("b").putRecord(TABLE, key("a-replaced"), VALUE, NOW));
-    flush(expiring("c").deleteRecord(TABLE, key("a-deleted")).deleteRecord(TABLE, key("d")).time(NOW));
+    flush(
+        expiring("c")
+            .deleteRecord(TABLE, key("a-deleted"))
+            .deleteRecord(TABLE, key("d"))
+            .time(NOW));
 
     assertThat(rowsOfRuns()).containsExactly(2L, 3L);
     try (ReadView view = engine.view()) {

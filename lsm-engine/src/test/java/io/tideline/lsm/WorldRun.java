@@ -24,6 +24,7 @@ import io.tideline.worlds.World;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -95,6 +96,9 @@ final class WorldRun {
   /** Tables for which a disk that is nearly full has room. */
   private static final int ROOM_TABLES = 4;
 
+  /** The key of no record in any world. */
+  private static final byte[] NO_RECORD = "never written".getBytes(StandardCharsets.UTF_8);
+
   private static final long TICK_MILLIS = 5;
   private static final long LOOK_MILLIS = 10;
 
@@ -136,6 +140,7 @@ final class WorldRun {
   private WorldRun(World world) {
     SplittableRandom random = new SplittableRandom(~world.seed());
     EngineOptions drawn = RandomOptions.draw(random);
+    drawn = drawn.withFilteredTable(Math.floorMod(world.seed(), 3));
     options =
         drawn.scheme().coldAfterMillis() > 0 && WorldTrial.isLeftOut("COLD")
             ? drawn.withScheme(CompactionScheme.LONG_LIVED)
@@ -174,6 +179,7 @@ final class WorldRun {
     resources =
         EngineResources.create(watched, poolBytes, cacheBytes, compactionThreads, TICK_MILLIS);
     resources.setOpenFilesMax(FILES_MAX / 4);
+    resources.setFilterProbesMin(1);
     resources.setBackgroundReadBytesPerSecond(0);
     parts = new EngineParts(disk, options, resources);
   }
@@ -185,6 +191,8 @@ final class WorldRun {
         Part part = parts.of(ask.query().key());
         try (ReadView view = part.engine.view()) {
           ask.query().upTo(part.range.end()).assertSameAnswer(view, parts.model());
+          // Has the engine build its record filter, through which later checks look.
+          assertThat(view.record(options.filteredTable(), NO_RECORD)).isEmpty();
         }
       }
       case Step.Split split -> {

@@ -45,6 +45,10 @@ public final class BlockCache implements AutoCloseable {
   private final ArrayBlockingQueue<ByteBuffer> buffers = new ArrayBlockingQueue<>(BUFFERS_MAX);
   private final AtomicLong loadedBytes = new AtomicLong();
   private final AtomicLong tableBytes = new AtomicLong();
+
+  /** Guarded by this: bytes of record filters. */
+  private long filterBytes;
+
   private final LongAdder hits = new LongAdder();
   private final LongAdder misses = new LongAdder();
   private final long bytesMax;
@@ -116,12 +120,36 @@ public final class BlockCache implements AutoCloseable {
    * Accounts for what a table keeps in memory when it is opened, or with a negative number when it
    * is closed. Blocks get what these leave of the budget, and at least a quarter of it.
    */
-  public void addTableBytes(long bytes) {
-    long inTables = tableBytes.addAndGet(bytes);
-    blocks
-        .policy()
-        .eviction()
-        .ifPresent(policy -> policy.setMaximum(Math.max(bytesMax / 4, bytesMax - inTables)));
+  public synchronized void addTableBytes(long bytes) {
+    tableBytes.addAndGet(bytes);
+    resize();
+  }
+
+  /**
+   * Takes room for a record filter from the blocks. Such filters have a quarter of the budget at
+   * most.
+   *
+   * @return between {@code least} and {@code wanted} bytes, or 0 if there are not so many
+   */
+  public synchronized long takeFilterBytes(long least, long wanted) {
+    long bytes = Math.min(wanted, bytesMax / 4 - filterBytes);
+    if (bytes < least) {
+      return 0;
+    }
+    filterBytes += bytes;
+    resize();
+    return bytes;
+  }
+
+  /** Gives back what {@link #takeFilterBytes} gave. */
+  public synchronized void giveBackFilterBytes(long bytes) {
+    filterBytes -= bytes;
+    resize();
+  }
+
+  private void resize() {
+    long left = Math.max(bytesMax / 4, bytesMax - tableBytes.get() - filterBytes);
+    blocks.policy().eviction().ifPresent(policy -> policy.setMaximum(left));
   }
 
   /** Bytes of indexes and filters that open tables keep. */
@@ -161,7 +189,7 @@ public final class BlockCache implements AutoCloseable {
     }
   }
 
-  /** Bytes of native memory in cached and pinned blocks. */
+  /** Bytes of native memory in cached and pinned blocks, and in record filters. */
   public long usedBytes() {
     return memory.usedBytes();
   }

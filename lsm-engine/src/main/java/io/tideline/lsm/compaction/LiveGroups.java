@@ -69,7 +69,8 @@ public final class LiveGroups implements GroupSource {
         findEdits(key, hash);
         return true;
       }
-      if (!isIn(others.newer, key, hash) && (own.isLiveRecord(timeMillis) || isIn(others.older, key, hash))) {
+      if (!isIn(others.newer, key, hash)
+          && (own.isLiveRecord(timeMillis) || isIn(others.older, key, hash))) {
         return true;
       }
     }

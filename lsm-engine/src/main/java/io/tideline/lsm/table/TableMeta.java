@@ -119,9 +119,16 @@ public record TableMeta(
 
   /** Rows within the bounds: exact for a whole table, interpolated by bytes for a virtual one. */
   public long liveRows() {
-    return isVirtual()
-        ? Math.round((double) properties.rows() * liveBytes / Math.max(1, size))
-        : properties.rows();
+    return liveShare(properties.rows());
+  }
+
+  /** The same for groups. */
+  public long liveGroups() {
+    return liveShare(properties.groups());
+  }
+
+  private long liveShare(long count) {
+    return isVirtual() ? Math.round((double) count * liveBytes / Math.max(1, size)) : count;
   }
 
   /**

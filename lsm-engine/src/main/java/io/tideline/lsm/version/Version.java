@@ -3,6 +3,7 @@ package io.tideline.lsm.version;
 import io.tideline.lsm.memtable.Memtable;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The layers of an engine at one time: the active memtable, the immutable ones that wait for their
@@ -17,21 +18,32 @@ public final class Version {
   private final List<Memtable> immutables;
   private final List<Run> runs;
   private final long mixedGeneration;
+  private final @Nullable RecordFilter recordFilter;
   private final AtomicInteger references = new AtomicInteger(1);
 
   /**
    * @param immutables newest first
    * @param runs newest first
    * @param mixedGeneration see {@link #mixedGeneration}
+   * @param recordFilter covers the runs
    */
-  public Version(Memtable active, List<Memtable> immutables, List<Run> runs, long mixedGeneration) {
+  public Version(
+      Memtable active,
+      List<Memtable> immutables,
+      List<Run> runs,
+      long mixedGeneration,
+      @Nullable RecordFilter recordFilter) {
     this.active = active;
     this.immutables = List.copyOf(immutables);
     this.runs = List.copyOf(runs);
     this.mixedGeneration = mixedGeneration;
+    this.recordFilter = recordFilter;
     retain(active);
     this.immutables.forEach(Version::retain);
     this.runs.forEach(Run::retain);
+    if (recordFilter != null) {
+      recordFilter.retain();
+    }
   }
 
   private static void retain(Memtable memtable) {
@@ -50,6 +62,11 @@ public final class Version {
 
   public List<Run> runs() {
     return runs;
+  }
+
+  /** The filter over one record table of all runs, null while there is none. */
+  public @Nullable RecordFilter recordFilter() {
+    return recordFilter;
   }
 
   /** The largest generation whose content is in runs, if it had any. */
@@ -88,6 +105,9 @@ public final class Version {
       active.release();
       immutables.forEach(Memtable::release);
       runs.forEach(Run::release);
+      if (recordFilter != null) {
+        recordFilter.release();
+      }
     } else if (left < 0) {
       throw new AssertionError("version released too often");
     }

@@ -18,6 +18,7 @@ import io.tideline.lsm.row.KeyHash;
 import io.tideline.lsm.row.MergedGroups;
 import io.tideline.lsm.row.RowSource;
 import io.tideline.lsm.row.RowType;
+import io.tideline.lsm.version.RecordFilter;
 import io.tideline.lsm.version.Run;
 import io.tideline.lsm.version.Version;
 import java.io.IOException;
@@ -28,6 +29,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -55,13 +57,18 @@ public final class EngineView implements ReadView {
    * What views of one engine share.
    *
    * @param damaged told of every read that met damage, on the reader's thread
+   * @param filteredTable the record table that a version's {@link RecordFilter} covers
+   * @param probedInVain told how many runs were asked for an absent key of that table, by views
+   *     without such a filter
    */
   public record Shared(
       HeadCache heads,
       long engineNumber,
       long hashSeed,
       FilterCounters counters,
-      Consumer<CorruptionException> damaged) {
+      Consumer<CorruptionException> damaged,
+      int filteredTable,
+      IntConsumer probedInVain) {
 
     /** Tells of damage, and returns it for the reader. */
     CorruptionException met(CorruptionException damage) {
@@ -215,6 +222,34 @@ public final class EngineView implements ReadView {
   @Override
   public Optional<byte[]> record(int table, byte[] key) throws IOException {
     checkOpen();
+    long hash = KeyHash.of(table, key, shared.hashSeed);
+    if (table != shared.filteredTable || version.runs().isEmpty()) {
+      return findRecord(table, key, hash);
+    }
+    RecordFilter filter = version.recordFilter();
+    if (filter != null) {
+      boolean mayBeInRuns = filter.mayContain(hash);
+      boolean isAbsent = !mayBeInRuns && !isInMemtables(table, key, hash);
+      shared.counters.count(mayBeInRuns);
+      return isAbsent ? Optional.empty() : findRecord(table, key, hash);
+    }
+    Optional<byte[]> found = findRecord(table, key, hash);
+    if (found.isEmpty()) {
+      shared.probedInVain.accept(version.runs().size());
+    }
+    return found;
+  }
+
+  private boolean isInMemtables(int table, byte[] key, long hash) {
+    for (Memtable immutable : version.immutables()) {
+      if (immutable.has(hash, table, key)) {
+        return true;
+      }
+    }
+    return version.active().has(hash, table, key);
+  }
+
+  private Optional<byte[]> findRecord(int table, byte[] key, long hash) throws IOException {
     byte[] internalKey = InternalKey.of(table, key);
     Layers layers =
         new Layers(
@@ -223,7 +258,7 @@ public final class EngineView implements ReadView {
             table,
             key,
             internalKey,
-            KeyHash.of(internalKey, shared.hashSeed),
+            hash,
             Long.MIN_VALUE,
             shared,
             Long.MIN_VALUE,

@@ -5,6 +5,7 @@ import io.tideline.lsm.Engine;
 import io.tideline.lsm.EngineOptions;
 import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.fs.FileSystem;
+import io.tideline.server.command.RecordTables;
 import io.tideline.server.failpoint.Failpoint;
 import io.tideline.server.replica.EngineHome;
 import io.tideline.server.replica.PatientReads;
@@ -57,7 +58,10 @@ final class PartitionFiles {
   /** As {@link PartitionHost#optionsFor}. */
   static EngineOptions optionsFor(EngineOptions options, long ttlMillis) {
     CompactionScheme scheme = CompactionScheme.forTtl(ttlMillis);
-    return scheme.kind() == CompactionScheme.Kind.LONG_LIVED ? options : options.withScheme(scheme);
+    EngineOptions filtered = options.withFilteredTable(RecordTables.DEDUP);
+    return scheme.kind() == CompactionScheme.Kind.LONG_LIVED
+        ? filtered
+        : filtered.withScheme(scheme);
   }
 
   /** As {@link PartitionHost#openEngine}. */

@@ -57,7 +57,7 @@ final class ArchitectureTest {
           .layer("metrics")
           .layer("search")
           .layer("command", "log", "projection")
-          .layer("identifier")
+          .layer("identifier", "receipt")
           .layer("clock", "failpoint", "text");
 
   private static final PackageOrder SERVICE =

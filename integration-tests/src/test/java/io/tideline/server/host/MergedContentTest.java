@@ -175,6 +175,48 @@ final class MergedContentTest {
     assertThat(expired).isInstanceOf(AppendResult.DedupWindowExpired.class);
   }
 
+  @Tag("slow")
+  @Test
+  void keysInReceiptsAreKeptThroughSplitsMergesAndRestarts() throws Exception {
+    node.create("receipts", HostFixture.DENSE);
+    appendGenerated(0);
+    split("receipts", "m");
+    appendGenerated(10);
+    restart();
+    assertGeneratedAreKnown(20);
+    merge("receipts");
+    appendGenerated(20);
+    restart();
+    assertGeneratedAreKnown(30);
+  }
+
+  /** One log entry for each of two timelines, with ten keys that go on from a counter. */
+  private void appendGenerated(int from) throws Exception {
+    for (String timeline : List.of("a", "z")) {
+      List<Command> batch = new ArrayList<>();
+      for (int n = from; n < from + 10; n++) {
+        byte[] key = bytes(generated(timeline, n));
+        batch.add(new Command.Append(bytes(timeline), key, OptionalLong.empty(), 0, 1, bytes("x")));
+      }
+      var _ = applied(((PartitionReplica) node.replica("receipts", timeline)).write(batch, true));
+    }
+  }
+
+  private void assertGeneratedAreKnown(int count) throws Exception {
+    for (String timeline : List.of("a", "z")) {
+      for (int n = 0; n < count; n++) {
+        AppendResult.Appended known =
+            node.append("receipts", timeline, generated(timeline, n), "x");
+        assertThat(known.duplicate()).isTrue();
+        assertThat(known.sequenceId()).isEqualTo(n + 1);
+      }
+    }
+  }
+
+  private static String generated(String timeline, int n) {
+    return "Zm9v_mFy-mF6cXV4-" + Integer.toString(2 * n + (timeline.equals("a") ? 0 : 1), 36);
+  }
+
   private long moveCursor(String timeline, long sequenceId) throws Exception {
     CursorsResult result =
         applied(

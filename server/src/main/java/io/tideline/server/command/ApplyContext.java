@@ -9,6 +9,7 @@ import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.server.receipt.Receipts;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -122,6 +123,8 @@ final class ApplyContext implements AutoCloseable {
   /** The state before the entry. */
   final ReadView view;
 
+  final Receipts receipts;
+
   /** What {@link Retention} has read for this entry, in bytes. */
   long countedBytes;
 
@@ -172,6 +175,7 @@ final class ApplyContext implements AutoCloseable {
     this.now = now;
     this.stamp = stamp;
     this.view = view;
+    this.receipts = new Receipts(view, now);
     this.out = out;
     this.state = state;
     this.floor = floor;
@@ -387,7 +391,7 @@ final class ApplyContext implements AutoCloseable {
     out.putRecord(RecordTables.INSERT_COUNT, timeline, count.encode(), WriteBatch.NEVER);
   }
 
-  /** The first result of a message key, null if it is not remembered at {@link #now}. */
+  /** The record of a message key, null if there is none at {@link #now}. */
   @Nullable DedupRecord dedup(byte[] dedupKey) throws IOException {
     DedupRecord known = dedups.get(new ByteKey(dedupKey));
     if (known == null) {

@@ -5,10 +5,10 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * The first result of an append with a message key, or of an edit that may be repeated: the value
- * of a record in {@link RecordTables#DEDUP}. For an edit the id is that of its announcement, 0 if
- * it has none, and the fingerprint is 0, or the revision that it gave the entry if its request had
- * an id, or that of what was deleted from a MANUAL store.
+ * The first result of an append whose message key is in no receipt, or of an edit that may be
+ * repeated: the value of a record in {@link RecordTables#DEDUP}. For an edit the id is that of its
+ * announcement, 0 if it has none, and the fingerprint is 0, or the revision that it gave the entry
+ * if its request had an id, or that of what was deleted from a MANUAL store.
  *
  * @param sequenceId id the entry got
  * @param previousSequenceId the timeline's last id before it

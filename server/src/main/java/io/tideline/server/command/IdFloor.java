@@ -1,12 +1,19 @@
 package io.tideline.server.command;
 
+import io.tideline.lsm.Direction;
 import io.tideline.lsm.Engine;
+import io.tideline.lsm.EngineState;
 import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.ReadView;
+import io.tideline.lsm.RecordCursor;
+import io.tideline.lsm.RowCursor;
+import io.tideline.lsm.TimelineCursor;
+import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.proto.v1.SequenceMode;
 import java.io.IOException;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The ids that a partition must not give, because it may have given them in writes that it has
@@ -181,5 +188,52 @@ public record IdFloor(long timeMillis, long throughSequenceId, long indexOffset)
     IdFloor floor = new IdFloor(in.readLong(), in.readLong(), in.readLong());
     in.expectEnd();
     return floor;
+  }
+
+  /** A view that carries its partition's floor, so that no poll has to look that record up. */
+  private record FlooredView(ReadView view, IdFloor floor) implements ReadView {
+
+    @Override
+    public EngineState state() {
+      return view.state();
+    }
+
+    @Override
+    public Optional<TimelineHead> head(byte[] timeline) throws IOException {
+      return view.head(timeline);
+    }
+
+    @Override
+    public Optional<Long> firstRetainedSequenceId(byte[] timeline) throws IOException {
+      return view.firstRetainedSequenceId(timeline);
+    }
+
+    @Override
+    public RowCursor scan(byte[] timeline, long low, long high, Direction direction)
+        throws IOException {
+      return view.scan(timeline, low, high, direction);
+    }
+
+    @Override
+    public Optional<byte[]> record(int table, byte[] key) throws IOException {
+      return view.record(table, key);
+    }
+
+    @Override
+    public TimelineCursor timelines(byte @Nullable [] start, byte @Nullable [] end)
+        throws IOException {
+      return view.timelines(start, end);
+    }
+
+    @Override
+    public RecordCursor records(int table, byte @Nullable [] start, byte @Nullable [] end)
+        throws IOException {
+      return view.records(table, start, end);
+    }
+
+    @Override
+    public void close() {
+      view.close();
+    }
   }
 }

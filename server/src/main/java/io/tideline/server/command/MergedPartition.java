@@ -1,11 +1,14 @@
 package io.tideline.server.command;
 
 import io.tideline.lsm.Engine;
+import io.tideline.lsm.EnginePart;
 import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.WriteBatch;
+import io.tideline.server.receipt.Summaries;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * What a partition knows of itself that two neighbours have become. The engine has joined all else.
@@ -31,25 +34,34 @@ public final class MergedPartition {
         Math.max(left.sealedAt().term(), right.sealedAt().term()));
   }
 
+  /** Links the tables of two sealed neighbours into an engine that has yet to be completed. */
+  public static void join(Engine left, Engine right, byte[] boundary, EnginePart target)
+      throws IOException {
+    left.merge(
+        right,
+        boundary,
+        target,
+        Set.of(RecordTables.PARTITION, RecordTables.RECEIPT_SUMMARY),
+        Set.of(RecordTables.RECEIPT));
+  }
+
   /**
    * Completes a joined engine, unless it is complete. Its own log begins after that.
    *
-   * @param merged has all of both, at {@link #joinedAt}, but of the table {@link
-   *     RecordTables#PARTITION} only what the left one has
+   * @param merged made by {@link #join}, at {@link #joinedAt}
    */
   public static void complete(
       Engine merged, Engine left, Engine right, byte[] boundary, long mergeId) throws IOException {
     LogPosition joinedAt = merged.appliedState().position();
     LogPosition begin = new LogPosition(joinedAt.index() + 1, joinedAt.term());
+    if (!isSealed(merged)) {
+      return; // An earlier attempt has come so far.
+    }
     long now = merged.appliedState().timeMillis();
     WriteBatch batch = new WriteBatch().clear(begin).time(now);
     try (ReadView ofLeft = left.view();
-        ReadView ofRight = right.view();
-        ReadView joined = merged.view()) {
-      Optional<byte[]> seal = joined.record(RecordTables.PARTITION, SealRecord.RECORD_KEY);
-      if (seal.isEmpty() || !SealRecord.decode(seal.get()).isInForce()) {
-        return; // An earlier attempt has come so far.
-      }
+        ReadView ofRight = right.view()) {
+      Summaries.merge(ofRight, merged);
       PartitionState state =
           PartitionState.merged(state(ofLeft), state(ofRight), now, begin.index());
       put(batch, PartitionState.RECORD_KEY, state.encode());
@@ -64,6 +76,13 @@ public final class MergedPartition {
       put(batch, SealRecord.RECORD_KEY, new SealRecord(mergeId, LogPosition.START).encode());
     }
     merged.apply(batch);
+  }
+
+  private static boolean isSealed(Engine engine) throws IOException {
+    try (ReadView view = engine.view()) {
+      Optional<byte[]> seal = view.record(RecordTables.PARTITION, SealRecord.RECORD_KEY);
+      return seal.isPresent() && SealRecord.decode(seal.get()).isInForce();
+    }
   }
 
   private static PartitionState state(ReadView view) throws IOException {

@@ -1,5 +1,9 @@
 package io.tideline.server.command;
 
+import io.tideline.server.receipt.Receipts;
+import io.tideline.server.receipt.Summaries;
+import java.util.Set;
+
 /** Which record table of a partition's engine holds what. On disk, never renumbered. */
 public final class RecordTables {
 
@@ -35,6 +39,15 @@ public final class RecordTables {
 
   /** How far back history goes that came with its own times: timeline to {@link OldestTime}. */
   public static final int OLDEST_TIME = 9;
+
+  /** Message keys that came together in one log entry, with their first results. */
+  public static final int RECEIPT = Receipts.TABLE;
+
+  /** Which message keys the receipts may hold. */
+  public static final int RECEIPT_SUMMARY = Summaries.TABLE;
+
+  /** The tables that every part of a split gets whole, because their keys name no timeline. */
+  public static final Set<Integer> COPIED = Set.of(PARTITION, RECEIPT, RECEIPT_SUMMARY);
 
   private RecordTables() {}
 }

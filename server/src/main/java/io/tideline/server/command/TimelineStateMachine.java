@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,8 +27,6 @@ import org.jspecify.annotations.Nullable;
  * {@link IdFloor#commandNumber}.
  */
 public final class TimelineStateMachine implements StateMachine {
-
-  private static final byte[] NO_KEY = {};
 
   /** Confined to the apply thread. */
   private Engine engine;
@@ -214,6 +211,7 @@ public final class TimelineStateMachine implements StateMachine {
       context.startCommand(results.size());
       results.add(apply(context, command));
     }
+    Appends.writeReceipts(context);
     PartitionState newState = context.stateOrNull();
     if (newState != null && newState.retentionSince() != 0) {
       Retention.enforce(context, newState);
@@ -223,12 +221,8 @@ public final class TimelineStateMachine implements StateMachine {
 
   private static CommandResult apply(ApplyContext context, Command command) throws IOException {
     return switch (command) {
-      case Command.Append append ->
-          append(
-              context,
-              append,
-              append.hasMessageKey() ? DedupRecord.fingerprint(append.kind(), append.value()) : 0);
-      case Command.FanOut fanOut -> fanOut(context, fanOut);
+      case Command.Append append -> Appends.append(context, append);
+      case Command.FanOut fanOut -> Appends.fanOut(context, fanOut);
       case Command.Put put -> put(context, put);
       case Command.Trim trim -> trim(context, trim);
       case Command.ReplaceEntry replace -> Edits.replace(context, replace);
@@ -254,92 +248,6 @@ public final class TimelineStateMachine implements StateMachine {
           throw new IllegalStateException(
               "a catalog change in the log of a partition of timelines");
     };
-  }
-
-  private static FanOutResult fanOut(ApplyContext context, Command.FanOut fanOut)
-      throws IOException {
-    long fingerprint = DedupRecord.fingerprint(fanOut.kind(), fanOut.value());
-    List<AppendResult> results = new ArrayList<>(fanOut.timelines().size());
-    for (byte[] timeline : fanOut.timelines()) {
-      Command.Append append =
-          new Command.Append(
-              timeline,
-              fanOut.messageKey(),
-              OptionalLong.empty(),
-              fanOut.firstAttemptTimeMillis(),
-              fanOut.kind(),
-              fanOut.value(),
-              fanOut.appendTimeMillis());
-      results.add(append(context, append, fingerprint));
-    }
-    return new FanOutResult(results);
-  }
-
-  /**
-   * @param fingerprint of the content; 0 without a message key
-   */
-  private static AppendResult append(ApplyContext context, Command.Append append, long fingerprint)
-      throws IOException {
-    if (context.state().options().sequenceMode() == SequenceMode.SEQUENCE_MODE_MANUAL) {
-      return new AppendResult.IdRequired();
-    }
-    boolean hasKey = append.hasMessageKey();
-    byte[] dedupKey = hasKey ? DedupRecord.key(append.timeline(), append.messageKey()) : NO_KEY;
-    if (hasKey) {
-      AppendResult known =
-          knownResult(context, dedupKey, fingerprint, append.firstAttemptTimeMillis());
-      if (known != null) {
-        return known;
-      }
-    }
-    ApplyContext.Timeline timeline = context.timeline(append.timeline());
-    long last = timeline.head().lastSequenceId();
-    OptionalLong expectedLast = append.expectedLastSequenceId();
-    if (expectedLast.isPresent() && expectedLast.getAsLong() != last) {
-      return new AppendResult.ConditionFailed(expectedLast.getAsLong(), last);
-    }
-    long appendMillis =
-        append.appendTimeMillis() == Command.Append.PRESENT
-            ? context.appendMillis(timeline)
-            : context.appendMillis(timeline, append.appendTimeMillis());
-    long expiredBefore = context.view.state().expireBeforeMillis();
-    if (appendMillis < expiredBefore
-        && appendMillis >= context.state().expireBeforeMillis(context.now)) {
-      return new AppendResult.TimeExpired(appendMillis, expiredBefore);
-    }
-    long sequenceId = context.append(timeline, appendMillis, append.kind(), append.value());
-    long dedupSince = 0;
-    if (hasKey) {
-      dedupSince = context.state().dedupSinceMillis(context.now);
-      // Still known when exactly the window has passed, however old the entry's own time is.
-      long expiresAt =
-          context.appendMillis(timeline) + context.state().options().store().getDedupWindowMs() + 1;
-      context.putDedup(
-          dedupKey, new DedupRecord(sequenceId, last, appendMillis, expiresAt, fingerprint));
-    }
-    return new AppendResult.Appended(sequenceId, last, appendMillis, false, dedupSince);
-  }
-
-  /** What an append answers because of its message key alone, null if it is to be carried out. */
-  private static @Nullable AppendResult knownResult(
-      ApplyContext context, byte[] dedupKey, long fingerprint, long firstAttempt)
-      throws IOException {
-    long dedupSince = context.state().dedupSinceMillis(context.now);
-    DedupRecord first = context.dedup(dedupKey);
-    if (first != null) {
-      return first.fingerprint() == fingerprint
-          ? new AppendResult.Appended(
-              first.sequenceId(),
-              first.previousSequenceId(),
-              first.appendTimeMillis(),
-              true,
-              dedupSince)
-          : new AppendResult.MessageKeyReused(first.sequenceId(), first.appendTimeMillis());
-    }
-    if (firstAttempt > 0 && firstAttempt < dedupSince) {
-      return new AppendResult.DedupWindowExpired(firstAttempt, dedupSince);
-    }
-    return null;
   }
 
   private static PutResult put(ApplyContext context, Command.Put put) throws IOException {

@@ -119,7 +119,8 @@
  * <p>The format is 1, or 2 where that is stated. A reader refuses others.
  *
  * <p>TRIM_TIME and INSERT_COUNT are written from the entry on that gives the partition options of
- * cluster version 0.3.
+ * cluster version 0.3. So are {@link io.tideline.server.receipt receipts}, which take the place of
+ * many DEDUP records.
  */
 @NullMarked
 package io.tideline.server.command;

@@ -241,7 +241,9 @@ final class PartitionSplits {
           && replica.damage().isEmpty()
           && !isWaiting(replica)) {
         try {
-          Optional<byte[]> point = replica.suggestSplitPoint();
+          // Else parts that inherit mostly receipts would be split again and again.
+          boolean wouldShrink = bytes - replica.receiptBytes() > splitBytes / 2;
+          Optional<byte[]> point = wouldShrink ? replica.suggestSplitPoint() : Optional.empty();
           if (point.isPresent()) {
             LOG.info("partition {} has {} bytes in files and is split", id, bytes);
             return Optional.of(

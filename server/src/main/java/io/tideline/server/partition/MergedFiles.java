@@ -8,7 +8,6 @@ import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.server.command.MergedPartition;
-import io.tideline.server.command.RecordTables;
 import io.tideline.server.replica.PartitionReplica;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -16,7 +15,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -96,15 +94,15 @@ final class MergedFiles {
     }
     Path joined = beside(target, SUFFIX);
     try {
-      ofLeft.merge(
+      MergedPartition.join(
+          ofLeft,
           ofRight,
           boundary,
           new EnginePart(
               joined,
               KeyRange.between(merged.start(), merged.end()),
               joinedAt,
-              ofLeft.appliedState().configuration()),
-          Set.of(RecordTables.PARTITION));
+              ofLeft.appliedState().configuration()));
       LogPosition begin =
           complete(opening, joined, ofLeft, ofRight, boundary, merged.partitionId());
       left.indexes()

@@ -18,7 +18,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
@@ -114,7 +113,7 @@ final class SuccessorsHere implements Successors {
       start = end;
     }
     for (int i = 0; i < parts.size(); i++) {
-      engine.split(List.of(parts.get(i)), Set.of(RecordTables.PARTITION));
+      engine.split(List.of(parts.get(i)), RecordTables.COPIED);
       Failpoint.SPLIT_PART_MADE.pass();
       indexes.passOn(split.firstPartitionId() + i, parts.get(i));
     }

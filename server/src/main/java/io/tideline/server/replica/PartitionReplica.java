@@ -13,6 +13,7 @@ import io.tideline.lsm.ScrubStatus;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandResult;
 import io.tideline.server.command.ErasureMarks;
+import io.tideline.server.command.RecordTables;
 import io.tideline.server.command.SealRecord;
 import io.tideline.server.command.StateMachine;
 import io.tideline.server.failpoint.Failpoint;
@@ -368,6 +369,12 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   /** Bytes of table files, shared ones only as far as this partition sees them. */
   public long tableBytes() {
     return engine.get().liveBytes();
+  }
+
+  /** The part of {@link #tableBytes} that every part of a split would get whole. May block. */
+  public long receiptBytes() throws IOException {
+    return engine.get().recordBytes(RecordTables.RECEIPT)
+        + engine.get().recordBytes(RecordTables.RECEIPT_SUMMARY);
   }
 
   /** Bytes of tables, shared ones as a whole, and of indexes: what it takes of another disk. */

@@ -187,6 +187,7 @@ final class ArchiveMaker {
     call("Recall", "? sequence_id: 3 announce: true", dense);
     call("Delete", "? sequence_id: 4", dense);
     fanOut(timeline);
+    shareReceipts(timeline);
     String old = timeline + "-old";
     call(
         "Append",
@@ -279,6 +280,7 @@ final class ArchiveMaker {
       assertThat(append("monotonic", timeline, 7).getDuplicate()).isTrue();
       update(timeline);
       fanOut(timeline);
+      shareReceipts(timeline);
       for (String store : List.of("dense", "brief")) {
         assertThat(append(store, timeline, 8).getDuplicate()).isFalse();
       }
@@ -322,6 +324,29 @@ final class ArchiveMaker {
         message(9),
         at("dense", timeline),
         id(timeline));
+  }
+
+  /** A batch with generated keys, and a fan-out with either kind of key. */
+  private void shareReceipts(String timeline) throws IOException {
+    String producer = (timeline + "_".repeat(16)).substring(0, 16);
+    StringBuilder items = new StringBuilder();
+    StringBuilder inboxes = new StringBuilder();
+    for (int n = 0; n < 8; n++) {
+      String target = timeline + "-inbox" + n;
+      items.append(
+          " items { timeline %s message_key: '%s-%d' message %s }"
+              .formatted(id(target), producer, n, message(n)));
+      inboxes.append(" inboxes ").append(id(target));
+    }
+    call("BatchAppend", "store: 'monotonic' ?", items);
+    for (String key : List.of(timeline, producer + "-8")) {
+      call(
+          "FanOut",
+          "message_key: '?' message ? inbox_store: 'monotonic' ?",
+          key,
+          message(9),
+          inboxes);
+    }
   }
 
   private SearchMessagesResponse search(String query) throws IOException {

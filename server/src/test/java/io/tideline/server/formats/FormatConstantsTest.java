@@ -53,7 +53,8 @@ final class FormatConstantsTest {
           "server.log.LogFormat",
           "server.log.SegmentHeader",
           "server.raft.GroupLogStorage",
-          "server.raft.GroupMetaStorage");
+          "server.raft.GroupMetaStorage",
+          "server.receipt.ReceiptFormat");
 
   /** Where the classes are that the golden file knows by another name. */
   private static final Map<String, String> CLASSES =

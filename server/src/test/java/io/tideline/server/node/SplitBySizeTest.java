@@ -3,8 +3,10 @@ package io.tideline.server.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tideline.proto.v1.FanOutRequest;
 import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.StoreOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -28,12 +30,13 @@ final class SplitBySizeTest {
   private final Random random = new Random(3);
 
   @Test
-  void aLargePartitionIsHalvedUnlessItIsOneTimeline() throws Exception {
+  void aLargePartitionIsHalvedUnlessItIsOneTimelineOrMostlyReceipts() throws Exception {
     try (TestNode node =
         TestNode.start(
             TestNode.config(directory).with("partition.split_bytes=300KiB"),
             InstantSource.system())) {
-      // First, so that it is looked at first: it must not keep the other one waiting.
+      // First, so that they are looked at first: they must not keep the last one waiting.
+      fillWithReceipts(node, "receipts");
       node.createStore("one", SequenceMode.SEQUENCE_MODE_DENSE);
       node.createStore("many", SequenceMode.SEQUENCE_MODE_DENSE);
       for (int i = 0; i < ROWS; i++) {
@@ -48,10 +51,31 @@ final class SplitBySizeTest {
           node.partitions("many").getLast().getPartition().getStartKey().toStringUtf8();
       assertThat(boundary.replaceAll("\\p{Cntrl}", "")).isBetween(name(15), name(25));
       assertThat(node.partitions("one")).hasSize(1);
+      assertThat(node.partitions("receipts")).hasSize(1);
+      assertThat(node.partitions("receipts").getFirst().getTableBytes()).isGreaterThan(300 << 10);
       for (int i = 0; i < ROWS; i++) {
         assertThat(node.append("many", name(i), "after")).isEqualTo(2);
         assertThat(node.scanned("many", name(i))).isEqualTo(2);
       }
+    }
+  }
+
+  /** Each timeline keeps one entry, and the keys of all. */
+  private static void fillWithReceipts(TestNode node, String store) {
+    node.createStore(
+        store,
+        StoreOptions.newBuilder()
+            .setSequenceMode(SequenceMode.SEQUENCE_MODE_DENSE)
+            .setRetentionMaxEntries(1)
+            .build());
+    var _ = node.append(store, name(0), "waits for the leader");
+    FanOutRequest.Builder fanOut =
+        FanOutRequest.newBuilder().setInboxStore(store).setMessage(TestNode.message("x"));
+    for (int i = 0; i < 1_000; i++) {
+      fanOut.addInboxes(TestNode.timeline(name(i)));
+    }
+    for (int i = 0; i < 40; i++) {
+      var _ = node.timelines().fanOut(fanOut.setMessageKey("key" + i).build());
     }
   }
 

@@ -30,7 +30,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
@@ -42,9 +41,6 @@ import java.util.function.Supplier;
  * <p>Threading: confined.
  */
 final class EngineMaker {
-
-  /** What every successor of a split gets whole. */
-  static final Set<Integer> COPIED_TABLES = Set.of(RecordTables.PARTITION);
 
   private static final byte[] NO_MEMBERS = {};
 
@@ -83,7 +79,7 @@ final class EngineMaker {
     Path directory = make(node, node.endIndex, setting.timeMillis());
     if (!only.isEmpty()) {
       // The log has written other timelines too, which lack their past.
-      Narrowing.narrow(fileSystem, directory, only, COPIED_TABLES);
+      Narrowing.narrow(fileSystem, directory, only, RecordTables.COPIED);
     }
     return directory;
   }
@@ -198,7 +194,7 @@ final class EngineMaker {
           parts.add(new EnginePart(place, other.range(), position, NO_MEMBERS));
         }
       }
-      engine.split(parts, COPIED_TABLES);
+      engine.split(parts, RecordTables.COPIED);
     }
     waiting.putAll(others);
     PartitionDisks.deleteTree(fileSystem, whole);
@@ -215,11 +211,11 @@ final class EngineMaker {
       LogPosition joinedAt =
           MergedPartition.joinedAt(
               TimelineStateMachine.open(ofLeft).seal(), TimelineStateMachine.open(ofRight).seal());
-      ofLeft.merge(
+      MergedPartition.join(
+          ofLeft,
           ofRight,
           boundary,
-          new EnginePart(directory, merged.range(), joinedAt, NO_MEMBERS),
-          COPIED_TABLES);
+          new EnginePart(directory, merged.range(), joinedAt, NO_MEMBERS));
       try (Engine engine = open(directory)) {
         MergedPartition.complete(engine, ofLeft, ofRight, boundary, merged.id());
         await(engine.flush());

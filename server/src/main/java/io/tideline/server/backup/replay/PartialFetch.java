@@ -9,6 +9,7 @@ import io.tideline.lsm.fs.FileSystem;
 import io.tideline.proto.internal.v1.PartitionBackup;
 import io.tideline.proto.internal.v1.SnapshotFile;
 import io.tideline.server.backup.repository.Tables;
+import io.tideline.server.command.RecordTables;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,7 +46,7 @@ final class PartialFetch {
 
   void run(List<KeyRange> only) throws IOException, InterruptedException {
     get(snapshot.getFilesList().getLast());
-    Narrowing.narrow(local, directory, only, EngineMaker.COPIED_TABLES);
+    Narrowing.narrow(local, directory, only, RecordTables.COPIED);
     RemoteTables remote = new RemoteTables(local, tables, directory, absentTables());
     try (EngineResources resources =
             EngineResources.create(remote, MEMTABLE_BYTES, CACHE_BYTES, 1);

@@ -19,7 +19,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 
 /**
  * Makes the files that the replicas of a restored partition begin with, of a replayed engine. They
@@ -71,7 +70,7 @@ final class PartitionPreparation {
               piece.range(),
               engine.appliedState().position(),
               engines.membershipOf(partition));
-      engine.split(List.of(part), Set.of(RecordTables.PARTITION));
+      engine.split(List.of(part), RecordTables.COPIED);
     }
     if (piece.isOneTimeline()) {
       // Its tables still have the bytes of what they hide.

@@ -1,0 +1,171 @@
+package io.tideline.server.command;
+
+import io.tideline.manager.ClusterVersion;
+import io.tideline.proto.v1.SequenceMode;
+import io.tideline.server.receipt.Outcome;
+import io.tideline.server.receipt.Receipts;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The commands that add entries at the end of timelines, once for each message key.
+ *
+ * <p>A key's first result is in a {@link DedupRecord} or in {@link Receipts}. Which of the two
+ * depends on what else its log entry had, so a look-up asks both.
+ */
+final class Appends {
+
+  private static final byte[] NO_KEY = {};
+
+  private Appends() {}
+
+  static AppendResult append(ApplyContext context, Command.Append append) throws IOException {
+    if (!append.hasMessageKey()) {
+      return append(context, append, null, 0);
+    }
+    long fingerprint = DedupRecord.fingerprint(append.kind(), append.value());
+    return append(context, append, context.receipts.key(append.messageKey(), 1), fingerprint);
+  }
+
+  static FanOutResult fanOut(ApplyContext context, Command.FanOut fanOut) throws IOException {
+    long fingerprint = DedupRecord.fingerprint(fanOut.kind(), fanOut.value());
+    Receipts.Key key = context.receipts.key(fanOut.messageKey(), fanOut.timelines().size());
+    List<AppendResult> results = new ArrayList<>(fanOut.timelines().size());
+    for (byte[] timeline : fanOut.timelines()) {
+      Command.Append append =
+          new Command.Append(
+              timeline,
+              fanOut.messageKey(),
+              OptionalLong.empty(),
+              fanOut.firstAttemptTimeMillis(),
+              fanOut.kind(),
+              fanOut.value(),
+              fanOut.appendTimeMillis());
+      results.add(append(context, append, key, fingerprint));
+    }
+    return new FanOutResult(results);
+  }
+
+  /** After the last command of a log entry. */
+  static void writeReceipts(ApplyContext context) throws IOException {
+    context.receipts.write(
+        context.out, (dedupKey, outcome) -> context.putDedup(dedupKey, recordOf(outcome)));
+  }
+
+  /**
+   * @param key null without a message key
+   * @param fingerprint of the content; 0 without a message key
+   */
+  private static AppendResult append(
+      ApplyContext context, Command.Append append, Receipts.@Nullable Key key, long fingerprint)
+      throws IOException {
+    if (context.state().options().sequenceMode() == SequenceMode.SEQUENCE_MODE_MANUAL) {
+      return new AppendResult.IdRequired();
+    }
+    byte[] dedupKey =
+        key == null ? NO_KEY : DedupRecord.key(append.timeline(), append.messageKey());
+    if (key != null) {
+      DedupRecord first = first(context, append.timeline(), key, dedupKey);
+      AppendResult known =
+          knownResult(context, first, fingerprint, append.firstAttemptTimeMillis());
+      if (known != null) {
+        return known;
+      }
+    }
+    ApplyContext.Timeline timeline = context.timeline(append.timeline());
+    long last = timeline.head().lastSequenceId();
+    OptionalLong expectedLast = append.expectedLastSequenceId();
+    if (expectedLast.isPresent() && expectedLast.getAsLong() != last) {
+      return new AppendResult.ConditionFailed(expectedLast.getAsLong(), last);
+    }
+    long appendMillis =
+        append.appendTimeMillis() == Command.Append.PRESENT
+            ? context.appendMillis(timeline)
+            : context.appendMillis(timeline, append.appendTimeMillis());
+    long expiredBefore = context.view.state().expireBeforeMillis();
+    if (appendMillis < expiredBefore
+        && appendMillis >= context.state().expireBeforeMillis(context.now)) {
+      return new AppendResult.TimeExpired(appendMillis, expiredBefore);
+    }
+    long sequenceId = context.append(timeline, appendMillis, append.kind(), append.value());
+    long dedupSince = 0;
+    if (key != null) {
+      dedupSince = context.state().dedupSinceMillis(context.now);
+      // Still known when exactly the window has passed, however old the entry's own time is.
+      long expiresAt =
+          context.appendMillis(timeline) + context.state().options().store().getDedupWindowMs() + 1;
+      long epoch = timeline.head().epoch();
+      Outcome outcome = new Outcome(sequenceId, last, appendMillis, expiresAt, fingerprint, epoch);
+      if (!context.isActive(ClusterVersion.V0_3) || !key.add(dedupKey, outcome)) {
+        context.putDedup(dedupKey, recordOf(outcome));
+      }
+    }
+    return new AppendResult.Appended(sequenceId, last, appendMillis, false, dedupSince);
+  }
+
+  /** The first result of a message key, null if it is not remembered. */
+  private static @Nullable DedupRecord first(
+      ApplyContext context, byte[] timeline, Receipts.Key key, byte[] dedupKey) throws IOException {
+    DedupRecord own = context.dedup(dedupKey);
+    if (own != null) {
+      return own;
+    }
+    Outcome outcome = key.find(dedupKey);
+    return outcome == null || isOfFormerTimeline(context, timeline, outcome)
+        ? null
+        : recordOf(outcome);
+  }
+
+  /**
+   * A receipt outlives a timeline that is erased, or left out of a restore. If that timeline is
+   * written again, it has the erasure's time as its epoch, or has skipped its former ids.
+   */
+  private static boolean isOfFormerTimeline(ApplyContext context, byte[] timeline, Outcome outcome)
+      throws IOException {
+    ApplyContext.Head head = context.head(timeline);
+    if (!head.exists()) {
+      return true;
+    }
+    if (outcome.epoch() < head.epoch()) {
+      long erasedAtMillis = context.erasedAtMillis(timeline);
+      if (outcome.epoch() < erasedAtMillis && erasedAtMillis <= head.epoch()) {
+        return true;
+      }
+    }
+    long sequenceId = outcome.sequenceId();
+    return sequenceId <= context.floor().throughSequenceId()
+        && context.skipped(timeline).ceiling(sequenceId) != sequenceId;
+  }
+
+  /** What an append answers because of its message key alone, null if it is to be carried out. */
+  private static @Nullable AppendResult knownResult(
+      ApplyContext context, @Nullable DedupRecord first, long fingerprint, long firstAttempt) {
+    long dedupSince = context.state().dedupSinceMillis(context.now);
+    if (first != null) {
+      return first.fingerprint() == fingerprint
+          ? new AppendResult.Appended(
+              first.sequenceId(),
+              first.previousSequenceId(),
+              first.appendTimeMillis(),
+              true,
+              dedupSince)
+          : new AppendResult.MessageKeyReused(first.sequenceId(), first.appendTimeMillis());
+    }
+    if (firstAttempt > 0 && firstAttempt < dedupSince) {
+      return new AppendResult.DedupWindowExpired(firstAttempt, dedupSince);
+    }
+    return null;
+  }
+
+  private static DedupRecord recordOf(Outcome outcome) {
+    return new DedupRecord(
+        outcome.sequenceId(),
+        outcome.previousSequenceId(),
+        outcome.appendTimeMillis(),
+        outcome.expiresAtMillis(),
+        outcome.fingerprint());
+  }
+}

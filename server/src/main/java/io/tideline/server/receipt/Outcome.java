@@ -1,0 +1,19 @@
+package io.tideline.server.receipt;
+
+/**
+ * What a receipt holds of one append.
+ *
+ * @param sequenceId id the entry got
+ * @param previousSequenceId the timeline's last id before it
+ * @param appendTimeMillis the time that the entry bears
+ * @param expiresAtMillis from when on the key is forgotten, milliseconds since the epoch
+ * @param fingerprint of the entry's content
+ * @param epoch of the timeline after the append
+ */
+public record Outcome(
+    long sequenceId,
+    long previousSequenceId,
+    long appendTimeMillis,
+    long expiresAtMillis,
+    long fingerprint,
+    long epoch) {}

@@ -1,0 +1,125 @@
+package io.tideline.server.receipt;
+
+import io.tideline.lsm.ReadView;
+import io.tideline.lsm.WriteBatch;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The receipts of a partition, as the commands of one log entry see them.
+ *
+ * <p>A receipt holds the outcomes that one log entry gave to one <i>group</i>. A group is a block
+ * of consecutive {@link GeneratedKeys generated keys}, or the key of one fan-out. Its {@link
+ * Summary} has a slot for each of its keys. So one look-up shows that a whole batch is new, and
+ * only a repeated key has the group's receipts read.
+ *
+ * <p>Each key has a slot in a block; all keys that are not generated share one. A fan-out takes
+ * that slot as well, which sends later appends to the fan-out's own group.
+ *
+ * <p>Invariants: (1) a slot is taken while a receipt holds its key; (2) a key whose slot is taken
+ * gets no further receipt, so a look-up reads at most one block and one fan-out, however many
+ * timelines share the key; (3) a receipt never changes. The owner keeps a record of its own for
+ * each append that gets no receipt.
+ *
+ * <p>Threading: confined. Lifetime: one log entry; nothing is kept in memory between two.
+ */
+public final class Receipts {
+
+  /** The record table of receipts. On disk, never renumbered. */
+  public static final int TABLE = 10;
+
+  /** For fewer appends, a receipt and its summaries save too little. */
+  static final int OUTCOMES_MIN = 8;
+
+  private final ReadView view;
+  private final long now;
+  private final Map<Long, Group> groups = new LinkedHashMap<>();
+
+  /**
+   * @param view the state before the entry
+   * @param now the partition's time
+   */
+  public Receipts(ReadView view, long now) {
+    this.view = view;
+    this.now = now;
+  }
+
+  /** The message key of the next command, which appends to so many timelines. */
+  public Key key(byte[] messageKey, int timelines) throws IOException {
+    return new Key(messageKey, timelines);
+  }
+
+  /**
+   * Writes what was added.
+   *
+   * @param tooFew gets the appends that have no receipt after all, each with its dedup key
+   */
+  public void write(WriteBatch out, BiConsumer<byte[], Outcome> tooFew) throws IOException {
+    for (Group group : groups.values()) {
+      group.write(out, tooFew);
+    }
+  }
+
+  private Group group(long id) throws IOException {
+    Group group = groups.get(id);
+    if (group == null) {
+      group = new Group(id, view, now);
+      groups.put(id, group);
+    }
+    return group;
+  }
+
+  /** The message key of one command. A <i>dedup key</i> names it together with one timeline. */
+  public final class Key {
+    private final boolean isGenerated;
+    private final Group block;
+    private final int slot;
+
+    /** Null if no fan-out with this key has a receipt, and this command gets none. */
+    private final @Nullable Group fanOut;
+
+    private final boolean getsOwnReceipt;
+
+    private Key(byte[] messageKey, int timelines) throws IOException {
+      long counter = GeneratedKeys.counter(messageKey);
+      isGenerated = counter != GeneratedKeys.NO_COUNTER;
+      block =
+          group(
+              isGenerated ? ReceiptFormat.blockOf(messageKey, counter) : ReceiptFormat.OTHER_KEYS);
+      slot = isGenerated ? (int) (counter % ReceiptFormat.BLOCK_SLOTS) : 0;
+      boolean isTaken = block.isTaken(slot);
+      boolean isLarge = timelines >= OUTCOMES_MIN;
+      Group own = isTaken || isLarge ? group(ReceiptFormat.fanOutOf(messageKey)) : null;
+      getsOwnReceipt = own != null && isLarge && !own.isTaken(0) && !(isGenerated && isTaken);
+      fanOut = own != null && (getsOwnReceipt || own.isTaken(0)) ? own : null;
+    }
+
+    /** The first outcome, null if no receipt remembers it. */
+    public @Nullable Outcome find(byte[] dedupKey) throws IOException {
+      boolean mayBeInBlock = isGenerated && block.isTaken(slot);
+      if (!mayBeInBlock && fanOut == null) {
+        return null;
+      }
+      long tag = ReceiptFormat.tag(dedupKey);
+      Outcome outcome = fanOut == null ? null : fanOut.find(0, tag);
+      return outcome == null && mayBeInBlock ? block.find(slot, tag) : outcome;
+    }
+
+    /** Remembers the outcome of a new append; false if it gets no receipt. */
+    public boolean add(byte[] dedupKey, Outcome outcome) {
+      if (getsOwnReceipt && fanOut != null) {
+        fanOut.add(0, dedupKey, outcome);
+        block.pin(slot, outcome.expiresAtMillis());
+        return true;
+      }
+      if (isGenerated && !block.isTaken(slot)) {
+        block.add(slot, dedupKey, outcome);
+        return true;
+      }
+      return false;
+    }
+  }
+}

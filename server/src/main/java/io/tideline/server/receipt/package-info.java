@@ -1,0 +1,42 @@
+/**
+ * Remembers the message keys of many appends in one record, a <i>receipt</i>.
+ *
+ * <p>It knows bytes and an engine's records, and nothing of commands. Start reading at {@link
+ * io.tideline.server.receipt.Receipts}.
+ *
+ * <h2>Format of receipts and summaries, version 1</h2>
+ *
+ * <p><b>Files.</b> None of their own: two record tables of a partition's engine, written from
+ * cluster version 0.3 on.
+ *
+ * <p><b>Layout.</b> An {@code i64} is little-endian. A {@code delta} is a zigzag varint: the
+ * difference from the same field of the outcome before, or from 0.
+ *
+ * <pre>
+ * RECEIPT  key 20 | group i64 | SipHash of the value i64
+ *          value format u8 | outcome *
+ * outcome := tag i64 | sequenceId delta | sequenceId - previousSequenceId delta | appendTime delta
+ *            | expiresAt delta | fingerprint delta | epoch delta
+ * SUMMARY  key 20 | group i64
+ *          value format u8 | expiresAt i64 | slots to the end
+ * </pre>
+ *
+ * <p><b>Fields.</b> {@code group}: for a block, FarmHash's 64-bit fingerprint of the producer plus
+ * the counter divided by 1,024. For a fan-out, the fingerprint of its message key. Group 0 has only
+ * a summary, which exists while a fan-out with a key of the caller has a receipt. {@code tag}:
+ * SipHash of the key that the append's DEDUP record would have. SipHash is SipHash-2-4 with the key
+ * 00 01 … 0f. {@code slots}: bit {@code n % 8} of byte {@code n / 8} stands for the counter with
+ * remainder {@code n}; other groups have only slot 0. Each record expires with its last outcome.
+ *
+ * <p><b>Example</b>, a summary with slots 0 and 9 that expires at time 258:
+ *
+ * <pre>
+ * 01  02 01 00 00 00 00 00 00  01 02
+ * </pre>
+ *
+ * <p><b>Compatibility.</b> A reader refuses other formats.
+ */
+@NullMarked
+package io.tideline.server.receipt;
+
+import org.jspecify.annotations.NullMarked;

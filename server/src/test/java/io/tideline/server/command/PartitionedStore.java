@@ -1,0 +1,182 @@
+package io.tideline.server.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tideline.lsm.Engine;
+import io.tideline.lsm.EngineOptions;
+import io.tideline.lsm.EnginePart;
+import io.tideline.lsm.EngineResources;
+import io.tideline.lsm.KeyRange;
+import io.tideline.lsm.LogPosition;
+import io.tideline.lsm.ReadView;
+import io.tideline.lsm.RecordCursor;
+import io.tideline.lsm.inspect.EngineChecker;
+import io.tideline.lsm.testing.CrashFileSystem;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/** The state machines of a store's partitions on engines in memory, which split and merge. */
+final class PartitionedStore implements AutoCloseable {
+
+  private static final byte[] OPEN = {};
+  private static final EngineOptions OPTIONS = EngineOptions.DEFAULTS.withMemtableBytes(64 << 10);
+
+  private record Partition(
+      byte[] start, byte[] end, Path directory, Engine engine, TimelineStateMachine machine) {
+
+    boolean has(byte[] timeline) {
+      return Arrays.compareUnsigned(start, timeline) <= 0
+          && (end.length == 0 || Arrays.compareUnsigned(timeline, end) < 0);
+    }
+
+    List<CommandResult> apply(long timeMillis, List<Command> commands) throws IOException {
+      LogPosition next = new LogPosition(engine.appliedState().position().index() + 1, 1);
+      return machine.apply(next, new CommandBatch(timeMillis, commands), null);
+    }
+  }
+
+  private final CrashFileSystem files = new CrashFileSystem(CrashFileSystem.Order.ORDERED);
+  private final EngineResources resources = EngineResources.create(files, 32L << 20, 4L << 20, 1);
+  private final List<Partition> partitions = new ArrayList<>();
+  private int lastId;
+
+  PartitionedStore() throws IOException {
+    partitions.add(open(OPEN, OPEN, newDirectory()));
+  }
+
+  private Path newDirectory() {
+    return Path.of("/partition" + ++lastId);
+  }
+
+  private Partition open(byte[] start, byte[] end, Path directory) throws IOException {
+    Engine engine = Engine.open(directory, OPTIONS, resources);
+    return new Partition(start, end, directory, engine, TimelineStateMachine.open(engine));
+  }
+
+  /**
+   * Gives each partition one log entry with its share of the commands.
+   *
+   * @return the results, partition by partition; those of a fan-out one by one
+   */
+  List<CommandResult> apply(long timeMillis, List<? extends Command> commands) throws IOException {
+    List<CommandResult> results = new ArrayList<>();
+    for (Partition partition : partitions) {
+      List<Command> share = new ArrayList<>();
+      commands.forEach(command -> addShare(partition, command, share));
+      if (!share.isEmpty()) {
+        for (CommandResult result : partition.apply(timeMillis, share)) {
+          results.addAll(result instanceof FanOutResult all ? all.results() : List.of(result));
+        }
+      }
+    }
+    return results;
+  }
+
+  private static void addShare(Partition partition, Command command, List<Command> share) {
+    if (command instanceof Command.FanOut all) {
+      List<byte[]> here = all.timelines().stream().filter(partition::has).toList();
+      if (!here.isEmpty()) {
+        share.add(new Command.FanOut(all.messageKey(), 0, all.kind(), all.value(), here));
+      }
+    } else if (switch (command) {
+      case Command.Append append -> partition.has(append.timeline());
+      case Command.Trim trim -> partition.has(trim.timeline());
+      case Command.DeleteTimeline delete -> partition.has(delete.timeline());
+      default -> true;
+    }) {
+      share.add(command);
+    }
+  }
+
+  int partitionCount() {
+    return partitions.size();
+  }
+
+  /** Does nothing if a partition begins there. */
+  void split(byte[] point) throws IOException {
+    Partition whole = partitions.stream().filter(p -> p.has(point)).findFirst().orElseThrow();
+    if (Arrays.equals(whole.start, point)) {
+      return;
+    }
+    EnginePart left = part(whole.start, point, whole.engine.appliedState().position());
+    EnginePart right = part(point, whole.end, whole.engine.appliedState().position());
+    whole.engine.split(List.of(left, right), RecordTables.COPIED);
+    int at = partitions.indexOf(whole);
+    partitions.remove(at).engine.close();
+    partitions.add(at, open(whole.start, point, left.directory()));
+    partitions.add(at + 1, open(point, whole.end, right.directory()));
+  }
+
+  private EnginePart part(byte[] start, byte[] end, LogPosition position) {
+    return new EnginePart(newDirectory(), KeyRange.between(start, end), position, new byte[0]);
+  }
+
+  /** Merges a partition with the next one. */
+  void merge(int at, long timeMillis) throws IOException {
+    Partition left = partitions.remove(at);
+    Partition right = partitions.remove(at);
+    long mergeId = lastId + 1L;
+    left.apply(timeMillis, List.of(new Command.Seal(mergeId)));
+    right.apply(timeMillis, List.of(new Command.Seal(mergeId)));
+    LogPosition joinedAt = MergedPartition.joinedAt(left.machine.seal(), right.machine.seal());
+    EnginePart both = part(left.start, right.end, joinedAt);
+    MergedPartition.join(left.engine, right.engine, right.start, both);
+    // The first attempt ends as in a crash, with only some of its work on disk.
+    for (boolean isFlushed : List.of(false, true)) {
+      try (Engine merged = Engine.open(both.directory(), OPTIONS, resources)) {
+        MergedPartition.complete(merged, left.engine, right.engine, right.start, mergeId);
+        if (isFlushed) {
+          var _ = merged.flush().join();
+        }
+      }
+    }
+    left.engine.close();
+    right.engine.close();
+    assertThat(EngineChecker.check(files, both.directory())).isEmpty();
+    partitions.add(at, open(left.start, right.end, both.directory()));
+  }
+
+  /** Keeps only the first partition, for all timelines, as the restore of some timelines does. */
+  void restoreFirst(long timeMillis) throws IOException {
+    Partition first = partitions.getFirst();
+    while (partitions.size() > 1) {
+      partitions.removeLast().engine.close();
+    }
+    partitions.set(0, new Partition(OPEN, OPEN, first.directory, first.engine, first.machine));
+    var _ = apply(timeMillis, List.of(new Command.RaiseIdFloor(timeMillis)));
+  }
+
+  /** Compacts a partition, and opens it anew. */
+  void restart(int at) throws IOException {
+    Partition old = partitions.get(at);
+    var _ = old.engine.flush().join();
+    var _ = old.engine.compactAll().join();
+    old.engine.close();
+    partitions.set(at, open(old.start, old.end, old.directory));
+  }
+
+  /** The live records of a table in all partitions. */
+  int records(int table) throws IOException {
+    int count = 0;
+    for (Partition partition : partitions) {
+      try (ReadView view = partition.engine.view();
+          RecordCursor records = view.records(table, null, null)) {
+        while (records.next()) {
+          count++;
+        }
+      }
+    }
+    return count;
+  }
+
+  @Override
+  public void close() throws IOException {
+    for (Partition partition : partitions) {
+      partition.engine.close();
+    }
+    resources.close();
+  }
+}

@@ -6,6 +6,7 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
@@ -198,8 +199,14 @@ final class RealFile implements StorageFile {
         });
   }
 
-  /** Writes real zeros: a sparse extension would only promise the space, not reserve it. */
+  /**
+   * A sparse extension would only promise the space, not reserve it. Where the system does not
+   * reserve it, real zeros are written, which also finds out why: the disk may be full.
+   */
   private void extend(long from, long to) throws IOException {
+    if (isAtItsPath() && Preallocation.tryExtend(path, from, to) && size() == to) {
+      return;
+    }
     ByteBuffer zeros = ByteBuffer.allocateDirect((int) Math.min(ZERO_CHUNK_BYTES, to - from));
     try {
       for (long at = from; at < to; at += zeros.limit()) {
@@ -213,6 +220,15 @@ final class RealFile implements StorageFile {
         e.addSuppressed(cutFailed);
       }
       throw e;
+    }
+  }
+
+  /** False after a rename, when another file may have the name. */
+  private boolean isAtItsPath() throws IOException {
+    try {
+      return fileKey != null && fileKey.equals(fileKey(path));
+    } catch (NoSuchFileException renamed) {
+      return false;
     }
   }
 

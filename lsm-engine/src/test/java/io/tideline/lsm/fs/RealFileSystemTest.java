@@ -72,6 +72,20 @@ class RealFileSystemTest {
   }
 
   @Test
+  void renamedFileIsExtendedAndNotTheOneThatHasItsName() throws Exception {
+    try (StorageFile file = fs.open(directory.resolve("a"), Mode.CREATE_NEW)) {
+      fs.rename(directory.resolve("a"), directory.resolve("b"));
+      file.setSize(50_000);
+      write("a", "other");
+      file.setSize(100_000);
+      file.force();
+    }
+    assertThat(Files.readString(directory.resolve("a"))).isEqualTo("other");
+    assertThat(Files.readAllBytes(directory.resolve("b"))).isEqualTo(new byte[100_000]);
+    assertThat(allocatedBytes(directory.resolve("b"))).isGreaterThanOrEqualTo(100_000);
+  }
+
+  @Test
   void renameReplacesAndLinkGivesASecondName() throws IOException {
     write("a", "one");
     write("b", "two");

@@ -63,6 +63,7 @@ final class LogWriter {
   private final EntryCache cache;
   private final LogCounters counters;
   private final ConcurrentMap<Long, LogGroup> groups;
+  private final ZeroFill zeroFill = new ZeroFill();
 
   private @Nullable Segment current;
 
@@ -369,6 +370,7 @@ final class LogWriter {
     segments.setEnd(end);
     buffer.clear();
     counters.addWrittenBytes(bytes);
+    zeroFill.wrote(requireCurrent(), end, bytes);
   }
 
   private void force() throws IOException {
@@ -545,6 +547,7 @@ final class LogWriter {
     allocator.named();
     current = new Segment(path, file, header, file.size());
     segments.add(current);
+    zeroFill.nextSegment();
     end = start.limit();
     endCrc = startCrc;
     segments.setEnd(end);

@@ -103,6 +103,17 @@ public record ProcessSample(
         * MILLIS_PER_TICK;
   }
 
+  /** Of both processes together. */
+  public ProcessSample plus(ProcessSample other) {
+    Map<String, Long> byName = new TreeMap<>(threadCpuMillis);
+    other.threadCpuMillis.forEach((name, millis) -> byName.merge(name, millis, Long::sum));
+    return new ProcessSample(
+        threads + other.threads,
+        residentBytes + other.residentBytes,
+        cpuMillis + other.cpuMillis,
+        byName);
+  }
+
   /** CPU time by thread name since an earlier sample, most first. */
   public Map<String, Long> threadCpuMillisSince(ProcessSample earlier) {
     Map<String, Long> since = new HashMap<>();

@@ -4,6 +4,7 @@ import io.tideline.client.ErrorCode;
 import io.tideline.client.PartitionInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
+import io.tideline.lab.bench.ToolsJar;
 import io.tideline.tools.Main;
 import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.node.JavaLaunch;
@@ -12,14 +13,12 @@ import java.io.File;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -95,14 +94,7 @@ final class RollingUpgrade implements Torture.Errand, AutoCloseable {
 
   /** The jar of an unpacked release that names all others; empty if the folder is no release. */
   static Optional<Path> toolsJar(Path release) throws IOException {
-    Path lib = release.resolve("lib");
-    if (!Files.isDirectory(lib)) {
-      return Optional.empty();
-    }
-    try (DirectoryStream<Path> jars = Files.newDirectoryStream(lib, "tideline-tools-*.jar")) {
-      Iterator<Path> found = jars.iterator();
-      return found.hasNext() ? Optional.of(found.next()) : Optional.empty();
-    }
+    return ToolsJar.in(release.resolve("lib"));
   }
 
   @Override

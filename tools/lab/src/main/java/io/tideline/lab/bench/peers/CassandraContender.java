@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
@@ -98,9 +99,18 @@ final class CassandraContender implements Contender {
 
   @Override
   public CompletableFuture<?> append(int caller, int[] timelines, long[] ids) {
+    return insertAll(timelines, ids, i -> rows.value(timelines[i], ids[i]));
+  }
+
+  @Override
+  public CompletableFuture<?> fanOut(int caller, int[] timelines, long[] ids, byte[] value) {
+    return insertAll(timelines, ids, _ -> value);
+  }
+
+  private CompletableFuture<?> insertAll(int[] timelines, long[] ids, IntFunction<byte[]> values) {
     List<BatchableStatement<?>> inserts = new ArrayList<>(ids.length);
     for (int i = 0; i < ids.length; i++) {
-      inserts.add(insert(timelines[i], ids[i], rows.value(timelines[i], ids[i])));
+      inserts.add(insert(timelines[i], ids[i], values.apply(i)));
     }
     return execute(BatchStatement.newInstance(BatchType.UNLOGGED, inserts));
   }

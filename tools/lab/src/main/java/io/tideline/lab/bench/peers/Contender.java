@@ -7,10 +7,12 @@ import java.util.concurrent.CompletableFuture;
  * The client of one system. Ids count from 1 in each timeline. Calls do not wait; their futures
  * complete when all of the reply is handed over, or fail.
  *
+ * <p>Public for {@link BaselineClient}.
+ *
  * <p>Threading: thread-safe. Callers are numbered from 0, and each has one call under way. Of those
  * with batches there are {@link Shape#batches}.
  */
-interface Contender extends AutoCloseable {
+public interface Contender extends AutoCloseable {
 
   /**
    * Appends an entry to each of these timelines, in order, and completes when all are on disk.
@@ -21,6 +23,9 @@ interface Contender extends AutoCloseable {
 
   /** The same for one entry, in a request of its own. */
   CompletableFuture<?> appendOne(int caller, int timeline, long id);
+
+  /** As {@link #append}, of one value to timelines that are all different. */
+  CompletableFuture<?> fanOut(int caller, int[] timelines, long[] ids, byte[] value);
 
   /** One request for the newest {@link Shape#PULL_ENTRIES} entries, the newest first. */
   CompletableFuture<?> newest(int caller, Rows.Expected reply);

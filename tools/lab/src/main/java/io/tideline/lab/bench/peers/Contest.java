@@ -65,8 +65,6 @@ final class Contest {
         Entrant entrant = next.getKey();
         Tally tally = tallies.computeIfAbsent(entrant.name(), _ -> new Tally());
         letRun(entrant);
-        // One call each, unmeasured: timers are overdue after a halt, and connections may be gone.
-        var _ = entrant.run(next.getValue(), Duration.ZERO, nanoClock);
         entrant.measure(next.getValue(), turn, nanoClock, tally);
         progress.accept(
             "%s: round %d of %d, %s: %s a second"
@@ -79,26 +77,26 @@ final class Contest {
       }
     }
     if (workload.writes()) {
-      readBack();
+      readBack(workload);
     }
     return tallies;
   }
 
   /** An acknowledgement alone does not show that anything was written. */
-  private void readBack() throws IOException, InterruptedException {
+  private void readBack(Workload written) throws IOException, InterruptedException {
     for (Entrant entrant : entrants.values()) {
       progress.accept("checking the newest entries of each timeline of " + entrant.name() + " ...");
       letRun(entrant);
-      var _ = entrant.run(entrant.load().readingBack(), UNTIL_DONE, nanoClock);
+      var _ = entrant.run(entrant.load().readingBack(written), UNTIL_DONE, nanoClock);
     }
   }
 
   private void letRun(Entrant entrant) throws IOException {
     if (!entrant.equals(running)) {
       if (running != null) {
-        running.reins().halt();
+        running.halt();
       }
-      entrant.reins().resume();
+      entrant.resume();
       running = entrant;
     }
   }

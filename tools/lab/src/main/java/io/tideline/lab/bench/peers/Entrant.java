@@ -7,16 +7,40 @@ import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A system in the contest: its server's process, and its load.
+ * A system in the contest: its servers' processes, and its load.
  *
  * @param name in figures, lower case
  * @param compiles whether the server runs on a JVM
+ * @param reins null for a cluster: after a halt, its nodes would hold elections
  */
-record Entrant(String name, boolean compiles, long pid, Reins reins, Load load) {
+record Entrant(String name, boolean compiles, List<Long> pids, @Nullable Reins reins, Load load) {
+
+  void halt() throws IOException {
+    if (reins != null) {
+      reins.halt();
+    }
+  }
+
+  void resume() throws IOException {
+    if (reins != null) {
+      reins.resume();
+    }
+  }
+
+  /** Of all its processes together. */
+  ProcessSample sample() throws IOException {
+    ProcessSample sum = new ProcessSample(0, 0, 0, Map.of());
+    for (long pid : pids) {
+      sum = sum.plus(ProcessSample.of(ProcessSample.PROCESSES, pid));
+    }
+    return sum;
+  }
 
   /** Runs a turn; the server must not be halted. */
   Turn.Result run(List<Turn.Caller> callers, Duration length, LongSupplier nanoClock)
@@ -32,13 +56,20 @@ record Entrant(String name, boolean compiles, long pid, Reins reins, Load load) 
     }
   }
 
-  /** The same, and adds it to a tally with what server and client have used meanwhile. */
+  /**
+   * The same, and adds it to a tally with what server and client have used meanwhile. Servers that
+   * are not halted go on compacting between their turns, and that counts too.
+   */
   void measure(List<Turn.Caller> callers, Duration length, LongSupplier nanoClock, Tally tally)
       throws IOException, InterruptedException {
-    ProcessSample before = ProcessSample.of(ProcessSample.PROCESSES, pid);
+    if (reins != null) {
+      // One call each, unmeasured: timers are overdue after a halt, and connections may be gone.
+      var _ = run(callers, Duration.ZERO, nanoClock);
+    }
+    ProcessSample before = reins != null ? sample() : tally.lastSample().orElse(sample());
     long clientBefore = ProcessUse.ownCpuNanos();
     Turn.Result turn = run(callers, length, nanoClock);
     long clientNanos = ProcessUse.ownCpuNanos() - clientBefore;
-    tally.add(turn, before, ProcessSample.of(ProcessSample.PROCESSES, pid), clientNanos);
+    tally.add(turn, before, sample(), clientNanos, load.entries());
   }
 }

@@ -24,11 +24,20 @@ final class Load {
   /** By timeline; of its caller alone while appends run, and only read while none do. */
   private final long[] lastIds;
 
+  /** As {@link #lastIds}: the value of the last fan-out to each timeline. */
+  private final byte[] @Nullable [] fannedOut;
+
   Load(Contender contender, Rows rows, Shape shape) {
     this.contender = contender;
     this.rows = rows;
     this.shape = shape;
     this.lastIds = new long[shape.timelines()];
+    this.fannedOut = new byte[shape.timelines()][];
+  }
+
+  /** Of all timelines; while no append runs. */
+  long entries() {
+    return Arrays.stream(lastIds).sum();
   }
 
   /** Callers that end when each timeline has its entries: the first of all, the second of all, … */
@@ -55,15 +64,20 @@ final class Load {
     };
   }
 
-  /** Callers that end when they have pulled each timeline once. */
-  List<Turn.Caller> readingBack() {
+  /** Callers that end when they have read of each timeline what a workload has written last. */
+  List<Turn.Caller> readingBack(Workload written) {
     AtomicInteger next = new AtomicInteger();
     return IntStream.range(0, shape.inFlight())
         .<Turn.Caller>mapToObj(
             caller ->
                 () -> {
                   int timeline = next.getAndIncrement();
-                  return timeline < shape.timelines() ? pull(caller, timeline) : null;
+                  if (timeline >= shape.timelines()) {
+                    return null;
+                  }
+                  return written == Workload.FAN_OUT
+                      ? pullLast(caller, timeline)
+                      : pull(caller, timeline);
                 })
         .toList();
   }
@@ -74,7 +88,7 @@ final class Load {
         switch (workload) {
           case PULL, POLL -> shape.inFlight();
           case SINGLE_APPEND -> singleAppenders();
-          case BATCHED_PULL, APPEND -> shape.batches();
+          case BATCHED_PULL, APPEND, FAN_OUT -> shape.batches();
         };
     return IntStream.range(0, callers).mapToObj(number -> caller(workload, number)).toList();
   }
@@ -87,12 +101,19 @@ final class Load {
       case BATCHED_PULL -> () -> pullMany(number, random);
       case SINGLE_APPEND -> () -> appendOne(number, random);
       case APPEND -> () -> appendMany(number, random);
+      case FAN_OUT -> () -> fanOut(number, random);
     };
   }
 
   private Turn.Call pull(int caller, int timeline) {
     Rows.Expected reply = rows.newest(timeline, lastIds[timeline]);
     return new Turn.Call(1, contender.newest(caller, reply).thenRun(reply::requireAll));
+  }
+
+  private Turn.Call pullLast(int caller, int timeline) {
+    long last = lastIds[timeline];
+    Rows.Expected reply = rows.only(timeline, last, fannedOut[timeline]);
+    return new Turn.Call(1, contender.after(caller, last - 1, reply).thenRun(reply::requireAll));
   }
 
   private Turn.Call poll(int caller, int timeline) {
@@ -130,12 +151,31 @@ final class Load {
     return append(caller, timelines);
   }
 
+  /** The members are spread evenly over the caller's timelines, from any one on. */
+  private Turn.Call fanOut(int caller, SplittableRandom random) {
+    int own = ownTimelines(caller, shape.batches());
+    int[] timelines = new int[Math.min(Shape.FAN_OUT_MEMBERS, own)];
+    int first = random.nextInt(own);
+    int stride = own / timelines.length;
+    Arrays.setAll(timelines, i -> caller + ((first + i * stride) % own) * shape.batches());
+    long[] ids = nextIds(timelines);
+    byte[] value = rows.value(timelines[0], ids[0]);
+    for (int timeline : timelines) {
+      fannedOut[timeline] = value;
+    }
+    return new Turn.Call(ids.length, contender.fanOut(caller, timelines, ids, value));
+  }
+
   private Turn.Call append(int caller, int[] timelines) {
+    return new Turn.Call(timelines.length, contender.append(caller, timelines, nextIds(timelines)));
+  }
+
+  private long[] nextIds(int[] timelines) {
     long[] ids = new long[timelines.length];
     for (int i = 0; i < ids.length; i++) {
       ids[i] = ++lastIds[timelines[i]];
     }
-    return new Turn.Call(ids.length, contender.append(caller, timelines, ids));
+    return ids;
   }
 
   private int ownTimelines(int caller, int callers) {

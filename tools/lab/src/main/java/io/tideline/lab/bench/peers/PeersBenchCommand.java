@@ -2,6 +2,7 @@ package io.tideline.lab.bench.peers;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.lab.LabCommand;
+import io.tideline.lab.bench.ToolsJar;
 import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
@@ -16,6 +17,7 @@ import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -29,12 +31,13 @@ import picocli.CommandLine.Option;
       "Starts one server of each on this machine and fills them alike. For each workload they warm",
       "up and then take turns, while the others are halted. Every reply is checked. A ratio is",
       "Tideline's rate divided by the peer's. A peer that is not installed is skipped, with a hint.",
-      "Takes seven minutes. Linux only.",
+      "Takes seven minutes. Linux only. With --baseline, another build of Tideline takes turns too.",
       "",
       "Examples:",
       "  tideline bench peers",
       "  tideline bench peers --peers redis --workloads pull,append --output json",
       "  tideline bench peers --peers none --workloads poll --jvm-option=-XX:+UseParallelGC",
+      "  tideline bench peers --peers none --workloads fan-out --baseline ../older/tools/target/dist/lib",
     })
 public final class PeersBenchCommand extends LabCommand {
 
@@ -57,6 +60,11 @@ public final class PeersBenchCommand extends LabCommand {
   /** As in the other benchmarks. */
   private static final int PARTITIONS_MAX = 1_000;
 
+  private static final int CROWDED_MAX = 100;
+
+  /** A crowded system's entries still fit an int. */
+  private static final int ENTRIES_MAX = 10_000_000;
+
   private static final List<Column> COLUMNS =
       List.of(
           Column.text("WORKLOAD", "workload"),
@@ -67,7 +75,9 @@ public final class PeersBenchCommand extends LabCommand {
           decimal("P99 MS", "p99_ms"),
           decimal("SERVER CPU US", "server_cpu_us"),
           decimal("OF IT JIT", "compiling_cpu_us"),
-          decimal("CLIENT CPU US", "client_cpu_us"));
+          decimal("CLIENT CPU US", "client_cpu_us"),
+          decimal("CPU RATIO", "cpu_ratio"),
+          Column.number("RSS MIB", "rss_mib"));
 
   @Option(
       names = "--peers",
@@ -82,7 +92,8 @@ public final class PeersBenchCommand extends LabCommand {
       paramLabel = "NAME",
       split = ",",
       defaultValue = "pull,poll,batched-pull,single-append,append",
-      description = "What is measured, always in this order (default: ${DEFAULT-VALUE}).")
+      description =
+          "What is measured, always in this order (default: ${DEFAULT-VALUE}); also fan-out, to 500 timelines.")
   private List<Workload> workloads;
 
   @Option(
@@ -139,7 +150,8 @@ public final class PeersBenchCommand extends LabCommand {
       names = "--calls",
       paramLabel = "N",
       defaultValue = "8",
-      description = "Batches of appends or of 50 pulls under way (default: ${DEFAULT-VALUE}).")
+      description =
+          "Batches of appends or of 50 pulls, or fan-outs, under way (default: ${DEFAULT-VALUE}).")
   private int batches;
 
   @Option(
@@ -158,6 +170,33 @@ public final class PeersBenchCommand extends LabCommand {
           "Whether each of Tideline's appends has a key that makes it safe to repeat, as it has in"
               + " the client if nothing else is said (default: ${DEFAULT-VALUE}).")
   private boolean messageKeys;
+
+  @Option(
+      names = "--caller-keys",
+      description = "The caller gives each write a UUID as its key, and the client makes none up.")
+  private boolean callerKeys;
+
+  @Option(
+      names = "--baseline",
+      paramLabel = "DIR",
+      description =
+          "The jars of another build. Its nodes and its Java client take turns as 'baseline'.")
+  private @Nullable Path baseline;
+
+  @Option(
+      names = "--crowded",
+      paramLabel = "FACTOR",
+      description =
+          "This build takes turns once more as 'crowded', filled with so many times the entries and keys.")
+  private @Nullable Integer crowded;
+
+  @Option(
+      names = "--nodes",
+      paramLabel = "N",
+      defaultValue = "1",
+      description =
+          "Nodes of Tideline, and copies: 1, or with '--peers none' 3 or 5 (default: ${DEFAULT-VALUE}).")
+  private int nodes;
 
   @Option(
       names = "--partitions",
@@ -207,6 +246,7 @@ public final class PeersBenchCommand extends LabCommand {
   @Override
   public Integer call() throws IOException, InterruptedException {
     checkOptions();
+    Servers.Setup setup = setup();
     Output output = output();
     Report report = new Report(PEERS, asked());
     Map<String, Peer> peers = installedPeers(output, report);
@@ -215,12 +255,20 @@ public final class PeersBenchCommand extends LabCommand {
         new Contest(
             duration(warmUpSeconds), duration(seconds), rounds, context.nanoClock(), this::tell);
     try (WorkDirectory where = new WorkDirectory(context, directory);
-        Servers servers = new Servers(where, shape, context.nanoClock())) {
+        Servers servers = new Servers(context, where, shape, setup)) {
       tell("starting " + Servers.TIDELINE + " ...");
-      contest.enter(servers.startTideline(settings, jvmOptions, partitions, messageKeys));
+      enter(contest, report, servers.startTideline());
+      if (setup.baseline().isPresent()) {
+        tell("starting " + Servers.BASELINE + " ...");
+        enter(contest, report, servers.startBaseline(setup.baseline().get()));
+      }
+      if (crowded != null) {
+        tell("starting " + Servers.CROWDED + " ...");
+        enter(contest, report, servers.startCrowded(crowded));
+      }
       for (Map.Entry<String, Peer> peer : peers.entrySet()) {
         tell("starting " + peer.getKey() + " " + peer.getValue().version() + " ...");
-        contest.enter(servers.start(peer.getKey(), peer.getValue()));
+        enter(contest, report, servers.start(peer.getKey(), peer.getValue()));
       }
       for (Workload workload : EnumSet.copyOf(workloads)) {
         report.add(workload, contest.measure(workload));
@@ -232,6 +280,25 @@ public final class PeersBenchCommand extends LabCommand {
       output.list(COLUMNS, report.rows(), "");
     }
     return ExitCode.OK;
+  }
+
+  private static void enter(Contest contest, Report report, Entrant entrant)
+      throws IOException, InterruptedException {
+    contest.enter(entrant);
+    report.filled(entrant.name(), entrant.sample());
+  }
+
+  private Servers.Setup setup() throws IOException {
+    Optional<Path> jar = baseline == null ? Optional.empty() : ToolsJar.in(baseline);
+    require(
+        baseline == null || jar.isPresent(),
+        "--baseline "
+            + baseline
+            + " has no "
+            + ToolsJar.PATTERN
+            + "; name the lib directory of a build");
+    Keys keys = !messageKeys ? Keys.NONE : callerKeys ? Keys.CALLERS : Keys.GENERATED;
+    return new Servers.Setup(nodes, partitions, keys, settings, jvmOptions, jar);
   }
 
   private void checkOptions() {
@@ -246,11 +313,20 @@ public final class PeersBenchCommand extends LabCommand {
     require(
         entries >= Shape.PULL_ENTRIES,
         "--entries " + entries + " is below the " + Shape.PULL_ENTRIES + " of a pull");
+    requireInRange("--entries", entries, Shape.PULL_ENTRIES, ENTRIES_MAX);
     requireInRange("--value", valueBytes, 1, VALUE_BYTES_MAX);
     requireInRange("--in-flight", inFlight, 1, IN_FLIGHT_MAX);
     requireInRange("--calls", batches, 1, Math.min(IN_FLIGHT_MAX, timelines));
     requireInRange("--batch", batchAppends, 1, BATCH_MAX);
     requireInRange("--partitions", partitions, 1, Math.min(PARTITIONS_MAX, timelines));
+    require(nodes == 1 || nodes == 3 || nodes == 5, "--nodes " + nodes + " is none of 1, 3, 5");
+    require(
+        nodes == 1 || peerNames.equals(List.of("none")),
+        "--nodes " + nodes + " needs --peers none: the peers have one node");
+    require(messageKeys || !callerKeys, "--caller-keys does not go with --message-keys false");
+    if (crowded != null) {
+      requireInRange("--crowded", crowded, 1, CROWDED_MAX);
+    }
   }
 
   private Map<String, Peer> installedPeers(Output output, Report report) throws IOException {
@@ -289,6 +365,8 @@ public final class PeersBenchCommand extends LabCommand {
         .put("calls", batches)
         .put("batch", batchAppends)
         .put("message_keys", messageKeys)
+        .put("caller_keys", callerKeys)
+        .put("nodes", nodes)
         .put("partitions", partitions)
         .put("warm_up_seconds", warmUpSeconds)
         .put("seconds", seconds)

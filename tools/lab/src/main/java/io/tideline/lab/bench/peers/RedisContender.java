@@ -96,6 +96,11 @@ final class RedisContender implements Contender {
   }
 
   @Override
+  public CompletableFuture<?> fanOut(int caller, int[] timelines, long[] ids, byte[] value) {
+    return pipelines.get(caller).fanOut(timelines, ids, value);
+  }
+
+  @Override
   public CompletableFuture<?> newest(int caller, Rows.Expected reply) {
     return connection(caller)
         .xrevrange(keys.get(reply.timeline()), Range.unbounded(), PULL)

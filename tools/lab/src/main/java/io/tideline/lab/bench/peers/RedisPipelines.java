@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.IntFunction;
 import redis.clients.jedis.Connection;
 import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
@@ -51,15 +52,21 @@ final class RedisPipelines implements AutoCloseable {
 
   /** As {@link Contender#append}. */
   CompletableFuture<?> append(int[] timelines, long[] ids) {
-    return CompletableFuture.runAsync(() -> appendNow(timelines, ids), thread);
+    return CompletableFuture.runAsync(
+        () -> appendNow(timelines, ids, i -> rows.value(timelines[i], ids[i])), thread);
   }
 
-  private void appendNow(int[] timelines, long[] ids) {
+  /** As {@link Contender#fanOut}: Redis is sent the value once for each stream. */
+  CompletableFuture<?> fanOut(int[] timelines, long[] ids, byte[] value) {
+    return CompletableFuture.runAsync(() -> appendNow(timelines, ids, _ -> value), thread);
+  }
+
+  private void appendNow(int[] timelines, long[] ids, IntFunction<byte[]> values) {
     List<Response<Object>> given = new ArrayList<>(ids.length);
     try (Pipeline pipeline = new Pipeline(connection)) {
       for (int i = 0; i < ids.length; i++) {
         byte[] key = keys.get(timelines[i]);
-        byte[] value = rows.value(timelines[i], ids[i]);
+        byte[] value = values.apply(i);
         given.add(pipeline.sendCommand(Protocol.Command.XADD, key, NEXT_ID, FIELD, value));
       }
     }

@@ -4,18 +4,23 @@ import static io.tideline.lab.LabCommand.rounded;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.lab.bench.ProcessSample;
 import io.tideline.tools.cli.Json;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** The result as one JSON object. It has every ratio, null for what was not measured. */
+/**
+ * The result as one JSON object. It has the ratio of rates to every peer, null for what was not
+ * measured.
+ */
 final class Report {
 
   private final ObjectNode json = Json.object();
   private final ObjectNode skipped;
   private final ObjectNode versions;
+  private final ObjectNode filled;
   private final ArrayNode results;
 
   /**
@@ -29,6 +34,7 @@ final class Report {
     skipped = json.putObject("skipped");
     versions = json.putObject("versions");
     json.setAll(settings);
+    filled = json.putObject("filled");
     results = json.putArray("results");
   }
 
@@ -44,11 +50,19 @@ final class Report {
     versions.put(peer, version);
   }
 
+  /** What a system has used from its start until it was filled: the same work for all. */
+  void filled(String system, ProcessSample servers) {
+    filled
+        .putObject(system)
+        .put("cpu_seconds", rounded(servers.cpuMillis() / 1e3))
+        .put("rss_mib", servers.residentBytes() >> 20);
+  }
+
   /**
    * @param tallies by system
    */
   void add(Workload workload, Map<String, Tally> tallies) {
-    double ours = Objects.requireNonNull(tallies.get(Servers.TIDELINE)).perSecond();
+    Tally ours = Objects.requireNonNull(tallies.get(Servers.TIDELINE));
     tallies.forEach(
         (system, tally) -> {
           ObjectNode row =
@@ -57,9 +71,15 @@ final class Report {
           if (system.equals(Servers.TIDELINE)) {
             row.set("thread_cpu_us", tally.threadsJson());
           } else {
-            double ratio = rounded(ours / tally.perSecond());
+            double ratio = rounded(ours.perSecond() / tally.perSecond());
             row.put("ratio", ratio);
             json.put(ratio(workload, system), ratio);
+            // CPU time comes in steps of 10 ms, so a short turn may have used none.
+            if (tally.lastingCpuMicros() > 0) {
+              double cpuRatio = rounded(ours.lastingCpuMicros() / tally.lastingCpuMicros());
+              row.put("cpu_ratio", cpuRatio);
+              json.put(workload.field() + "_cpu_ratio_" + system, cpuRatio);
+            }
           }
         });
   }

@@ -4,6 +4,7 @@ import io.tideline.lab.bench.BenchStore;
 import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.Main;
 import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.data.Reachability;
 import io.tideline.tools.node.JavaLaunch;
@@ -16,10 +17,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 
 /**
  * Starts the servers, connects to them, and ends all of that.
@@ -29,54 +32,107 @@ import java.util.stream.Stream;
 final class Servers implements Closeable {
 
   static final String TIDELINE = "tideline";
+  static final String BASELINE = "baseline";
+  static final String CROWDED = "crowded";
 
   /** Cassandra needs a quarter of a minute on two idle processors. */
   private static final Duration START_MAX = Duration.ofMinutes(3);
 
   private static final Duration PORT_LOOK = Duration.ofMillis(25);
 
+  /**
+   * What is the same for all builds of Tideline.
+   *
+   * @param nodes and replicas
+   * @param settings of each node, each "key=value"
+   * @param jvmOptions beside those that the launcher gives
+   * @param baseline the tools jar of another build, if one is compared
+   */
+  record Setup(
+      int nodes,
+      int partitions,
+      Keys keys,
+      List<String> settings,
+      List<String> jvmOptions,
+      Optional<Path> baseline) {}
+
+  private final ToolContext context;
   private final WorkDirectory where;
   private final Rows rows;
   private final Shape shape;
+  private final Setup setup;
   private final LongSupplier nanoClock;
 
   /** The last that was opened first. */
   private final Deque<Closeable> opened = new ArrayDeque<>();
 
-  Servers(WorkDirectory where, Shape shape, LongSupplier nanoClock) {
+  Servers(ToolContext context, WorkDirectory where, Shape shape, Setup setup) {
+    this.context = context;
     this.where = where;
     this.rows = new Rows(shape.valueBytes());
     this.shape = shape;
-    this.nanoClock = nanoClock;
+    this.setup = setup;
+    this.nanoClock = context.nanoClock();
   }
 
-  /**
-   * One node with one store.
-   *
-   * @param settings of the node, each "key=value"
-   * @param jvmOptions beside those that the launcher gives
-   */
-  Entrant startTideline(
-      List<String> settings, List<String> jvmOptions, int partitions, boolean messageKeys)
+  Entrant startTideline() throws IOException {
+    return startThisBuild(TIDELINE, where, shape);
+  }
+
+  /** This build once more, to be filled with so many times the entries. */
+  Entrant startCrowded(int factor) throws IOException {
+    return startThisBuild(CROWDED, directory(CROWDED), shape.crowded(factor));
+  }
+
+  private Entrant startThisBuild(String name, WorkDirectory directory, Shape filled)
       throws IOException {
-    LocalCluster node = where.cluster(1, settings, launch(jvmOptions));
-    opened.push(node::close);
-    node.startAll();
-    Reins reins = reins(node.pid(0));
-    var _ = BenchStore.create(node.endpoints(), 1, partitions, shape.timelines());
-    Contender client = new TidelineContender(node.endpoint(0), rows, shape, messageKeys);
-    return new Entrant(TIDELINE, true, node.pid(0), reins, load(client, reins));
+    LocalCluster nodes = startNodes(directory, System.getProperty("java.class.path"));
+    Contender client =
+        new TidelineContender(nodes.endpoints(), rows, shape.timelines(), setup.keys());
+    return entrant(name, nodes, client, filled);
+  }
+
+  Entrant startBaseline(Path toolsJar) throws IOException {
+    LocalCluster nodes = startNodes(directory(BASELINE), toolsJar.toString());
+    BaselineClient classes = new BaselineClient(toolsJar);
+    opened.push(classes);
+    Contender client = classes.connect(nodes.endpoints(), rows, shape.timelines(), setup.keys());
+    return entrant(BASELINE, nodes, client, shape);
+  }
+
+  private WorkDirectory directory(String name) throws IOException {
+    return new WorkDirectory(context, where.path().resolve(name));
+  }
+
+  /** With one store. */
+  private LocalCluster startNodes(WorkDirectory directory, String classPath) throws IOException {
+    LocalCluster nodes = directory.cluster(setup.nodes(), setup.settings(), launch(classPath));
+    opened.push(nodes::close);
+    nodes.startAll();
+    var _ =
+        BenchStore.create(nodes.endpoints(), setup.nodes(), setup.partitions(), shape.timelines());
+    return nodes;
   }
 
   /** The launcher starts benchmarks and nodes alike, and leaves the size of the heap to the JVM. */
-  private static JavaLaunch launch(List<String> jvmOptions) {
+  private JavaLaunch launch(String classPath) {
     JavaLaunch like = JavaLaunch.likeThisProcess(Main.class.getName(), WorkDirectory.NODE_HEAP);
-    Stream<String> inherited = like.jvmOptions().stream().filter(o -> !o.startsWith("-Xmx"));
-    return new JavaLaunch(
-        like.java(),
-        Stream.concat(inherited, jvmOptions.stream()).toList(),
-        like.classPath(),
-        like.mainClass());
+    List<String> options = new ArrayList<>(like.jvmOptions());
+    options.removeIf(option -> option.startsWith("-Xmx"));
+    if (setup.baseline().isPresent()) {
+      // It fits this build only, and is part of a node's resident memory.
+      options.removeIf(option -> option.startsWith("-XX:AOTCache="));
+    }
+    options.addAll(setup.jvmOptions());
+    return new JavaLaunch(like.java(), options, classPath, like.mainClass());
+  }
+
+  private Entrant entrant(String name, LocalCluster nodes, Contender client, Shape filled)
+      throws IOException {
+    opened.push(client::close);
+    List<Long> pids = IntStream.range(0, nodes.size()).mapToObj(nodes::pid).toList();
+    Reins reins = pids.size() == 1 ? reins(pids.getFirst()) : null;
+    return new Entrant(name, true, pids, reins, new Load(client, rows, filled));
   }
 
   Entrant start(String name, Peer peer) throws IOException, InterruptedException {
@@ -87,10 +143,15 @@ final class Servers implements Closeable {
             peer.prepare(directory, ports.grpc(), ports.raft()),
             where.path().resolve(name + ".log"));
     opened.push(() -> kill(server));
-    Reins reins = reins(server.pid());
     awaitListening(name, server, ports.grpc());
     Contender client = peer.connect(ports.grpc(), rows, shape);
-    return new Entrant(name, peer.compiles(), server.pid(), reins, load(client, reins));
+    opened.push(client::close);
+    return new Entrant(
+        name,
+        peer.compiles(),
+        List.of(server.pid()),
+        reins(server.pid()),
+        new Load(client, rows, shape));
   }
 
   private void awaitListening(String name, NodeProcess server, int port)
@@ -112,17 +173,12 @@ final class Servers implements Closeable {
     }
   }
 
+  /** After the server's client, which may wait for its server when it closes. */
   private Reins reins(long pid) throws IOException {
     Reins reins = new Reins(pid);
     opened.push(reins::close);
-    return reins;
-  }
-
-  private Load load(Contender client, Reins reins) {
-    opened.push(client::close);
-    // A client that closes may wait for its server.
     opened.push(reins::resume);
-    return new Load(client, rows, shape);
+    return reins;
   }
 
   /** Returns when it is gone, so that its files can be removed. */

@@ -18,4 +18,12 @@ record Shape(
 
   /** Pulls of a batch: they bring 1,000 entries, the most that one reply of Tideline has. */
   static final int BATCH_PULLS = 50;
+
+  /** Timelines of a fan-out, if its caller has so many: a large group chat. */
+  static final int FAN_OUT_MEMBERS = 500;
+
+  /** The same with so many times the entries. */
+  Shape crowded(int factor) {
+    return new Shape(timelines, entries * factor, valueBytes, inFlight, batches, batchAppends);
+  }
 }

@@ -9,8 +9,10 @@ import io.tideline.tools.cli.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.HdrHistogram.Histogram;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The measured turns of one system under one workload. Figures are of all turns together: a median
@@ -28,8 +30,19 @@ final class Tally {
   private long nanos;
   private long serverCpuMillis;
   private long clientCpuNanos;
+  private long residentBytesMax;
+  private long entries;
+  private @Nullable ProcessSample lastSample;
 
-  void add(Turn.Result turn, ProcessSample before, ProcessSample after, long clientNanos) {
+  /**
+   * @param entriesAfter that the system holds after the turn
+   */
+  void add(
+      Turn.Result turn,
+      ProcessSample before,
+      ProcessSample after,
+      long clientNanos,
+      long entriesAfter) {
     ratesOfTurns.add(Math.round(turn.operations() * 1e9 / turn.nanos()));
     latencyMicros.add(turn.latencyMicros());
     after
@@ -39,6 +52,19 @@ final class Tally {
     nanos += turn.nanos();
     serverCpuMillis += after.cpuMillis() - before.cpuMillis();
     clientCpuNanos += clientNanos;
+    residentBytesMax = Math.max(residentBytesMax, after.residentBytes());
+    entries = entriesAfter;
+    lastSample = after;
+  }
+
+  /** From the end of the last turn. */
+  Optional<ProcessSample> lastSample() {
+    return Optional.ofNullable(lastSample);
+  }
+
+  /** Of the servers for an operation, without their JIT compilers, whose work comes to an end. */
+  double lastingCpuMicros() {
+    return (serverCpuMillis - compilingMillis()) * 1e3 / operations;
   }
 
   double perSecond() {
@@ -55,9 +81,13 @@ final class Tally {
             .put("per_second", Math.round(perSecond()))
             .put("p50_ms", rounded(latencyMicros.getValueAtPercentile(50) / 1e3))
             .put("p99_ms", rounded(latencyMicros.getValueAtPercentile(99) / 1e3))
+            .put("p50_us", latencyMicros.getValueAtPercentile(50))
             .put("server_cpu_us", microsEach(serverCpuMillis))
             .put("compiling_cpu_us", microsEach(compilingMillis()))
-            .put("client_cpu_us", microsEach(clientCpuNanos / 1e6));
+            .put("client_cpu_us", microsEach(clientCpuNanos / 1e6))
+            .put("rss_mib", residentBytesMax >> 20)
+            .put("operations", operations)
+            .put("entries_at_end", entries);
     ArrayNode turns = json.putArray("turns_per_second");
     ratesOfTurns.forEach(turns::add);
     return json;

@@ -1,7 +1,10 @@
 package io.tideline.lab.bench.peers;
 
 import io.tideline.client.AppendItem;
+import io.tideline.client.AppendOutcome;
 import io.tideline.client.Entry;
+import io.tideline.client.FanOut;
+import io.tideline.client.Identifier;
 import io.tideline.client.Message;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.SyncSpec;
@@ -10,11 +13,16 @@ import io.tideline.client.TimelineKey;
 import io.tideline.lab.bench.BenchStore;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
-/** Tideline through its Java client: Append, BatchAppend, Scan backward, and Sync. */
+/**
+ * Tideline through its Java client: Append, BatchAppend, FanOut, Scan backward, and Sync. A {@link
+ * BaselineClient} links it to older clients, so it uses only the released API.
+ */
 final class TidelineContender implements Contender {
 
   private static final String FIELD = "v";
@@ -22,15 +30,17 @@ final class TidelineContender implements Contender {
   private final TidelineClient client;
   private final List<TimelineKey> timelines;
   private final Rows rows;
+  private final Keys keys;
 
-  TidelineContender(String endpoint, Rows rows, Shape shape, boolean messageKeys) {
+  TidelineContender(List<String> endpoints, Rows rows, int timelines, Keys keys) {
+    this.keys = keys;
     this.rows = rows;
-    this.timelines = IntStream.range(0, shape.timelines()).mapToObj(BenchStore::timeline).toList();
+    this.timelines = IntStream.range(0, timelines).mapToObj(BenchStore::timeline).toList();
     this.client =
         TidelineClient.builder()
-            .addresses(endpoint)
+            .addresses(endpoints.toArray(String[]::new))
             .deadline(Turn.CALL_MAX)
-            .autoMessageKeys(messageKeys)
+            .autoMessageKeys(keys != Keys.NONE)
             .build();
   }
 
@@ -40,14 +50,25 @@ final class TidelineContender implements Contender {
     for (int i = 0; i < numbers.length; i++) {
       items.add(item(numbers[i], ids[i]));
     }
+    return client.appendAllAsync(items).thenAccept(outcomes -> requireIds(numbers, ids, outcomes));
+  }
+
+  @Override
+  public CompletableFuture<?> fanOut(int caller, int[] numbers, long[] ids, byte[] value) {
+    List<Identifier> inboxes =
+        Arrays.stream(numbers).mapToObj(number -> timelines.get(number).identifier()).toList();
+    FanOut.Builder fanOut =
+        FanOut.builder(Message.builder().put(FIELD, value).build())
+            .inboxes(BenchStore.NAME, inboxes);
     return client
-        .appendAllAsync(items)
-        .thenAccept(
-            outcomes -> {
-              for (int i = 0; i < numbers.length; i++) {
-                Rows.requireId(numbers[i], ids[i], outcomes.get(i).orThrow().sequenceId());
-              }
-            });
+        .fanOutAsync((keys == Keys.CALLERS ? fanOut.messageKey(uuid()) : fanOut).build())
+        .thenAccept(result -> requireIds(numbers, ids, result.inboxes()));
+  }
+
+  private static void requireIds(int[] numbers, long[] ids, List<AppendOutcome> outcomes) {
+    for (int i = 0; i < numbers.length; i++) {
+      Rows.requireId(numbers[i], ids[i], outcomes.get(i).orThrow().sequenceId());
+    }
   }
 
   @Override
@@ -60,7 +81,12 @@ final class TidelineContender implements Contender {
   /** Made anew, as the peers' commands are. */
   private AppendItem item(int timeline, long id) {
     Message message = Message.builder().put(FIELD, rows.value(timeline, id)).build();
-    return AppendItem.of(timelines.get(timeline), message);
+    AppendItem item = AppendItem.of(timelines.get(timeline), message);
+    return keys == Keys.CALLERS ? item.withMessageKey(uuid()) : item;
+  }
+
+  private static String uuid() {
+    return UUID.randomUUID().toString();
   }
 
   @Override

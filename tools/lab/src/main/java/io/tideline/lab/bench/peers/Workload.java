@@ -16,7 +16,12 @@ enum Workload {
   /** One durable append. Before the batches, which leave much more to compact. */
   SINGLE_APPEND,
   /** Durable appends to many timelines at once. An operation is one entry. */
-  APPEND;
+  APPEND,
+  /**
+   * One durable message to many timelines. An operation is one timeline. The last, because the
+   * values that it leaves do not follow from timeline and id.
+   */
+  FAN_OUT;
 
   boolean writes() {
     return compareTo(SINGLE_APPEND) >= 0;

@@ -55,7 +55,7 @@ class ContestTest {
     servers.add(server);
     reins.add(new Reins(server.pid()));
     Load load = new Load(new Polled(name, server, poll), new Rows(SHAPE.valueBytes()), SHAPE);
-    return new Entrant(name, true, server.pid(), reins.getLast(), load);
+    return new Entrant(name, true, List.of(server.pid()), reins.getLast(), load);
   }
 
   /** A signal takes a moment to arrive. */
@@ -100,6 +100,11 @@ class ContestTest {
 
     @Override
     public CompletableFuture<?> appendOne(int caller, int timeline, long id) {
+      throw new AssertionError("only polls are measured");
+    }
+
+    @Override
+    public CompletableFuture<?> fanOut(int caller, int[] timelines, long[] ids, byte[] value) {
       throw new AssertionError("only polls are measured");
     }
 

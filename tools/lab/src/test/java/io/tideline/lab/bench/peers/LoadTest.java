@@ -45,7 +45,10 @@ class LoadTest {
     assertThat(oneCallEach(Workload.BATCHED_PULL)).isEqualTo(3 * 50);
     assertThat(oneCallEach(Workload.SINGLE_APPEND)).isEqualTo(5);
     assertThat(oneCallEach(Workload.APPEND)).isEqualTo(3 * 7);
-    assertThat(runToTheEnd(load.readingBack())).isEqualTo(53);
+    assertThat(runToTheEnd(load.readingBack(Workload.APPEND))).isEqualTo(53);
+    assertThat(oneCallEach(Workload.FAN_OUT)).isEqualTo(53);
+    assertThat(runToTheEnd(load.readingBack(Workload.FAN_OUT))).isEqualTo(53);
+    assertThat(load.entries()).isEqualTo(system.timelines.stream().mapToInt(List::size).sum());
   }
 
   @ParameterizedTest
@@ -68,8 +71,17 @@ class LoadTest {
     var _ = oneCallEach(Workload.APPEND);
     system.timelines.forEach(entries -> entries.subList(23, entries.size()).clear());
 
-    assertThatThrownBy(() -> runToTheEnd(load.readingBack()))
+    assertThatThrownBy(() -> runToTheEnd(load.readingBack(Workload.APPEND)))
         .hasMessageContaining("id 23 instead of 2");
+  }
+
+  @Test
+  void soIsAFanOutThatLeftOutATimeline() throws InterruptedException, ExecutionException {
+    var _ = oneCallEach(Workload.FAN_OUT);
+    system.timelines.get(17).removeLast();
+
+    assertThatThrownBy(() -> runToTheEnd(load.readingBack(Workload.FAN_OUT)))
+        .hasMessageEndingWith("timeline 17 has 0 entries instead of 1");
   }
 
   private long oneCallEach(Workload workload) throws InterruptedException, ExecutionException {
@@ -101,6 +113,17 @@ class LoadTest {
     @Override
     public CompletableFuture<?> appendOne(int caller, int timeline, long id) {
       return append(caller, new int[] {timeline}, new long[] {id});
+    }
+
+    @Override
+    public CompletableFuture<?> fanOut(int caller, int[] numbers, long[] ids, byte[] value) {
+      assertThat(numbers).doesNotHaveDuplicates();
+      for (int i = 0; i < numbers.length; i++) {
+        List<Stored> entries = timelines.get(numbers[i]);
+        entries.add(new Stored(entries.size() + 1, value));
+        Rows.requireId(numbers[i], ids[i], entries.size());
+      }
+      return CompletableFuture.completedFuture(null);
     }
 
     @Override

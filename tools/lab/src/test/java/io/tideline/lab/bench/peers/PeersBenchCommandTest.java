@@ -7,11 +7,21 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.TestSurroundings;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.jar.Attributes;
+import java.util.jar.JarOutputStream;
+import java.util.jar.Manifest;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
@@ -48,6 +58,38 @@ class PeersBenchCommandTest {
               assertThat(row.path("per_second").asLong()).isPositive();
               assertThat(row.path("turns_per_second")).hasSize(2);
             });
+  }
+
+  @Test
+  void anotherBuildAndACrowdedNodeTakeTurnsToo(@TempDir Path lib) throws IOException {
+    writeToolsJarOfThisBuild(lib);
+
+    ObjectNode report =
+        run(
+            new TestSurroundings(),
+            "--peers none --workloads fan-out --caller-keys --crowded 10 --baseline " + lib);
+
+    assertThat(Json.objects(report, "results").map(row -> row.path("system").asText()))
+        .containsExactly("tideline", "baseline", "crowded");
+    assertThat(report.path("fan_out_ratio_baseline").isNumber()).isTrue();
+    assertThat(report.at("/filled/baseline/rss_mib").asLong()).isPositive();
+    assertThat(report.at("/results/2/entries_at_end").asLong()).isGreaterThan(10 * 50 * 30);
+  }
+
+  private static void writeToolsJarOfThisBuild(Path lib) throws IOException {
+    Manifest manifest = new Manifest();
+    manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
+    manifest
+        .getMainAttributes()
+        .put(
+            Attributes.Name.CLASS_PATH,
+            Pattern.compile(File.pathSeparator)
+                .splitAsStream(System.getProperty("java.class.path"))
+                .filter(entry -> !entry.isEmpty())
+                .map(entry -> Path.of(entry).toUri().toString())
+                .collect(Collectors.joining(" ")));
+    new JarOutputStream(Files.newOutputStream(lib.resolve("tideline-tools-0.jar")), manifest)
+        .close();
   }
 
   @ParameterizedTest

@@ -55,6 +55,12 @@ public final class AppendItem {
         appendTime);
   }
 
+  /** With a key that needs no check, and with this first attempt time unless it has one. */
+  AppendItem withGeneratedKey(String key, Instant now) {
+    Instant first = firstAttemptTime == null ? now : firstAttemptTime;
+    return new AppendItem(timeline, message, key, expectedLastSequenceId, first, appendTime);
+  }
+
   /** Append only if the timeline's last id is this one; 0: only if it never had an entry. */
   public AppendItem withExpectedLastSequenceId(long sequenceId) {
     return new AppendItem(timeline, message, messageKey, sequenceId, firstAttemptTime, appendTime);

@@ -82,10 +82,30 @@ final class BearerToken {
     return known;
   }
 
-  /** Whether the token that was shown last is an account's: only those of end users have dots. */
-  boolean isOfAnAccount() {
+  /** The token that was shown last, if it is an account's: only those of end users have dots. */
+  @Nullable String lastOfAnAccount() {
     Known known = last;
-    return known != null && known.token().indexOf('.') < 0;
+    return known != null && known.token().indexOf('.') < 0 ? known.token() : null;
+  }
+
+  /** Asks the supplier whether a request would show this token now. */
+  boolean isStill(String token) {
+    try {
+      return present().token().equals(token);
+    } catch (RuntimeException e) {
+      LOG.debug("the supplier gave no token; a call of its own asks it again", e);
+      return false;
+    }
+  }
+
+  void tellRefused(String token) {
+    if (tokens instanceof TokenSupplier supplier) {
+      try {
+        supplier.refused(token);
+      } catch (RuntimeException e) {
+        LOG.warn("the supplier failed when it was told that its token was refused", e);
+      }
+    }
   }
 
   /** The same options, for a request that shows this token and not the client's own. */
@@ -153,12 +173,8 @@ final class BearerToken {
 
     void tellRefused() {
       Known shown = value;
-      if (shown != null && tokens instanceof TokenSupplier supplier) {
-        try {
-          supplier.refused(shown.token());
-        } catch (RuntimeException e) {
-          LOG.warn("the supplier failed when it was told that its token was refused", e);
-        }
+      if (shown != null) {
+        BearerToken.this.tellRefused(shown.token());
       }
     }
 

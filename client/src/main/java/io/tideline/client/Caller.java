@@ -22,6 +22,7 @@ final class Caller {
 
   private final Channels channels;
   private final ClientClock clock;
+  private final Multiplexing multiplexing;
   private final Routes routes = new Routes(this);
 
   /** Calls under way, so that those waiting for their next attempt can be failed at close. */
@@ -56,6 +57,13 @@ final class Caller {
      */
     UnaryAttempt.@Nullable Way connected(ServerAddress node);
 
+    /**
+     * The streams of the named nodes in turn; null if this turn's is not {@link #connected}.
+     *
+     * @param mayConnect whether to begin a connection of its own to a node that has none
+     */
+    @Nullable NodeStreams nextNode(boolean mayConnect);
+
     /** Calls go to other nodes for a while, where there are any. */
     void avoid(Peers.Peer node);
 
@@ -66,7 +74,8 @@ final class Caller {
     void keepOnly(Set<ServerAddress> nodes);
   }
 
-  Caller(Channels channels, ClientClock clock) {
+  Caller(Channels channels, ClientClock clock, Multiplexing multiplexing) {
+    this.multiplexing = multiplexing;
     this.channels = channels;
     this.clock = clock;
   }
@@ -94,10 +103,36 @@ final class Caller {
    *
    * @param timeline what is written or searched, null for what any node may serve
    */
-  UnaryAttempt.Way wayOf(@Nullable TimelineKey timeline) {
+  private UnaryAttempt.Way wayOf(@Nullable TimelineKey timeline) {
     ServerAddress leader = timeline == null ? null : routes.leaderOf(timeline);
     UnaryAttempt.Way direct = leader == null ? null : channels.connected(leader);
     return direct == null ? channels.any() : direct;
+  }
+
+  /**
+   * Sends a request once; the outcome is told later, possibly before this returns.
+   *
+   * @param isFirst whether it may share a stream; a retry must not depend on what may have failed
+   * @param settings of this attempt
+   */
+  <Q, R> Attempt attempt(
+      @Nullable TimelineKey timeline,
+      boolean isFirst,
+      MethodDescriptor<Q, R> method,
+      Q request,
+      CallSettings settings,
+      Attempt.Outcome<R> outcome) {
+    UnaryAttempt.Way way = wayOf(timeline);
+    Attempt streamed =
+        isFirst ? multiplexing.start(this, way, method, request, settings, outcome) : null;
+    return streamed == null
+        ? UnaryAttempt.start(way, method, request, settings, outcome)
+        : streamed;
+  }
+
+  /** How many calls are under way. */
+  int callCount() {
+    return calls.size();
   }
 
   boolean isClosed() {

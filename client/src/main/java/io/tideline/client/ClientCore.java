@@ -10,7 +10,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class ClientCore {
 
   private final Caller caller;
-  private final ReadGatherer reads;
   private final Executor callbacks;
   private final LastingDamage damage;
   private final MessageKeys messageKeys;
@@ -29,13 +28,11 @@ final class ClientCore {
    */
   ClientCore(
       Caller caller,
-      ReadGatherer reads,
       Executor callbacks,
       MessageKeys messageKeys,
       boolean autoMessageKeys,
       boolean hasTls) {
     this.caller = caller;
-    this.reads = reads;
     this.callbacks = callbacks;
     this.damage = new LastingDamage(caller.clock());
     this.messageKeys = messageKeys;
@@ -56,10 +53,6 @@ final class ClientCore {
     return caller;
   }
 
-  ReadGatherer reads() {
-    return reads;
-  }
-
   Executor callbacks() {
     return callbacks;
   }
@@ -77,13 +70,14 @@ final class ClientCore {
    * The append as it is sent: with a key if it has none and shall get one, and with its first time.
    */
   AppendItem prepare(AppendItem item) {
-    AppendItem keyed =
-        item.messageKey().isEmpty() && autoMessageKeys
-            ? item.withMessageKey(messageKeys.next())
-            : item;
-    return keyed.messageKey().isPresent() && keyed.firstAttemptTime().isEmpty()
-        ? keyed.withFirstAttemptTime(Instant.ofEpochMilli(caller.clock().epochMillis()))
-        : keyed;
+    if (item.messageKey().isEmpty()) {
+      return autoMessageKeys ? item.withGeneratedKey(messageKeys.next(), now()) : item;
+    }
+    return item.firstAttemptTime().isEmpty() ? item.withFirstAttemptTime(now()) : item;
+  }
+
+  private Instant now() {
+    return Instant.ofEpochMilli(caller.clock().epochMillis());
   }
 
   /** The key that a fan-out is sent with: its own, or one made for it. */
@@ -119,7 +113,6 @@ final class ClientCore {
     if (closed.compareAndSet(false, true)) {
       tails.forEach(Tail::close);
       appenders.forEach(BatchingAppender::close);
-      reads.close();
       caller.close();
       onClose.run();
     }

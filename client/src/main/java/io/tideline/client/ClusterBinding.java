@@ -51,6 +51,11 @@ final class ClusterBinding implements ClientInterceptor {
     this.clusterId = new AtomicReference<>(clusterId);
   }
 
+  /** The newest unsafe recovery that calls name; 0 for none. */
+  long generation() {
+    return generation.get();
+  }
+
   @Override
   public <Q, R> ClientCall<Q, R> interceptCall(
       MethodDescriptor<Q, R> method, CallOptions options, Channel next) {

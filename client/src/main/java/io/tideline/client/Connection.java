@@ -68,19 +68,21 @@ final class Connection implements Caller.Channels, AutoCloseable {
   private final Peers peers;
   private final List<ServerAddress> addresses;
   private final ManagedChannel channel;
+  private final UnaryAttempt.Way toAny;
   private final TailConnections tails;
   private final String userAgent;
 
   /**
-   * Connections of their own to nodes that lead something and, while some node is avoided, to those
-   * that were named. Few: one per node of the cluster. Changed under the lock of this.
+   * Connections of their own to nodes that lead something and, while some node is avoided or the
+   * client is busy, to those that were named. Few: one per node of the cluster. Changed under the
+   * lock of this.
    */
   private final Map<ServerAddress, Node> direct = new ConcurrentHashMap<>();
 
   /** Those that are not needed any more, but may have calls on their way. Guarded by this. */
   private final List<ManagedChannel> retired = new ArrayList<>();
 
-  /** Shares out the calls while some node is avoided. */
+  /** Shares out the calls among connections of their own. */
   private final AtomicInteger turn = new AtomicInteger();
 
   private volatile boolean closed;
@@ -90,7 +92,8 @@ final class Connection implements Caller.Channels, AutoCloseable {
    *
    * @param peer who is at its other end; null before it is there
    */
-  private record Node(ManagedChannel channel, AtomicReference<Peers.@Nullable Peer> peer) {}
+  private record Node(
+      ManagedChannel channel, NodeStreams streams, AtomicReference<Peers.@Nullable Peer> peer) {}
 
   Connection(
       List<ServerAddress> addresses,
@@ -107,6 +110,12 @@ final class Connection implements Caller.Channels, AutoCloseable {
     this.userAgent = userAgent(userAgent);
     this.addresses = List.copyOf(addresses);
     this.channel = open(addresses, peer -> {});
+    this.toAny =
+        new UnaryAttempt.Way(
+            channel,
+            true,
+            peers,
+            addresses.size() > 1 ? null : new NodeStreams(channel, peers, executor));
     this.tails =
         new TailConnections(
             () ->
@@ -170,7 +179,7 @@ final class Connection implements Caller.Channels, AutoCloseable {
         return other;
       }
     }
-    return new UnaryAttempt.Way(channel, true, peers);
+    return toAny;
   }
 
   /** To one that is connected and not to be avoided; null if there is none. */
@@ -186,7 +195,7 @@ final class Connection implements Caller.Channels, AutoCloseable {
   }
 
   private UnaryAttempt.Way way(Node node) {
-    return new UnaryAttempt.Way(node.channel(), false, peers);
+    return new UnaryAttempt.Way(node.channel(), false, peers, node.streams());
   }
 
   @Override
@@ -217,6 +226,13 @@ final class Connection implements Caller.Channels, AutoCloseable {
     return node != null && isFit(node) ? way(node) : null;
   }
 
+  @Override
+  public @Nullable NodeStreams nextNode(boolean mayConnect) {
+    ServerAddress address = addresses.get(Math.floorMod(turn.getAndIncrement(), addresses.size()));
+    Node node = mayConnect ? node(address) : direct.get(address);
+    return node != null && isFit(node) ? node.streams() : null;
+  }
+
   /** Null once closed. */
   private @Nullable Node node(ServerAddress address) {
     Node known = direct.get(address);
@@ -230,7 +246,8 @@ final class Connection implements Caller.Channels, AutoCloseable {
             address,
             named -> {
               AtomicReference<Peers.@Nullable Peer> peer = new AtomicReference<>();
-              return new Node(open(List.of(named), peer::set), peer);
+              ManagedChannel opened = open(List.of(named), peer::set);
+              return new Node(opened, new NodeStreams(opened, peers, executor), peer);
             });
   }
 
@@ -248,6 +265,7 @@ final class Connection implements Caller.Channels, AutoCloseable {
             kept -> {
               boolean gone = !nodes.contains(kept.getKey()) && !addresses.contains(kept.getKey());
               if (gone) {
+                kept.getValue().streams().close();
                 retired.add(kept.getValue().channel().shutdown());
               }
               return gone;
@@ -304,8 +322,12 @@ final class Connection implements Caller.Channels, AutoCloseable {
     List<ManagedChannel> all = new ArrayList<>();
     synchronized (this) {
       closed = true;
+      direct.values().forEach(node -> node.streams().close());
       direct.values().forEach(node -> all.add(node.channel()));
       all.addAll(retired);
+    }
+    if (toAny.streams() != null) {
+      toAny.streams().close();
     }
     all.addAll(tails.all());
     all.add(channel);

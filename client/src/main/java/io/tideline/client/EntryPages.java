@@ -8,12 +8,9 @@ import com.google.protobuf.WireFormat;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.tideline.proto.v1.BatchReadRequest;
-import io.tideline.proto.v1.BatchReadResponse;
 import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.ItemError;
-import io.tideline.proto.v1.ReadResult;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.SyncRequest;
@@ -41,7 +38,7 @@ final class EntryPages {
   /** A reply; one of Scan has one part. */
   record Reply(List<Part> parts, ByteString sessionToken) {}
 
-  private static final MethodDescriptor.Marshaller<ByteString> BYTES =
+  static final MethodDescriptor.Marshaller<ByteString> BYTES =
       new MethodDescriptor.Marshaller<>() {
         @Override
         public InputStream stream(ByteString reply) {
@@ -69,8 +66,6 @@ final class EntryPages {
       unparsed(TimelineServiceGrpc.getScanMethod());
   static final MethodDescriptor<SyncRequest, ByteString> SYNC =
       unparsed(TimelineServiceGrpc.getSyncMethod());
-  static final MethodDescriptor<BatchReadRequest, ByteString> BATCH_READ =
-      unparsed(TimelineServiceGrpc.getBatchReadMethod());
 
   private static final int VARINT = WireFormat.WIRETYPE_VARINT;
   private static final int DELIMITED = WireFormat.WIRETYPE_LENGTH_DELIMITED;
@@ -81,9 +76,6 @@ final class EntryPages {
   private static final int SCAN_TOKEN = ScanResponse.SESSION_TOKEN_FIELD_NUMBER << 3 | DELIMITED;
   private static final int SYNC_RESULT = SyncResponse.RESULTS_FIELD_NUMBER << 3 | DELIMITED;
   private static final int SYNC_TOKEN = SyncResponse.SESSION_TOKEN_FIELD_NUMBER << 3 | DELIMITED;
-  private static final int BATCH_RESULT = BatchReadResponse.RESULTS_FIELD_NUMBER << 3 | DELIMITED;
-  private static final int READ_SCAN = ReadResult.SCAN_FIELD_NUMBER << 3 | DELIMITED;
-  private static final int READ_SYNC = ReadResult.SYNC_FIELD_NUMBER << 3 | DELIMITED;
   private static final int RESULT_ENTRY =
       io.tideline.proto.v1.SyncResult.ENTRIES_FIELD_NUMBER << 3 | DELIMITED;
   private static final int RESULT_COVERAGE =
@@ -143,51 +135,6 @@ final class EntryPages {
     } catch (IOException e) {
       throw unreadable(e);
     }
-  }
-
-  /**
-   * The replies in that of a BatchRead, without a copy; null for each read that is handed back.
-   *
-   * @param count of its reads
-   */
-  static List<@Nullable ByteString> split(ByteString reply, int count) {
-    try {
-      List<@Nullable ByteString> replies = new EntryPages(reply).split();
-      if (replies.size() != count) {
-        throw new IOException(replies.size() + " results for " + count + " reads");
-      }
-      return replies;
-    } catch (IOException e) {
-      throw unreadable(e);
-    }
-  }
-
-  private List<@Nullable ByteString> split() throws IOException {
-    List<@Nullable ByteString> replies = new ArrayList<>();
-    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-      if (tag == BATCH_RESULT) {
-        replies.add(oneReply());
-      } else {
-        skip(tag);
-      }
-    }
-    return replies;
-  }
-
-  private @Nullable ByteString oneReply() throws IOException {
-    int outer = enter();
-    ByteString one = null;
-    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-      if (tag == READ_SCAN || tag == READ_SYNC) {
-        int length = in.readRawVarint32();
-        in.skipRawBytes(length);
-        one = reply.substring(in.getTotalBytesRead() - length, in.getTotalBytesRead());
-      } else {
-        skip(tag);
-      }
-    }
-    in.popLimit(outer);
-    return one;
   }
 
   private static TidelineException unreadable(IOException e) {

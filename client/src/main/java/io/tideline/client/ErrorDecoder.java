@@ -3,6 +3,7 @@ package io.tideline.client;
 import com.google.protobuf.Any;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.WireFormat;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -36,6 +37,19 @@ final class ErrorDecoder {
   /** What a refusal has shown its session; empty for nothing. */
   static ByteString sessionToken(Metadata trailers) {
     return detail(trailers).map(ErrorDetail::getSessionToken).orElse(ByteString.EMPTY);
+  }
+
+  /** The trailers in which a call of its own would have brought this detail. */
+  static Metadata trailersWith(ErrorDetail detail) {
+    UnknownFieldSet.Field details =
+        UnknownFieldSet.Field.newBuilder()
+            .addLengthDelimited(Any.pack(detail).toByteString())
+            .build();
+    Metadata trailers = new Metadata();
+    trailers.put(
+        STATUS_DETAILS,
+        UnknownFieldSet.newBuilder().addField(DETAILS_FIELD, details).build().toByteArray());
+    return trailers;
   }
 
   /** A failed call. The verdict is still to be given. */

@@ -21,6 +21,9 @@ record ListenedRequests(RequestListener listener, ClientClock clock) implements 
   @Override
   public <Q, R> ClientCall<Q, R> interceptCall(
       MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+    if (method.equals(WireMultiplex.METHOD)) {
+      return next.newCall(method, options); // Each of its calls tells of itself.
+    }
     long begun = clock.nanoTime();
     return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
       @Override
@@ -29,7 +32,7 @@ record ListenedRequests(RequestListener listener, ClientClock clock) implements 
             new SimpleForwardingClientCallListener<>(answers) {
               @Override
               public void onClose(Status status, Metadata trailers) {
-                tell(method.getFullMethodName(), status, clock.nanoTime() - begun);
+                tell(method.getFullMethodName(), status, begun);
                 super.onClose(status, trailers);
               }
             },
@@ -38,7 +41,8 @@ record ListenedRequests(RequestListener listener, ClientClock clock) implements 
     };
   }
 
-  private void tell(String fullName, Status status, long nanos) {
+  void tell(String fullName, Status status, long begunNanoTime) {
+    long nanos = clock.nanoTime() - begunNanoTime;
     String method = fullName.substring(fullName.lastIndexOf('.') + 1);
     try {
       listener.ended(method, status.getCode().name(), Duration.ofNanos(nanos));

@@ -34,7 +34,7 @@ final class Peers {
   private final Map<SocketAddress, Peer> peers = new ConcurrentHashMap<>();
 
   /** Attempts that have patience and no answer. */
-  private final Set<UnaryAttempt<?, ?>> waiting = ConcurrentHashMap.newKeySet();
+  private final Set<Attempt> waiting = ConcurrentHashMap.newKeySet();
 
   private final AtomicBoolean looking = new AtomicBoolean();
 
@@ -115,13 +115,40 @@ final class Peers {
     return avoiding;
   }
 
+  /**
+   * Why an attempt counts as left alone; null if it does not. A silent node is avoided from now on.
+   *
+   * @param asked null if that is not known
+   * @param takesLong whether later calls may well be answered before it
+   */
+  @Nullable String neglect(
+      @Nullable Peer asked,
+      long sentNanoTime,
+      long patienceNanos,
+      boolean takesLong,
+      long nowNanoTime) {
+    if (asked == null) {
+      return null;
+    }
+    boolean isSilent = asked.isSilent(sentNanoTime, patienceNanos, nowNanoTime);
+    if (isSilent) {
+      avoid(asked);
+    } else if (takesLong || !asked.hasPassedOver(sentNanoTime, patienceNanos)) {
+      return null;
+    }
+    return "no answer within "
+        + TimeUnit.NANOSECONDS.toMillis(nowNanoTime - sentNanoTime)
+        + " ms; the node answers "
+        + (isSilent ? "nothing" : "other calls");
+  }
+
   /** Has the attempt given up when its patience ends, until {@link #ended}. */
-  void watch(UnaryAttempt<?, ?> attempt) {
+  void watch(Attempt attempt) {
     waiting.add(attempt);
     lookLater();
   }
 
-  void ended(UnaryAttempt<?, ?> attempt) {
+  void ended(Attempt attempt) {
     waiting.remove(attempt);
   }
 

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * neither starts again. {@code maybeWritten} never falls: after one attempt with an unknown
  * outcome, no later refusal can say that nothing was written.
  */
-final class RetryingCall<Q, R> implements UnaryAttempt.Outcome<R>, Caller.Call {
+final class RetryingCall<Q, R> implements Attempt.Outcome<R>, Caller.Call {
 
   private final Caller caller;
   private final MethodDescriptor<Q, R> method;
@@ -44,11 +44,11 @@ final class RetryingCall<Q, R> implements UnaryAttempt.Outcome<R>, Caller.Call {
   private boolean leftAlone;
 
   private boolean done;
-  private @Nullable UnaryAttempt<Q, R> attempt;
+  private @Nullable Attempt attempt;
   private ClientClock.@Nullable Timer timer;
 
   /** The attempt of a read that was left alone and goes on; set once at most. */
-  private volatile @Nullable UnaryAttempt<Q, R> overtaken;
+  private volatile @Nullable Attempt overtaken;
 
   /** Whether that attempt and its repetitions both go on. */
   private boolean isTwofold;
@@ -106,9 +106,10 @@ final class RetryingCall<Q, R> implements UnaryAttempt.Outcome<R>, Caller.Call {
       number = ++attempts;
       mayRepeat = kind == WriteKind.REPEATABLE || (kind == WriteKind.READ && !leftAlone);
     }
-    UnaryAttempt<Q, R> started =
-        UnaryAttempt.start(
-            caller.wayOf(timeline),
+    Attempt started =
+        caller.attempt(
+            timeline,
+            number == 1,
             method,
             request.get(),
             settings.ofAttempt(remainingNanos(), mayRepeat, caller.channels().toSeveral()),
@@ -140,16 +141,17 @@ final class RetryingCall<Q, R> implements UnaryAttempt.Outcome<R>, Caller.Call {
     synchronized (this) {
       done = true;
     }
+    caller.ended(this); // Before the callbacks: a call that they make finds the client less busy.
     future.complete(response);
   }
 
   @Override
-  public boolean keeps(UnaryAttempt<?, R> slow) {
+  public boolean keeps(Attempt slow) {
     if (kind != WriteKind.READ) {
       return false;
     }
     synchronized (this) {
-      if (slow == attempt && attempts < policy.maxAttempts() && !done && !caller.isClosed()) {
+      if (slow.equals(attempt) && attempts < policy.maxAttempts() && !done && !caller.isClosed()) {
         overtaken = attempt;
         isTwofold = true;
         attempt = null;
@@ -162,11 +164,7 @@ final class RetryingCall<Q, R> implements UnaryAttempt.Outcome<R>, Caller.Call {
 
   @Override
   public void failed(
-      UnaryAttempt<?, R> ended,
-      Status status,
-      Metadata trailers,
-      boolean sent,
-      Peers.@Nullable Peer node) {
+      Attempt ended, Status status, Metadata trailers, boolean sent, Peers.@Nullable Peer node) {
     Failure failure = RetryRules.judge(decode(status, trailers, sent), kind, sent);
     if (failure.code() == ErrorCode.WRONG_CLUSTER && node != null) {
       caller.channels().avoid(node);
@@ -179,17 +177,16 @@ final class RetryingCall<Q, R> implements UnaryAttempt.Outcome<R>, Caller.Call {
     boolean retry;
     long delay;
     synchronized (this) {
-      if (ended != overtaken) {
+      if (!ended.equals(overtaken)) {
         attempt = null;
       }
       maybeWritten |= failure.isOutcomeUnknown();
       leftAlone |= status.getCode() == Status.Code.DEADLINE_EXCEEDED;
       delay = policy.delayNanos(attempts, failure.retryAfterMillis(), caller.clock().random());
       retry =
-          ended != overtaken
+          !ended.equals(overtaken)
               && !done
               && failure.isRetryable()
-              && !ReadGatherer.isBetterAlone(method, failure)
               && attempts < policy.maxAttempts()
               && delay < remainingNanos()
               && !caller.isClosed();
@@ -257,7 +254,7 @@ final class RetryingCall<Q, R> implements UnaryAttempt.Outcome<R>, Caller.Call {
   }
 
   private void cancel() {
-    UnaryAttempt<Q, R> running;
+    Attempt running;
     synchronized (this) {
       done = true;
       running = attempt;
@@ -270,7 +267,7 @@ final class RetryingCall<Q, R> implements UnaryAttempt.Outcome<R>, Caller.Call {
     if (running != null) {
       running.cancel();
     }
-    UnaryAttempt<Q, R> beside = overtaken;
+    Attempt beside = overtaken;
     if (beside != null) {
       beside.cancel();
     }

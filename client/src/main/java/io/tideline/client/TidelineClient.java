@@ -5,7 +5,6 @@ import io.tideline.proto.v1.GetRequest;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.LatestRequest;
 import io.tideline.proto.v1.PutRequest;
-import io.tideline.proto.v1.Read;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.TrimRequest;
 import java.time.Duration;
@@ -225,8 +224,8 @@ public final class TidelineClient implements AutoCloseable {
         Futures.map(
             core.caller()
                 .callRebuilding(
-                    TimelineServiceGrpc.getAppendMethod(),
-                    () -> WireEntries.toRequest(sent, core.caller().clock().epochMillis()),
+                    WireBatches.APPEND,
+                    () -> WireBatches.single(sent, core.caller().clock().epochMillis()),
                     BatchCall.kind(sent),
                     sent.timeline().store(),
                     sent.timeline(),
@@ -523,12 +522,12 @@ public final class TidelineClient implements AutoCloseable {
   /** As {@link #scanPage}, without waiting. */
   public CompletableFuture<Page> scanPageAsync(ScanSpec spec) {
     return Futures.map(
-        core.reads()
-            .read(
-                Read.newBuilder()
-                    .setScan(
-                        WireEntries.toRequest(spec).toBuilder().setRead(settings.readOptions()))
-                    .build(),
+        core.caller()
+            .call(
+                EntryPages.SCAN,
+                WireEntries.toRequest(spec, settings.readOptions()),
+                WriteKind.READ,
+                spec.timeline().store(),
                 settings),
         bytes -> {
           EntryPages.Reply reply = EntryPages.scan(bytes);
@@ -663,12 +662,12 @@ public final class TidelineClient implements AutoCloseable {
   /** As {@link #sync}, without waiting. */
   public CompletableFuture<List<SyncResult>> syncAsync(SyncSpec spec) {
     return Futures.map(
-        core.reads()
-            .read(
-                Read.newBuilder()
-                    .setSync(
-                        WireEntries.toRequest(spec).toBuilder().setRead(settings.readOptions()))
-                    .build(),
+        core.caller()
+            .call(
+                EntryPages.SYNC,
+                WireEntries.toRequest(spec, settings.readOptions()),
+                WriteKind.READ,
+                spec.store(),
                 settings),
         bytes -> {
           EntryPages.Reply reply = EntryPages.sync(bytes);

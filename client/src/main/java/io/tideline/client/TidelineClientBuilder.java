@@ -24,6 +24,7 @@ public final class TidelineClientBuilder {
   private Duration deadline = DEADLINE_DEFAULT;
   private RetryPolicy retryPolicy = RetryPolicy.defaults();
   private boolean autoMessageKeys = true;
+  private boolean multiplex = true;
   private boolean gatherReads = true;
   private ReadConsistency readConsistency = ReadConsistency.LINEARIZABLE;
   private String userAgent = "";
@@ -106,13 +107,19 @@ public final class TidelineClientBuilder {
   }
 
   /**
-   * Whether the scans and syncs of a busy client share calls; true by default.
+   * Whether the appends, scans and syncs of a busy client share one stream to each node; true by
+   * default.
    *
-   * <p>A call costs more than a read from memory. So while two calls for a store are on their way,
-   * further reads wait until one of them ends, for 2 ms at most, and go together. Results and
-   * errors stay the same. A read may wait up to 25 ms for another one that needs a disk or a slow
-   * node. Reads with the token of an end user always go alone.
+   * <p>A call of its own costs more than an append or a read from memory. Results, errors and
+   * deadlines stay the same, and no call waits for another. Turn it off if a proxy must see each
+   * call.
    */
+  public TidelineClientBuilder multiplex(boolean enabled) {
+    this.multiplex = enabled;
+    return this;
+  }
+
+  /** Whether {@link #multiplex} covers scans and syncs as well as appends; true by default. */
   public TidelineClientBuilder gatherReads(boolean enabled) {
     this.gatherReads = enabled;
     return this;
@@ -178,18 +185,22 @@ public final class TidelineClientBuilder {
 
   private TidelineClient build(ClientClock clock, ClientExecutor executor, Runnable release) {
     List<ClientInterceptor> interceptors = new ArrayList<>();
-    interceptors.add(new ClusterBinding(clusterId));
+    ClusterBinding binding = new ClusterBinding(clusterId);
+    interceptors.add(binding);
     BearerToken token = tokens == null ? null : new BearerToken(tokens);
     if (tls != null) {
       interceptors.add(BearerToken.interceptor(token));
     }
-    listeners.forEach(listener -> interceptors.add(new ListenedRequests(listener, clock)));
+    List<ListenedRequests> listened =
+        listeners.stream().map(listener -> new ListenedRequests(listener, clock)).toList();
+    interceptors.addAll(listened);
     Connection connection =
         new Connection(addresses, tls, userAgent, interceptors, clock, executor);
     MessageKeys keys = new MessageKeys(new SecureRandom());
-    Caller caller = new Caller(connection, clock);
-    ReadGatherer reads = new ReadGatherer(caller, executor, gatherReads, token);
-    ClientCore core = new ClientCore(caller, reads, executor, keys, autoMessageKeys, tls != null);
+    Multiplexing multiplexing =
+        new Multiplexing(multiplex, multiplex && gatherReads, binding, token, listened);
+    Caller caller = new Caller(connection, clock, multiplexing);
+    ClientCore core = new ClientCore(caller, executor, keys, autoMessageKeys, tls != null);
     core.onClose(
         () -> {
           connection.close();

@@ -15,12 +15,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request sent once. Knows whether it was sent at all: a call that waited for a connection
- * until its deadline has for certain written nothing.
+ * One request sent once, as a call of its own. Knows whether it was sent at all: a call that waited
+ * for a connection until its deadline has for certain written nothing.
  *
  * <p>The outcome is told exactly once, on a thread of the channel's executor.
  */
-final class UnaryAttempt<Q, R> extends ClientCall.Listener<R> {
+final class UnaryAttempt<Q, R> extends ClientCall.Listener<R> implements Attempt {
 
   /**
    * Where a request is sent.
@@ -28,39 +28,9 @@ final class UnaryAttempt<Q, R> extends ClientCall.Listener<R> {
    * @param toAny whether the channel goes to any node of the cluster, so that waiting for a
    *     connection is waiting for the cluster; to one node it would be waiting for the dead
    * @param peers the nodes behind all channels
+   * @param streams null if the channel shares out its calls among several nodes
    */
-  record Way(Channel channel, boolean toAny, Peers peers) {}
-
-  /** Where the outcome goes. */
-  interface Outcome<R> {
-    /**
-     * The call was served.
-     *
-     * @param passedOn whether the node passed it on to the one that leads
-     * @param route the encoded descriptor of that partition, if the node has sent it
-     */
-    void succeeded(R response, boolean passedOn, byte @Nullable [] route);
-
-    /**
-     * The call failed.
-     *
-     * @param sent false only if the request for certain never left this process
-     * @param node where it was sent, if that is known
-     */
-    void failed(
-        UnaryAttempt<?, R> attempt,
-        Status status,
-        Metadata trailers,
-        boolean sent,
-        Peers.@Nullable Peer node);
-
-    /**
-     * Its node leaves it alone. Told on the timer, and perhaps after the outcome.
-     *
-     * @return whether it shall go on all the same; if not, it fails
-     */
-    boolean keeps(UnaryAttempt<?, R> attempt);
-  }
+  record Way(Channel channel, boolean toAny, Peers peers, @Nullable NodeStreams streams) {}
 
   /** Set by a node that did not lead what was written, and passed it on. */
   private static final Metadata.Key<String> PASSED_ON =
@@ -140,34 +110,22 @@ final class UnaryAttempt<Q, R> extends ClientCall.Listener<R> {
     return attempt;
   }
 
-  void cancel() {
+  @Override
+  public void cancel() {
     call.cancel("the caller cancelled the call", null);
   }
 
-  /**
-   * Ends it, unless it is kept, if its node is silent or has answered what was sent much later and
-   * is no larger.
-   */
-  void giveUpIfLeftAlone(long nowNanoTime) {
+  @Override
+  public void giveUpIfLeftAlone(long nowNanoTime) {
     Peers.Peer asked = node;
-    if (asked == null) {
-      return;
-    }
-    boolean isSilent = asked.isSilent(sentNanoTime, patienceNanos, nowNanoTime);
-    if (isSilent) {
-      way.peers().avoid(asked);
-    }
-    if (!isSilent && (takesLong || !asked.hasPassedOver(sentNanoTime, patienceNanos))) {
-      return;
-    }
-    way.peers().ended(this);
-    if (!outcome.keeps(this)) {
-      leftAlone =
-          "no answer within "
-              + TimeUnit.NANOSECONDS.toMillis(nowNanoTime - sentNanoTime)
-              + " ms; the node answers "
-              + (isSilent ? "nothing" : "other calls");
-      call.cancel(leftAlone, null);
+    String neglect =
+        way.peers().neglect(asked, sentNanoTime, patienceNanos, takesLong, nowNanoTime);
+    if (neglect != null) {
+      way.peers().ended(this);
+      if (!outcome.keeps(this)) {
+        leftAlone = neglect;
+        call.cancel(neglect, null);
+      }
     }
   }
 

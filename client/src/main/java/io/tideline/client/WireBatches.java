@@ -26,6 +26,8 @@ import static io.tideline.proto.v1.Value.STRING_VALUE_FIELD_NUMBER;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
 import io.grpc.MethodDescriptor;
+import io.tideline.proto.v1.AppendRequest;
+import io.tideline.proto.v1.AppendResponse;
 import io.tideline.proto.v1.BatchAppendResponse;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.TimedMessage;
@@ -40,8 +42,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Encodes batches of appends to the bytes that protobuf would write, without its objects: an item
- * that waits is one array instead of some fifteen objects.
+ * Encodes appends and their batches to the bytes that protobuf would write, without its objects: an
+ * item that waits is one array instead of some fifteen objects.
  */
 final class WireBatches {
 
@@ -50,6 +52,32 @@ final class WireBatches {
       TimelineServiceGrpc.getBatchAppendMethod().toBuilder(
               new Encoded(), TimelineServiceGrpc.getBatchAppendMethod().getResponseMarshaller())
           .build();
+
+  static final MethodDescriptor<byte[], AppendResponse> APPEND =
+      TimelineServiceGrpc.getAppendMethod().toBuilder(
+              new Encoded(), TimelineServiceGrpc.getAppendMethod().getResponseMarshaller())
+          .build();
+
+  /** The numbers of the fields that an item of a batch and a single append have in common. */
+  private record Numbers(int timeline, int message, int key, int last, int first, int timed) {}
+
+  private static final Numbers OF_ITEM =
+      new Numbers(
+          TIMELINE_FIELD_NUMBER,
+          MESSAGE_FIELD_NUMBER,
+          MESSAGE_KEY_FIELD_NUMBER,
+          EXPECTED_LAST_SEQUENCE_ID_FIELD_NUMBER,
+          FIRST_ATTEMPT_TIME_MS_FIELD_NUMBER,
+          TIMED_MESSAGE_FIELD_NUMBER);
+
+  private static final Numbers OF_SINGLE =
+      new Numbers(
+          AppendRequest.TIMELINE_FIELD_NUMBER,
+          AppendRequest.MESSAGE_FIELD_NUMBER,
+          AppendRequest.MESSAGE_KEY_FIELD_NUMBER,
+          AppendRequest.EXPECTED_LAST_SEQUENCE_ID_FIELD_NUMBER,
+          AppendRequest.FIRST_ATTEMPT_TIME_MS_FIELD_NUMBER,
+          AppendRequest.TIMED_MESSAGE_FIELD_NUMBER);
 
   private static final int FIELDS = io.tideline.proto.v1.Message.FIELDS_FIELD_NUMBER;
 
@@ -104,6 +132,24 @@ final class WireBatches {
 
   /** A {@code BatchAppendItem}. */
   static byte[] item(AppendItem item) {
+    return encode(item, OF_ITEM, "", 0);
+  }
+
+  /**
+   * An AppendRequest.
+   *
+   * @param now what the clock shows that first attempts are noted by
+   */
+  static byte[] single(AppendItem item, long now) {
+    return encode(
+        item, OF_SINGLE, item.timeline().store(), item.firstAttemptTime().isPresent() ? now : 0);
+  }
+
+  /**
+   * @param store empty for an item of a batch
+   * @param sendMillis 0 for none
+   */
+  private static byte[] encode(AppendItem item, Numbers numbers, String store, long sendMillis) {
     List<Value> timeline = item.timeline().identifier().values();
     Map<String, Value> fields = item.message().fields();
     String key = item.messageKey().orElse("");
@@ -118,33 +164,41 @@ final class WireBatches {
             ? 0
             : fieldSize(messageSize) + computeInt64Size(APPEND_TIME_MS_FIELD_NUMBER, appendMillis);
     int size =
-        fieldSize(timelineSize)
-            + fieldSize(appendMillis == 0 ? messageSize : timedSize)
-            + (key.isEmpty() ? 0 : computeStringSize(MESSAGE_KEY_FIELD_NUMBER, key))
-            + (hasLast ? computeSInt64Size(EXPECTED_LAST_SEQUENCE_ID_FIELD_NUMBER, last) : 0)
-            + (firstMillis == 0
+        (store.isEmpty() ? 0 : computeStringSize(AppendRequest.STORE_FIELD_NUMBER, store))
+            + (sendMillis == 0
                 ? 0
-                : computeInt64Size(FIRST_ATTEMPT_TIME_MS_FIELD_NUMBER, firstMillis));
+                : computeInt64Size(AppendRequest.SEND_TIME_MS_FIELD_NUMBER, sendMillis))
+            + fieldSize(timelineSize)
+            + fieldSize(appendMillis == 0 ? messageSize : timedSize)
+            + (key.isEmpty() ? 0 : computeStringSize(numbers.key(), key))
+            + (hasLast ? computeSInt64Size(numbers.last(), last) : 0)
+            + (firstMillis == 0 ? 0 : computeInt64Size(numbers.first(), firstMillis));
     byte[] bytes = new byte[size];
     CodedOutputStream out = CodedOutputStream.newInstance(bytes);
     try {
-      begin(out, TIMELINE_FIELD_NUMBER, timelineSize);
+      if (!store.isEmpty()) {
+        out.writeString(AppendRequest.STORE_FIELD_NUMBER, store);
+      }
+      begin(out, numbers.timeline(), timelineSize);
       writeTimeline(out, timeline);
       if (appendMillis == 0) {
-        begin(out, MESSAGE_FIELD_NUMBER, messageSize);
+        begin(out, numbers.message(), messageSize);
         writeMessage(out, fields);
       }
       if (!key.isEmpty()) {
-        out.writeString(MESSAGE_KEY_FIELD_NUMBER, key);
+        out.writeString(numbers.key(), key);
       }
       if (hasLast) {
-        out.writeSInt64(EXPECTED_LAST_SEQUENCE_ID_FIELD_NUMBER, last);
+        out.writeSInt64(numbers.last(), last);
       }
       if (firstMillis != 0) {
-        out.writeInt64(FIRST_ATTEMPT_TIME_MS_FIELD_NUMBER, firstMillis);
+        out.writeInt64(numbers.first(), firstMillis);
+      }
+      if (sendMillis != 0) {
+        out.writeInt64(AppendRequest.SEND_TIME_MS_FIELD_NUMBER, sendMillis);
       }
       if (appendMillis != 0) {
-        begin(out, TIMED_MESSAGE_FIELD_NUMBER, timedSize);
+        begin(out, numbers.timed(), timedSize);
         begin(out, TimedMessage.MESSAGE_FIELD_NUMBER, messageSize);
         writeMessage(out, fields);
         out.writeInt64(APPEND_TIME_MS_FIELD_NUMBER, appendMillis);

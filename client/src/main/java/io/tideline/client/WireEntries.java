@@ -1,7 +1,7 @@
 package io.tideline.client;
 
-import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.AppendResponse;
+import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.ScanDirection;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.SyncPosition;
@@ -94,26 +94,6 @@ final class WireEntries {
             .toList());
   }
 
-  /**
-   * @param now what the clock shows that first attempts are noted by
-   */
-  static AppendRequest toRequest(AppendItem item, long now) {
-    AppendRequest.Builder out =
-        AppendRequest.newBuilder()
-            .setStore(item.timeline().store())
-            .setTimeline(WireValues.toWire(item.timeline().identifier()));
-    io.tideline.proto.v1.Message message = WireValues.toWire(item.message());
-    item.appendTime()
-        .ifPresentOrElse(
-            time -> out.setTimedMessage(AppendTimes.toWire(message, time)),
-            () -> out.setMessage(message));
-    item.messageKey().ifPresent(out::setMessageKey);
-    item.expectedLastSequenceId().ifPresent(out::setExpectedLastSequenceId);
-    item.firstAttemptTime()
-        .ifPresent(time -> out.setFirstAttemptTimeMs(time.toEpochMilli()).setSendTimeMs(now));
-    return out.build();
-  }
-
   static AppendResult fromWire(AppendResponse response) {
     return new AppendResult(
         response.getSequenceId(),
@@ -123,7 +103,7 @@ final class WireEntries {
         response.getDedupSinceMs() == 0 ? null : Instant.ofEpochMilli(response.getDedupSinceMs()));
   }
 
-  static ScanRequest toRequest(ScanSpec spec) {
+  static ScanRequest toRequest(ScanSpec spec, ReadOptions read) {
     ScanRequest.Builder out =
         ScanRequest.newBuilder()
             .setStore(spec.timeline().store())
@@ -132,7 +112,8 @@ final class WireEntries {
                 spec.isBackward()
                     ? ScanDirection.SCAN_DIRECTION_BACKWARD
                     : ScanDirection.SCAN_DIRECTION_FORWARD)
-            .setProjection(WireValues.toWire(spec.projection()));
+            .setProjection(WireValues.toWire(spec.projection()))
+            .setRead(read);
     spec.from().ifPresent(out::setFromSequenceId);
     spec.to().ifPresent(out::setToSequenceId);
     spec.fromTime().ifPresent(time -> out.setFromTimeMs(time.toEpochMilli()));
@@ -155,11 +136,12 @@ final class WireEntries {
     return out.build();
   }
 
-  static SyncRequest toRequest(SyncSpec spec) {
+  static SyncRequest toRequest(SyncSpec spec, ReadOptions read) {
     SyncRequest.Builder out =
         SyncRequest.newBuilder()
             .setStore(spec.store())
-            .setProjection(WireValues.toWire(spec.projection()));
+            .setProjection(WireValues.toWire(spec.projection()))
+            .setRead(read);
     spec.positions().forEach((timeline, after) -> out.addPositions(position(timeline, after)));
     spec.limit().ifPresent(out::setLimit);
     spec.limitBytes().ifPresent(out::setLimitBytes);

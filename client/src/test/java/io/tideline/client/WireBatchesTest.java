@@ -29,8 +29,33 @@ class WireBatchesTest {
         .isEqualTo(expected.build().toByteArray());
   }
 
+  @Test
+  void aSingleAppendHasTheBytesThatProtobufWrites() {
+    for (int i = 0; i < 1_000; i++) {
+      AppendItem item = item();
+      assertThat(WireBatches.single(item, 1L << 41)).isEqualTo(byProtobuf(item).toByteArray());
+    }
+  }
+
+  private static AppendRequest byProtobuf(AppendItem item) {
+    AppendRequest.Builder out =
+        AppendRequest.newBuilder()
+            .setStore(item.timeline().store())
+            .setTimeline(WireValues.toWire(item.timeline().identifier()));
+    io.tideline.proto.v1.Message message = WireValues.toWire(item.message());
+    item.appendTime()
+        .ifPresentOrElse(
+            time -> out.setTimedMessage(AppendTimes.toWire(message, time)),
+            () -> out.setMessage(message));
+    item.messageKey().ifPresent(out::setMessageKey);
+    item.expectedLastSequenceId().ifPresent(out::setExpectedLastSequenceId);
+    item.firstAttemptTime()
+        .ifPresent(time -> out.setFirstAttemptTimeMs(time.toEpochMilli()).setSendTimeMs(1L << 41));
+    return out.build();
+  }
+
   private static BatchAppendItem.Builder asSingleAppend(AppendItem item) {
-    AppendRequest single = WireEntries.toRequest(item, 1);
+    AppendRequest single = byProtobuf(item);
     BatchAppendItem.Builder wire =
         BatchAppendItem.newBuilder()
             .setTimeline(single.getTimeline())

@@ -60,7 +60,7 @@ final class StaleRoutesTest {
       try (Connection connection = connect(whole, clock, executor)) {
         // They share connections, and each has routes of its own.
         List<ClientCore> clients =
-            Stream.generate(() -> client(new Caller(connection, clock))).limit(CLIENTS).toList();
+            Stream.generate(() -> client(connection, clock)).limit(CLIENTS).toList();
         for (int i = 0; i < CLIENTS; i += CALLS_AT_ONCE) {
           List<ClientCore> some = clients.subList(i, Math.min(CLIENTS, i + CALLS_AT_ONCE));
           await().atMost(LONG).until(() -> askUntilKnown(some));
@@ -89,7 +89,7 @@ final class StaleRoutesTest {
             .filteredOn(client -> !Objects.equals(old, client.caller().routes().leaderOf(TIMELINE)))
             .hasSizeGreaterThan(CLIENTS / 2);
 
-        assertFanOutsTeachOnlyTrueRoutes(cluster, client(new Caller(connection, clock)));
+        assertFanOutsTeachOnlyTrueRoutes(cluster, client(connection, clock));
       }
       // The last node answers what they ask, though the catalog has no leader.
       cluster.stop(1, 2);
@@ -177,10 +177,11 @@ final class StaleRoutesTest {
     return new Connection(addresses, null, "", List.of(new ClusterBinding(null)), clock, executor);
   }
 
-  private static ClientCore client(Caller caller) {
+  private static ClientCore client(Connection connection, ClientClock clock) {
+    Multiplexing multiplexing =
+        new Multiplexing(true, true, new ClusterBinding(null), null, List.of());
     return new ClientCore(
-        caller,
-        new ReadGatherer(caller, Runnable::run, true, null),
+        new Caller(connection, clock, multiplexing),
         Runnable::run,
         new MessageKeys(new SecureRandom()),
         true,

@@ -18,7 +18,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param deadline of a call with its retries
  * @param readConsistency how fresh reads must be
  * @param autoMessageKeys whether appends without a message key get one
- * @param gatherReads whether the scans and syncs of a busy client share calls
+ * @param gatherReads whether the scans and syncs of a busy client share a stream
  * @param clusterId the only cluster whose nodes are used
  * @param certs a folder for {@link TlsOptions#folder}
  * @param token of an account

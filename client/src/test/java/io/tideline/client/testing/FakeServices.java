@@ -23,12 +23,17 @@ import java.util.function.Supplier;
 public final class FakeServices {
 
   private final Faults faults = new Faults();
+  private final FakeStreams streams = new FakeStreams();
   private final Map<String, FakeTimelines> stores = new ConcurrentHashMap<>();
   private final ConcurrentLinkedQueue<Received> received = new ConcurrentLinkedQueue<>();
   private final Map<String, Function<Message, Message>> scripts = new ConcurrentHashMap<>();
 
   public Faults faults() {
     return faults;
+  }
+
+  public FakeStreams streams() {
+    return streams;
   }
 
   /** A store's timelines; a store comes to be when first named. */

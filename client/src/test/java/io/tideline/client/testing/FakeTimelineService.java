@@ -8,8 +8,6 @@ import io.tideline.proto.v1.BatchAppendItem;
 import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.BatchAppendResponse;
 import io.tideline.proto.v1.BatchAppendResult;
-import io.tideline.proto.v1.BatchReadRequest;
-import io.tideline.proto.v1.BatchReadResponse;
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.DeleteRequest;
@@ -29,9 +27,10 @@ import io.tideline.proto.v1.HeadsResponse;
 import io.tideline.proto.v1.ItemError;
 import io.tideline.proto.v1.LatestRequest;
 import io.tideline.proto.v1.LatestResponse;
+import io.tideline.proto.v1.MultiplexRequest;
+import io.tideline.proto.v1.MultiplexResponse;
 import io.tideline.proto.v1.PutRequest;
 import io.tideline.proto.v1.PutResponse;
-import io.tideline.proto.v1.Read;
 import io.tideline.proto.v1.RecallRequest;
 import io.tideline.proto.v1.RecallResponse;
 import io.tideline.proto.v1.ScanRequest;
@@ -282,20 +281,7 @@ final class FakeTimelineService extends TimelineServiceGrpc.TimelineServiceImplB
   }
 
   @Override
-  public void batchRead(BatchReadRequest request, StreamObserver<BatchReadResponse> out) {
-    services.serve("BatchRead", request, BatchReadResponse.class, out, () -> readAll(request));
-  }
-
-  private BatchReadResponse readAll(BatchReadRequest request) {
-    FakeTimelines store = services.store(request.getStore());
-    BatchReadResponse.Builder reply = BatchReadResponse.newBuilder();
-    for (Read read : request.getReadsList()) {
-      if (read.hasScan()) {
-        reply.addResultsBuilder().setScan(store.page(read.getScan()));
-      } else {
-        reply.addResultsBuilder().setSync(store.sync(read.getSync()));
-      }
-    }
-    return reply.build();
+  public StreamObserver<MultiplexRequest> multiplex(StreamObserver<MultiplexResponse> out) {
+    return services.streams().open(this, out);
   }
 }

@@ -68,7 +68,19 @@ public record Fault(Kind kind, Status status, @Nullable ErrorDetail detail) {
     if (detail != null) {
       trailers.put(STATUS_DETAILS, rpcStatus(status, detail));
     }
-    return status.asRuntimeException(trailers);
+    return new Thrown(status, trailers, detail);
+  }
+
+  /** Keeps the detail for a reply on a stream, which has no trailers. */
+  static final class Thrown extends StatusRuntimeException {
+    private static final long serialVersionUID = 1;
+
+    final @Nullable ErrorDetail detail;
+
+    Thrown(Status status, Metadata trailers, @Nullable ErrorDetail detail) {
+      super(status, trailers);
+      this.detail = detail;
+    }
   }
 
   /** The encoded google.rpc.Status. */

@@ -8,6 +8,7 @@ import io.tideline.lsm.row.GroupSource;
 import io.tideline.lsm.row.InternalKey;
 import io.tideline.lsm.row.KeyRanges;
 import io.tideline.lsm.table.TableMeta;
+import io.tideline.lsm.table.TableOrigin;
 import io.tideline.lsm.version.Run;
 import io.tideline.lsm.version.Table;
 import java.io.IOException;
@@ -15,9 +16,12 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes one engine of two neighbours by linking the tables of both. Reads need the runs of each
@@ -44,6 +48,15 @@ final class MergeJob {
   /** A run of the new engine; its generation is given when all are known. */
   private record Linked(long newestMillis, List<TableMeta> tables) {}
 
+  /** What a side sees of one record table in one file; null for nothing. */
+  private record Share(TableOrigin origin, @Nullable KeyRanges keys) {
+
+    static Share of(Table table, int recordTable) {
+      TableMeta meta = table.meta();
+      return new Share(meta.origin(), meta.bounds().intersect(PartRanges.only(recordTable)));
+    }
+  }
+
   void run(Side left, Side right, byte[] boundary, EnginePart target) throws IOException {
     if (fileSystem.exists(target.directory())) {
       if (fileSystem.exists(target.directory().resolve(FileNames.MANIFEST))) {
@@ -55,10 +68,11 @@ final class MergeJob {
     requireNeighbours(left, right, boundary);
     StagedDirectory staged = StagedDirectory.begin(fileSystem, target.directory());
     try {
+      Set<Share> ofLeft = shares(left);
       List<Linked> runs =
           byAge(
-              link(staged, left, KeyRanges.ALL),
-              link(staged, right, PartRanges.allBut(tablesOfLeft)));
+              link(staged, left, _ -> KeyRanges.ALL),
+              link(staged, right, table -> keysOfRight(table, ofLeft)));
       List<RunMeta> numbered = new ArrayList<>();
       for (int i = 0; i < runs.size(); i++) {
         numbered.add(new RunMeta((long) runs.size() - i, runs.get(i).tables));
@@ -80,13 +94,35 @@ final class MergeJob {
     }
   }
 
+  private Set<Share> shares(Side side) {
+    Set<Share> shares = new HashSet<>();
+    for (Run run : side.durable.runs()) {
+      for (Table table : run.tables()) {
+        tablesOfBoth.forEach(recordTable -> shares.add(Share.of(table, recordTable)));
+      }
+    }
+    return shares;
+  }
+
+  /** What both have inherited counts once. Else each split and merge would double the runs. */
+  private KeyRanges keysOfRight(Table table, Set<Share> ofLeft) {
+    Set<Integer> leftOut = new HashSet<>(tablesOfLeft);
+    for (int recordTable : tablesOfBoth) {
+      if (ofLeft.contains(Share.of(table, recordTable))) {
+        leftOut.add(recordTable);
+      }
+    }
+    return PartRanges.allBut(leftOut);
+  }
+
   /** The runs of a side, newest first. */
-  private List<Linked> link(StagedDirectory staged, Side side, KeyRanges keys) throws IOException {
+  private List<Linked> link(StagedDirectory staged, Side side, Function<Table, KeyRanges> keys)
+      throws IOException {
     List<Linked> runs = new ArrayList<>();
     for (Run run : side.durable.runs()) {
       List<TableMeta> tables = new ArrayList<>();
       for (Table table : run.tables()) {
-        TableMeta seen = SplitJob.through(keys, table);
+        TableMeta seen = SplitJob.through(keys.apply(table), table);
         if (seen != null) {
           long fileId = nextFileId++;
           tables.add(seen.as(fileId, seen.bounds(), seen.liveBytes()));

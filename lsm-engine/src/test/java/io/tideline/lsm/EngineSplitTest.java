@@ -314,6 +314,22 @@ class EngineSplitTest {
     }
   }
 
+  @Test
+  void whatBothSidesHaveInheritedOfACopiedTableIsLinkedOnce() throws Exception {
+    byte[] key = timeline(500);
+    try (Engine engine = Engine.open(WHOLE, OPTIONS, resources)) {
+      engine.apply(
+          new WriteBatch().clear(new LogPosition(1, 1)).putRecord(1, key, new byte[1], 9_000));
+      engine.split(List.of(part(LEFT, OPEN, key), part(RIGHT, key, OPEN)), Set.of(1));
+    }
+    EnginePart target = part(Path.of("/data/merged"), OPEN, OPEN);
+    try (Engine left = Engine.open(LEFT, OPTIONS, resources);
+        Engine right = Engine.open(RIGHT, OPTIONS, resources)) {
+      left.merge(right, key, target, Set.of(), Set.of(1));
+    }
+    assertThat(EngineInspector.manifest(disk, target.directory()).runs()).hasSize(1);
+  }
+
   /** Expired runs are dropped from the oldest on: one of the other engine must not hold them up. */
   @Test
   void runsOfMergedEnginesLieInOrderOfAge() throws Exception {

@@ -47,6 +47,7 @@ import io.tideline.server.raft.storage.GroupLogStorage;
 import io.tideline.server.raft.storage.GroupMetaStorage;
 import io.tideline.server.raft.storage.LogCut;
 import io.tideline.server.raft.storage.Membership;
+import io.tideline.server.raft.transport.AcceptedChannels;
 import io.tideline.server.raft.transport.ChannelSecurity;
 import io.tideline.server.raft.transport.GroupNames;
 import io.tideline.server.raft.transport.GroupServices;
@@ -224,7 +225,7 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
             address.getAddress().getHostAddress(), address.getPort(), true);
     ChannelSecurity security = ChannelSecurity.of(transport);
     security.prepare(bolt);
-    SignsOfLife.sendFrom(bolt, monotonic);
+    AcceptedChannels.prepare(bolt, monotonic);
     RpcServer server = new BoltRpcServer(bolt);
     GroupNames names = new GroupNames(clusterId);
     OpenGroups open = new OpenGroups(log, names, nodeId);

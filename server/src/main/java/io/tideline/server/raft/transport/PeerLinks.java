@@ -173,7 +173,7 @@ public final class PeerLinks implements AutoCloseable {
       connection.getChannel().attr(Connection.HEARTBEAT_SWITCH).set(false);
       try {
         security.requireMember(connection, member.getIp());
-        connection.getChannel().pipeline().addLast(new WriteWatch());
+        connection.getChannel().pipeline().addLast(new EntryEncoder(), new WriteWatch());
         return connection;
       } catch (RemotingException | InterruptedException | RuntimeException e) {
         connection.close();
@@ -214,7 +214,8 @@ public final class PeerLinks implements AutoCloseable {
       if (written != null) {
         context.put(WRITTEN, written);
       }
-      client.invokeWithCallback(connection, request, context, callback, timeoutMillis);
+      client.invokeWithCallback(
+          connection, EntryEncoder.detach(request, context), context, callback, timeoutMillis);
     }
 
     private static InvokeContext checked() {

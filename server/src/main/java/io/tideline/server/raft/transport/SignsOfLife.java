@@ -2,8 +2,6 @@ package io.tideline.server.raft.transport;
 
 import com.alipay.remoting.BizContext;
 import com.alipay.remoting.Connection;
-import com.alipay.remoting.ExtendedNettyChannelHandler;
-import com.alipay.remoting.config.BoltGenericOption;
 import com.alipay.remoting.exception.RemotingException;
 import com.alipay.remoting.rpc.RpcClient;
 import com.alipay.remoting.rpc.RpcServer;
@@ -13,12 +11,9 @@ import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
 import com.alipay.sofa.jraft.rpc.impl.PingRequestProcessor;
 import io.netty.channel.ChannelDuplexHandler;
-import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.tideline.server.clock.MonotonicClock;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.Executor;
 
 /**
@@ -53,31 +48,9 @@ public final class SignsOfLife extends ChannelDuplexHandler {
   /** When the first bytes arrived after the last ones were sent. */
   private long silentSinceMillis = NEVER;
 
-  private SignsOfLife(RpcServer server, MonotonicClock clock) {
+  SignsOfLife(RpcServer server, MonotonicClock clock) {
     this.server = server;
     this.clock = clock;
-  }
-
-  /** Has a server send them; after {@link ChannelSecurity#prepare(RpcServer)}, before its start. */
-  public static void sendFrom(RpcServer server, MonotonicClock clock) {
-    ExtendedNettyChannelHandler security =
-        server.option(BoltGenericOption.EXTENDED_NETTY_CHANNEL_HANDLER);
-    server.option(
-        BoltGenericOption.EXTENDED_NETTY_CHANNEL_HANDLER,
-        new ExtendedNettyChannelHandler() {
-          @Override
-          public List<ChannelHandler> frontChannelHandlers() {
-            List<ChannelHandler> handlers =
-                new ArrayList<>(security == null ? List.of() : security.frontChannelHandlers());
-            handlers.add(new SignsOfLife(server, clock));
-            return handlers;
-          }
-
-          @Override
-          public List<ChannelHandler> backChannelHandlers() {
-            return security == null ? List.of() : security.backChannelHandlers();
-          }
-        });
   }
 
   /** Answers pings, and notes which callers take signs. */

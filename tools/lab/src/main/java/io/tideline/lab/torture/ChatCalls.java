@@ -1,6 +1,7 @@
 package io.tideline.lab.torture;
 
 import io.tideline.client.AppendItem;
+import io.tideline.client.AppendResult;
 import io.tideline.client.Entry;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.Message;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
 /**
@@ -45,6 +47,7 @@ final class ChatCalls {
   private final TortureWorld world;
   private final History history;
   private final LongSupplier nanoClock;
+  private final LongAdder recognisedRetries = new LongAdder();
 
   ChatCalls(TortureWorld world, History history, LongSupplier nanoClock) {
     this.world = world;
@@ -54,6 +57,11 @@ final class ChatCalls {
 
   History history() {
     return history;
+  }
+
+  /** Appends whose retry found that an earlier attempt had been written. */
+  long recognisedRetries() {
+    return recognisedRetries.sum();
   }
 
   TortureWorld world() {
@@ -100,7 +108,11 @@ final class ChatCalls {
     Outcome outcome;
     long sequenceId = 0;
     try {
-      sequenceId = client.append(item).sequenceId();
+      AppendResult result = client.append(item);
+      sequenceId = result.sequenceId();
+      if (result.duplicate()) {
+        recognisedRetries.increment();
+      }
       outcome = Outcome.ACKNOWLEDGED;
     } catch (TidelineException e) {
       if (!isTrouble(e) && e.code() != ErrorCode.DEDUP_WINDOW_EXPIRED) {

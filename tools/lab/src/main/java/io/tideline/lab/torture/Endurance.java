@@ -185,11 +185,13 @@ final class Endurance {
   }
 
   private void torture(int round) throws IOException, InterruptedException {
+    long seed = seeds.nextInt(Integer.MAX_VALUE);
     Torture.Result result =
         new Torture(
                 cluster,
                 plan.round(),
-                seeds.nextInt(Integer.MAX_VALUE),
+                seed,
+                TortureWorld.draw(seed),
                 false,
                 0,
                 Pace.STEADY,

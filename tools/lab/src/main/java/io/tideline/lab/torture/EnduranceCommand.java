@@ -29,7 +29,8 @@ import picocli.CommandLine.Option;
     description = "Run a cluster for hours with everything at once, and check that nothing grows.",
     footer = {
       "",
-      "At a modest rate, in rounds: the workload of 'torture', and its faults but leave, join and thin.",
+      "At a modest rate, in rounds: the workload of 'torture', and its faults but leave, join, thin,",
+      "lose and delay.",
       "Beside them a chat with fan-out, TTL, tails, cursors and meta; stores and indexes that are",
       "created, altered and dropped; splits, merges and moves; idle hours. node-1 is never ended.",
       "After each round the history is judged, replicas are compared, and memory, handles, threads",
@@ -137,7 +138,7 @@ public final class EnduranceCommand extends LabCommand {
 
   private List<Fault> faults(Output output) {
     List<Fault> faults = new ArrayList<>(List.of(Fault.values()));
-    faults.removeAll(List.of(Fault.LEAVE, Fault.JOIN, Fault.THIN));
+    faults.removeAll(List.of(Fault.LEAVE, Fault.JOIN, Fault.THIN, Fault.LOSE, Fault.DELAY));
     faults.removeIf(fault -> fault.needsSpareNodes() && nodes == Torture.COPIES);
     if (!Shell.isRoot()) {
       faults.removeIf(Fault::needsRoot);

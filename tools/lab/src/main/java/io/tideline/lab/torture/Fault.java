@@ -37,7 +37,13 @@ enum Fault {
   /** No byte is left on the node's disk for some seconds. Needs a disk of its own. */
   FULL_DISK(true),
   /** The node's time of day steps forwards or back, and is set right some seconds later. */
-  CLOCK(false);
+  CLOCK(false),
+  /** Again and again, requests to the node or its answers vanish with their connections. */
+  LOSE(false),
+  /**
+   * Again and again, answers come after their attempts' timeout, or requests after their retries.
+   */
+  DELAY(false);
 
   private final boolean root;
 
@@ -54,6 +60,11 @@ enum Fault {
     return this == CUT || this == THIN;
   }
 
+  /** Whether clients must call through {@link Relays}. */
+  boolean needsRelays() {
+    return this == LOSE || this == DELAY;
+  }
+
   /** Whether there must be nodes without a copy of a partition. */
   boolean needsSpareNodes() {
     return this == MOVE || this == LEAVE || this == JOIN;
@@ -61,7 +72,7 @@ enum Fault {
 
   /** Whether the node's process ends, or may. */
   boolean endsProcess() {
-    return this != PAUSE && !needsNamespaces() && this != SLOW && this != CLOCK;
+    return this != PAUSE && !needsNamespaces() && !needsRelays() && this != SLOW && this != CLOCK;
   }
 
   /** As on the command line. */

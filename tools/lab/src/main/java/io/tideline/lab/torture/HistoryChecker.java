@@ -55,6 +55,7 @@ final class HistoryChecker {
     checker.checkTrims();
     checker.checkAppends();
     checker.checkContent();
+    checker.checkGone();
     history.pages().forEach(checker::checkPage);
     checker.checkSessions();
     return new Verdict(
@@ -159,6 +160,32 @@ final class HistoryChecker {
           duplicates++;
           tell("timeline " + timeline + " holds " + value + ", but its append was " + append);
         }
+      }
+    }
+  }
+
+  /** Ids are dense, so a duplicate that is gone again shows by an id that no append explains. */
+  private void checkGone() {
+    long[] explained = new long[timelines.size()];
+    for (Append append : history.appends()) {
+      boolean mayBeGone =
+          switch (append.outcome()) {
+            case ACKNOWLEDGED ->
+                append.sequenceId() < timelines.get(append.timeline()).firstRetained();
+            case UNKNOWN -> true;
+            case REFUSED -> false;
+          };
+      if (mayBeGone) {
+        explained[append.timeline()]++;
+      }
+    }
+    for (int timeline = 0; timeline < explained.length; timeline++) {
+      long gone = timelines.get(timeline).firstRetained() - 1;
+      if (gone > explained[timeline]) {
+        duplicates += gone - explained[timeline];
+        tell(
+            "%d entries of timeline %d are gone, but only %d appends can have been among them"
+                .formatted(gone, timeline, explained[timeline]));
       }
     }
   }

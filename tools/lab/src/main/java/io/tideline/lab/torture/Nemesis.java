@@ -1,6 +1,7 @@
 package io.tideline.lab.torture;
 
 import io.tideline.client.Identifier;
+import io.tideline.lab.torture.Relay.Mishap;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -54,6 +55,12 @@ final class Nemesis {
 
   /** So often nodes compare their clocks. */
   private static final long CLOCKS_COMPARED_MILLIS = 10_000;
+
+  /** Between two mishaps of a connection: time to connect again, and to be busy. */
+  private static final long MISHAP_PAUSE_MILLIS_MAX = 800;
+
+  /** Twice the timeout of an attempt. */
+  private static final long DELAY_MILLIS_MAX = 4_000;
 
   private final TortureCluster cluster;
   private final boolean sparesFirst;
@@ -187,6 +194,11 @@ final class Nemesis {
         pass(millis);
         cluster.network().widen();
       }
+      case LOSE -> disturb(node, millis, Mishap.REQUEST_LOST, Mishap.ANSWER_LOST);
+      case DELAY -> {
+        disturb(node, millis, Mishap.REQUEST_DELAYED, Mishap.ANSWER_DELAYED);
+        pass(DELAY_MILLIS_MAX); // Or a request could arrive while the history is judged.
+      }
       case FULL_DISK -> {
         cluster.fill(node);
         pass(millis);
@@ -207,6 +219,20 @@ final class Nemesis {
       cluster.awaitCaughtUp(node);
     }
     pass(between(0, CALM_MILLIS_MAX));
+  }
+
+  private void disturb(int node, long millis, Mishap ofRequests, Mishap ofAnswers)
+      throws InterruptedException {
+    Relay relay = cluster.relays().orElseThrow().of(node);
+    for (long spent = 0; spent < millis; ) {
+      relay.strike(
+          random.nextBoolean() ? ofRequests : ofAnswers,
+          Duration.ofMillis(between(0, DELAY_MILLIS_MAX)));
+      long pause = between(1, MISHAP_PAUSE_MILLIS_MAX);
+      pass(pause);
+      spent += pause;
+    }
+    relay.calm();
   }
 
   /** Of a node that must still run. */

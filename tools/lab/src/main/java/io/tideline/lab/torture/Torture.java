@@ -35,6 +35,7 @@ final class Torture {
    * What came of a run.
    *
    * @param unknown appends whose fate their writers never learned
+   * @param recognisedRetries appends whose retry found that an earlier attempt had been written
    * @param reads entries that readers were given
    * @param sessionReads reads that sessions made
    * @param indexRebuilds indexes of replicas that were built from their rows
@@ -49,6 +50,7 @@ final class Torture {
       long acknowledged,
       long unknown,
       long refused,
+      long recognisedRetries,
       long reads,
       long sessionReads,
       Verdict verdict,
@@ -144,6 +146,7 @@ final class Torture {
       TortureCluster cluster,
       Duration length,
       long seed,
+      TortureWorld world,
       boolean leaseReads,
       int changes,
       Pace pace,
@@ -153,7 +156,7 @@ final class Torture {
     this.cluster = cluster;
     this.length = length;
     this.seed = seed;
-    this.world = TortureWorld.draw(seed);
+    this.world = world;
     this.leaseReads = leaseReads;
     this.nanoClock = nanoClock;
   }
@@ -197,10 +200,10 @@ final class Torture {
     Map<Reshaping.Change, Integer> done;
     long begun = nanoClock.getAsLong();
     try (Workload workload =
-            new Workload(calls, cluster.endpoints(), leaseReads, pace.restMillis());
+            new Workload(calls, cluster.clientEndpoints(), leaseReads, pace.restMillis());
         Reshaping reshaping =
             new Reshaping(partitionChanges, anyTimeline, changes, canMove, seed, nanoClock)) {
-      workload.start(pace.crowd(), seed);
+      workload.start(pace.crowd(), seed, cluster.relays().isPresent());
       long passed = 0;
       while ((passed < length.toNanos() || reshaping.goesOn() || errand.goesOn())
           && endEarly.getCount() > 0) {
@@ -305,6 +308,7 @@ final class Torture {
         history.acknowledged(),
         history.appends().stream().filter(a -> a.outcome() == History.Outcome.UNKNOWN).count(),
         history.appends().stream().filter(a -> a.outcome() == History.Outcome.REFUSED).count(),
+        calls.recognisedRetries(),
         history.pages().stream().mapToLong(page -> page.entries().size()).sum(),
         history.sessionSteps().stream().filter(History.SessionRead.class::isInstance).count(),
         verdict,

@@ -19,11 +19,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A cluster of server processes and what can be done to them.
@@ -63,9 +66,12 @@ final class TortureCluster implements AutoCloseable {
   private final boolean ownDisks;
   private final Clocks clocks;
 
+  /** Null unless a fault needs them. */
+  private final @Nullable Relays relays;
+
   /**
    * @param faults what the nodes must be ready for: a small disk of its own for each, which only
-   *     root can make, or a clock that can be set
+   *     root can make, a clock that can be set, or a relay
    * @param further settings of the nodes, each "key=value"
    * @param pace whether the nodes are to save processor time
    */
@@ -85,14 +91,24 @@ final class TortureCluster implements AutoCloseable {
     settings.addAll(further);
     Class<?> main = faults.contains(Fault.CLOCK) ? SteeredNode.class : LabMain.class;
     JavaLaunch launch = JavaLaunch.likeThisProcess(main.getName(), HEAP);
+    List<NodePorts> ports = NodePorts.free(nodes);
+    IntFunction<String> address = network::address;
+    if (faults.stream().anyMatch(Fault::needsRelays)) {
+      launch = Relays.bypassedBy(launch, directory);
+      address = _ -> Relays.NODES_ADDRESS;
+      this.relays = new Relays(ports);
+      settings.add(relays.members());
+    } else {
+      this.relays = null;
+    }
     this.processes =
         new LocalCluster(
             pace.isForHours() ? launch.withQuickCompiler() : launch,
             directory,
             new LocalCluster.Hosts(
-                IntStream.range(0, nodes).mapToObj(network::address).toList(),
+                IntStream.range(0, nodes).mapToObj(address).toList(),
                 IntStream.range(0, nodes).mapToObj(node -> prefix(network, node, pace)).toList()),
-            NodePorts.free(nodes),
+            ports,
             settings,
             nanoClock);
     this.clocks = new Clocks(IntStream.range(0, nodes).mapToObj(processes::data).toList());
@@ -124,6 +140,15 @@ final class TortureCluster implements AutoCloseable {
 
   List<String> endpoints() {
     return processes.endpoints();
+  }
+
+  /** Where the clients of the workload call. */
+  List<String> clientEndpoints() {
+    return relays == null ? endpoints() : relays.endpoints();
+  }
+
+  Optional<Relays> relays() {
+    return Optional.ofNullable(relays);
   }
 
   String endpoint(int node) {
@@ -295,5 +320,8 @@ final class TortureCluster implements AutoCloseable {
       var _ = Shell.succeeds("umount", "--lazy", disk(i).toString());
     }
     network.close();
+    if (relays != null) {
+      relays.close();
+    }
   }
 }

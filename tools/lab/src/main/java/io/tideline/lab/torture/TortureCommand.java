@@ -44,6 +44,8 @@ import picocli.CommandLine.Option;
       "miss its own writes or go back, what was trimmed stays gone, and all replicas must be",
       "equal. A search must find once what was acknowledged before it, and nothing that was not",
       "written; in the end every index must have exactly the rows.",
+      "The faults lose and delay hit the requests and answers between clients and a node, so that",
+      "appends are retried, and first attempts arrive after their retries. They need Linux.",
       "With --upgrade-from, the nodes begin with that release. Between the faults they are upgraded",
       "one by one, one goes back, and the cluster is finalized, while that release's client works too.",
       "Exit code 0 says that all this held.",
@@ -53,6 +55,7 @@ import picocli.CommandLine.Option;
       "  tideline torture --seconds 300 --lease-reads --faults kill,pause,slow",
       "  tideline torture --nodes 3 --seconds 600 --faults kill,pause,cut --seed 7 --output json",
       "  tideline torture --nodes 5 --faults kill --changes 20",
+      "  tideline torture --faults lose,delay --keys client --changes 5",
     })
 public final class TortureCommand extends LabCommand {
 
@@ -104,7 +107,7 @@ public final class TortureCommand extends LabCommand {
       paramLabel = "FAULT",
       defaultValue = "kill,pause,cut,slow,wipe,split,merge,full-disk",
       description =
-          "What may happen, with commas (default: ${DEFAULT-VALUE}); also 'clock' and 'thin'; 'move', 'leave' and 'join' too with 5 nodes;"
+          "What may happen, with commas (default: ${DEFAULT-VALUE}); also 'clock', 'thin', 'lose' and 'delay'; 'move', 'leave' and 'join' too with 5 nodes;"
               + " 'none' for nothing.")
   private List<String> faultWords;
 
@@ -124,6 +127,12 @@ public final class TortureCommand extends LabCommand {
       description =
           "Of the faults and of the world: names, numbers and sizes (default: ${DEFAULT-VALUE}).")
   private long seed;
+
+  @Option(
+      names = "--keys",
+      paramLabel = "writer|client|nobody",
+      description = "Who gives messages their keys (default: drawn from the seed).")
+  private TortureWorld.@Nullable Keys keys;
 
   @Option(
       names = "--lease-reads",
@@ -172,6 +181,7 @@ public final class TortureCommand extends LabCommand {
     }
     Path where = given == null ? Files.createTempDirectory("tideline-torture-") : given;
     Torture.Result result;
+    long mishaps;
     try (TortureCluster cluster = cluster(where, network, faults)) {
       Thread onSignal = new Thread(() -> closeInterrupted(cluster, where), "torture-stop");
       Runtime.getRuntime().addShutdownHook(onSignal);
@@ -183,12 +193,13 @@ public final class TortureCommand extends LabCommand {
         context.err().println("Data and logs are kept in " + where + ".");
         throw unexplained;
       }
+      mishaps = cluster.relays().map(Relays::mishaps).orElse(0L);
       if (!result.isGood()) {
         keepData(cluster);
       }
       var _ = ShutdownHooks.forget(onSignal);
     }
-    report(output, result, where);
+    report(output, result, mishaps, where);
     return ExitCode.okIf(result.isGood());
   }
 
@@ -237,11 +248,17 @@ public final class TortureCommand extends LabCommand {
             cluster,
             Duration.ofSeconds(seconds),
             seed,
+            world(),
             leaseReads,
             changes,
             Pace.FULL,
             context.nanoClock())
         .run(faults, errand, diary, progress::update, new CountDownLatch(1));
+  }
+
+  private TortureWorld world() {
+    TortureWorld drawn = TortureWorld.draw(seed);
+    return keys == null ? drawn : drawn.withKeys(keys);
   }
 
   private List<Fault> faults(Output output) {
@@ -258,7 +275,7 @@ public final class TortureCommand extends LabCommand {
                           "--faults: \""
                               + word
                               + "\" is none of kill, pause, cut, thin, slow, wipe, split, merge, move, leave, join, full-disk,"
-                              + " clock, none"));
+                              + " clock, lose, delay, none"));
       if (fault.needsRoot() && !Shell.isRoot()) {
         output.note("fault " + word + " is left out: it needs root");
       } else {
@@ -269,6 +286,10 @@ public final class TortureCommand extends LabCommand {
         nodes > Torture.COPIES || faults.stream().noneMatch(Fault::needsSpareNodes),
         "--faults move, leave and join need --nodes 5: with 3 each node has a copy of everything");
     require(!faults.isEmpty(), "--faults: nothing is left that this user may do");
+    require(
+        faults.stream().noneMatch(Fault::needsRelays)
+            || faults.stream().noneMatch(Fault::needsNamespaces),
+        "--faults lose and delay do not go with cut and thin: their relays are on loopback");
     return faults;
   }
 
@@ -286,11 +307,14 @@ public final class TortureCommand extends LabCommand {
         context.nanoClock());
   }
 
-  private void report(Output output, Torture.Result result, Path where) throws IOException {
+  private void report(Output output, Torture.Result result, long mishaps, Path where)
+      throws IOException {
     ObjectNode json = Json.object();
     json.put("acked", result.acknowledged());
     json.put("unknown", result.unknown());
     json.put("refused", result.refused());
+    json.put("recognised_retries", result.recognisedRetries());
+    json.put("lost_or_delayed", mishaps);
     json.put("entries_read", result.reads());
     json.put("session_reads", result.sessionReads());
     json.put("lost", result.verdict().lost());
@@ -318,7 +342,7 @@ public final class TortureCommand extends LabCommand {
     json.put("nodes", nodes);
     json.put("seconds", seconds);
     json.put("seed", seed);
-    json.put("world", TortureWorld.draw(seed).toString());
+    json.put("world", world().toString());
     json.put("lease_reads", leaseReads);
     ArrayNode findings = json.putArray("findings");
     result.findings().forEach(findings::add);

@@ -69,6 +69,10 @@ record TortureWorld(World world, int timelines, long keepEntries, Keys keys) {
         keys[new SplittableRandom(~seed).nextInt(keys.length)]);
   }
 
+  TortureWorld withKeys(Keys other) {
+    return new TortureWorld(world, timelines, keepEntries, other);
+  }
+
   StoreSpec spec(int replicas) {
     StoreSpec.Builder spec = store().spec(PARTITIONS).replicas(replicas).messageIndex(INDEX);
     return keepEntries == Retention.UNLIMITED

@@ -64,6 +64,7 @@ final class Workload implements AutoCloseable {
   private final boolean leaseReads;
   private final long restMillis;
   private final List<Thread> writers = new ArrayList<>();
+  private final List<TidelineClient> writersClients = new ArrayList<>();
   private final List<Thread> others = new ArrayList<>();
   private final AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
   private volatile boolean writing = true;
@@ -81,12 +82,20 @@ final class Workload implements AutoCloseable {
     this.leaseReads = leaseReads;
   }
 
-  void start(Crowd crowd, long seed) {
+  /**
+   * @param isShared whether the writers share a client. It is busy then, and sends their appends on
+   *     streams
+   */
+  void start(Crowd crowd, long seed, boolean isShared) {
     Random seeds = new Random(seed);
     for (int i = 0; i < crowd.writers(); i++) {
       int writer = i;
       long own = seeds.nextLong();
-      writers.add(client("writer-" + i, () -> write(writer, own)));
+      if (!isShared || writersClients.isEmpty()) {
+        writersClients.add(calls.client(endpoints, WRITE_DEADLINE));
+      }
+      TidelineClient client = writersClients.getLast();
+      writers.add(client("writer-" + i, () -> write(client, writer, own)));
     }
     for (int i = 0; i < crowd.tails(); i++) {
       long own = seeds.nextLong();
@@ -127,16 +136,14 @@ final class Workload implements AutoCloseable {
             });
   }
 
-  private void write(int writer, long seed) {
+  private void write(TidelineClient client, int writer, long seed) {
     Random random = new Random(seed);
     TortureWorld world = calls.world();
     Visitor visitor = new Visitor(world.world(), world.timelines());
-    try (TidelineClient client = calls.client(endpoints, WRITE_DEADLINE)) {
-      for (long number = 1; writing; number++) {
-        int timeline = visitor.next(random);
-        var _ = calls.append(client, timeline, new Value(writer, number), random);
-        pause(WRITER_PAUSE_MILLIS + world.pauseMillis());
-      }
+    for (long number = 1; writing; number++) {
+      int timeline = visitor.next(random);
+      var _ = calls.append(client, timeline, new Value(writer, number), random);
+      pause(WRITER_PAUSE_MILLIS + world.pauseMillis());
     }
   }
 
@@ -259,6 +266,7 @@ final class Workload implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    writersClients.forEach(TidelineClient::close);
     RuntimeException ended = failure.get();
     if (ended != null) {
       throw new IllegalStateException(

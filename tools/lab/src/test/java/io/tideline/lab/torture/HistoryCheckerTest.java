@@ -247,6 +247,17 @@ class HistoryCheckerTest {
   }
 
   @Test
+  void aDuplicateIsFoundThoughItIsGoneAgain() {
+    acknowledged(0, A1, 1);
+    acknowledged(0, B1, 3);
+    history.trimming(0, 2);
+    assertThat(checkFrom(3, B1).duplicates()).isEqualTo(1);
+
+    history.append(new Append(0, A2, Outcome.UNKNOWN, 0), 1);
+    assertThat(checkFrom(3, B1).isGood()).isTrue();
+  }
+
+  @Test
   void twoReadersWhoWereGivenDifferentEntriesOfOneIdAreCountedThoughItIsGone() {
     acknowledged(0, A1, 1);
     history.append(new Append(0, B1, Outcome.UNKNOWN, 0), 1);

@@ -17,7 +17,8 @@ final class TortureResultTest {
 
     Torture.Result result =
         new Torture.Result(
-            appends, 0, 0, reads, 0, history, found, 0, 0, 0, 0, Map.of(), Map.of(), 0, List.of());
+            appends, 0, 0, 0, reads, 0, history, found, 0, 0, 0, 0, Map.of(), Map.of(), 0,
+            List.of());
 
     assertThat(result.isGood()).isEqualTo(ok);
     assertThat(result.whyInconclusive().isEmpty()).isEqualTo(ok);

@@ -1,5 +1,6 @@
 package io.tideline.lsm;
 
+import java.util.List;
 import java.io.IOException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +35,17 @@ public interface ReadView extends AutoCloseable {
 
   /** The value of a record, empty if absent, deleted or expired. */
   Optional<byte[]> record(int table, byte[] key) throws IOException;
+
+  /**
+   * A hint that the heads of some timelines are about to be read. The processor then fetches their
+   * memory side by side, instead of once for each {@link #head}. Reads no file and changes no answer.
+   *
+   * @param timelines a few dozen at most, or the first leave the processor's cache again
+   */
+  default void prefetchHeads(List<byte[]> timelines) {}
+
+  /** The same for {@link #record}. */
+  default void prefetchRecords(int table, List<byte[]> keys) {}
 
   /**
    * Timelines with keys in {@code [start, end)}.

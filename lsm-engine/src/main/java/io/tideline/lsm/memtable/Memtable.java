@@ -42,7 +42,7 @@ public final class Memtable {
   private static final int INDEX_EDITED_ROWS_MIN = 16;
 
   /** Changes whose memory is touched together before the first of them is written. */
-  private static final int TOUCH_AHEAD = 16;
+  private static final int TOUCH_AHEAD = 32;
 
   /** Bytes one operation allocates beside its key and value at most, padding included. */
   private static final long OPERATION_BYTES_MAX =
@@ -158,7 +158,10 @@ public final class Memtable {
     int size = batch.size();
     for (int from = 0; from < size; from += TOUCH_AHEAD) {
       int to = Math.min(size, from + TOUCH_AHEAD);
-      touch(batch, from, to);
+      for (int i = from; i < to; i++) {
+        hashes[i - from] = KeyHash.of(space(batch, i), batch.key(i), hashSeed);
+      }
+      touched += touch(hashes, to - from);
       for (int i = from; i < to; i++) {
         apply(batch, i, hashes[i - from], bases);
       }
@@ -166,21 +169,13 @@ public final class Memtable {
   }
 
   /**
-   * Reads what the next changes will read, without waiting for any of it: the processor fetches
-   * from memory side by side what {@link #apply} would fetch one after the other.
+   * Reads what look-ups of the first {@code count} hashes will read, without waiting for any of it:
+   * the processor fetches from memory side by side what they would fetch one after the other.
+   *
+   * @return a number to keep, or the reads are optimised away
    */
-  private void touch(WriteBatch batch, int from, int to) {
-    for (int i = from; i < to; i++) {
-      long hash = KeyHash.of(space(batch, i), batch.key(i), hashSeed);
-      hashes[i - from] = hash;
-      touched += nodes.firstSlot(hash);
-    }
-    for (int i = from; i < to; i++) {
-      int node = nodes.likelyNode(hashes[i - from]);
-      if (node != 0) {
-        touched += arena.getInt(SlabArena.address(node) + Layout.NODE_LAST);
-      }
-    }
+  public long touch(long[] keyHashes, int count) {
+    return nodes.touch(keyHashes, count);
   }
 
   private static int space(WriteBatch batch, int i) {

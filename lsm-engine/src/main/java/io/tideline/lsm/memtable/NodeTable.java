@@ -109,16 +109,34 @@ final class NodeTable {
     return true;
   }
 
-  /** The slot where the search for a hash begins; the writer's, to fetch it early. */
-  long firstSlot(long hash) {
+  /** See {@link Memtable#touch}. The loops are short, so that many of their reads are under way. */
+  long touch(long[] hashes, int count) {
     Slots table = slots;
-    return table.count == 0 ? 0 : arena.getLong(table.at(table.home((int) (hash >>> 32))));
+    if (table.count == 0) {
+      return 0;
+    }
+    long sum = 0;
+    for (int i = 0; i < count; i++) {
+      sum += arena.getLong(table.at(table.home((int) (hashes[i] >>> 32))));
+    }
+    for (int i = 0; i < count; i++) {
+      long node = SlabArena.address(likelyNode(table, (int) (hashes[i] >>> 32)));
+      if (node != 0) {
+        sum += arena.getByte(node) + arena.getByte(node + Layout.NODE_KEY);
+      }
+    }
+    return sum;
   }
 
-  /** The node in {@link #firstSlot} if its fingerprint fits, 0 otherwise. */
-  int likelyNode(long hash) {
-    long slot = firstSlot(hash);
-    return slot >>> 32 == hash >>> 32 ? (int) slot : 0;
+  /** The first node with a fingerprint, 0 if there is none. */
+  private int likelyNode(Slots table, int fingerprint) {
+    int mask = table.count - 1;
+    for (int i = table.home(fingerprint); ; i = (i + 1) & mask) {
+      long slot = arena.acquireLong(table.at(i));
+      if (slot == 0 || (int) (slot >>> 32) == fingerprint) {
+        return (int) slot;
+      }
+    }
   }
 
   /** Adds a node whose key is not there yet and whose fields are written. */

@@ -42,6 +42,9 @@ final class FuseFilter {
   /** Equal hashes fail each try. They hardly ever occur, and finding them costs as much as one. */
   private static final int TRIES_WITH_EQUAL_MAX = 2;
 
+  /** About as many places as the filter of the largest table has segments. */
+  private static final int PLACE_BITS = 7;
+
   private static final long SEED_STEP = 0x9E3779B97F4A7C15L;
 
   private final MemorySegment data;
@@ -194,8 +197,7 @@ final class FuseFilter {
     }
 
     boolean build(long[] keys, byte[] section) {
-      for (long key : keys) {
-        long h = mix(key + seed);
+      for (long h : mixedByPlace(keys)) {
         locate(h);
         for (int slot = 0; slot < 3; slot++) {
           touch(at[slot], h, slot, 1);
@@ -214,6 +216,29 @@ final class FuseFilter {
         section[PREFIX_BYTES + at[peeledSlots[i]]] = value;
       }
       return true;
+    }
+
+    /**
+     * The mixed hashes, roughly in the order of their cells: those in use then stay in the
+     * processor's cache. They lie in {@link #peeled}, which is not needed yet.
+     */
+    private long[] mixedByPlace(long[] keys) {
+      int[] next = new int[(1 << PLACE_BITS) + 1];
+      for (long key : keys) {
+        next[place(mix(key + seed)) + 1]++;
+      }
+      for (int place = 1; place < next.length; place++) {
+        next[place] += next[place - 1];
+      }
+      for (long key : keys) {
+        long h = mix(key + seed);
+        peeled[next[place(h)]++] = h;
+      }
+      return peeled;
+    }
+
+    private static int place(long h) {
+      return (int) (h >>> (Long.SIZE - PLACE_BITS));
     }
 
     private void touch(int cell, long h, int slot, int change) {

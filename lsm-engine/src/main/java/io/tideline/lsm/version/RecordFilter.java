@@ -84,6 +84,15 @@ public final class RecordFilter {
     return !isComplete || (words.getAtIndex(WORD, word(hash)) & bits) == bits;
   }
 
+  /** As {@link Memtable#touch}. */
+  public long touch(long[] hashes) {
+    long sum = 0;
+    for (long hash : hashes) {
+      sum += words.getAtIndex(WORD, word(hash));
+    }
+    return sum;
+  }
+
   private long word(long hash) {
     return Math.unsignedMultiplyHigh(hash, wordCount);
   }

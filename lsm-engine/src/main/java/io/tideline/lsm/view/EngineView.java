@@ -86,6 +86,10 @@ public final class EngineView implements ReadView {
   @SuppressWarnings("FieldMayBeFinal")
   private volatile boolean closed;
 
+  /** Keeps the reads of prefetching from being optimised away. */
+  @SuppressWarnings("UnusedVariable")
+  private long touched;
+
   /** Takes over one reference on {@code version}. */
   public EngineView(Version version, int limit, EngineState state, Shared shared) {
     this.version = version;
@@ -276,6 +280,33 @@ public final class EngineView implements ReadView {
     } catch (CorruptionException e) {
       throw shared.met(e);
     }
+  }
+
+  @Override
+  public void prefetchHeads(List<byte[]> timelines) {
+    checkOpen();
+    long[] hashes = hashes(InternalKey.TIMELINES, timelines);
+    touched = version.active().touch(hashes, hashes.length);
+  }
+
+  @Override
+  public void prefetchRecords(int table, List<byte[]> keys) {
+    checkOpen();
+    long[] hashes = hashes(table, keys);
+    RecordFilter filter = table == shared.filteredTable ? version.recordFilter() : null;
+    long sum = filter == null ? 0 : filter.touch(hashes);
+    for (Memtable immutable : version.immutables()) {
+      sum += immutable.touch(hashes, hashes.length);
+    }
+    touched = sum + version.active().touch(hashes, hashes.length);
+  }
+
+  private long[] hashes(int space, List<byte[]> keys) {
+    long[] hashes = new long[keys.size()];
+    for (int i = 0; i < hashes.length; i++) {
+      hashes[i] = KeyHash.of(space, keys.get(i), shared.hashSeed);
+    }
+    return hashes;
   }
 
   boolean isLive(RowSource record) {

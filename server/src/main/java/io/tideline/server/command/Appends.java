@@ -20,7 +20,53 @@ final class Appends {
 
   private static final byte[] NO_KEY = {};
 
+  /** Appends whose memory is fetched together: enough to keep the processor's reads busy. */
+  private static final int PREFETCH_APPENDS = 32;
+
+  /** For fewer, the hint costs more than it saves. */
+  private static final int PREFETCH_APPENDS_MIN = 4;
+
   private Appends() {}
+
+  /** Called before each command. Now and then it tells the engine what the next appends will read. */
+  static void prefetch(ApplyContext context, List<Command> commands, int index) {
+    List<Command> next = nextToPrefetch(commands, index);
+    if (next.isEmpty()) {
+      return;
+    }
+    List<byte[]> timelines = new ArrayList<>(next.size());
+    List<byte[]> dedupKeys = new ArrayList<>(next.size());
+    for (Command command : next) {
+      if (command instanceof Command.Append append) {
+        timelines.add(append.timeline());
+        if (append.hasMessageKey()) {
+          dedupKeys.add(DedupRecord.key(append.timeline(), append.messageKey()));
+        }
+      }
+    }
+    context.view.prefetchHeads(timelines);
+    context.view.prefetchRecords(RecordTables.DEDUP, dedupKeys);
+  }
+
+  /** The same before each timeline of a fan-out. */
+  private static void prefetch(ApplyContext context, Command.FanOut fanOut, int index) {
+    List<byte[]> timelines = nextToPrefetch(fanOut.timelines(), index);
+    if (timelines.isEmpty()) {
+      return;
+    }
+    List<byte[]> dedupKeys = new ArrayList<>(timelines.size());
+    for (byte[] timeline : timelines) {
+      dedupKeys.add(DedupRecord.key(timeline, fanOut.messageKey()));
+    }
+    context.view.prefetchHeads(timelines);
+    context.view.prefetchRecords(RecordTables.DEDUP, dedupKeys);
+  }
+
+  private static <T> List<T> nextToPrefetch(List<T> all, int index) {
+    int count = Math.min(PREFETCH_APPENDS, all.size() - index);
+    boolean isDue = index % PREFETCH_APPENDS == 0 && count >= PREFETCH_APPENDS_MIN;
+    return isDue ? all.subList(index, index + count) : List.of();
+  }
 
   static AppendResult append(ApplyContext context, Command.Append append) throws IOException {
     if (!append.hasMessageKey()) {
@@ -35,6 +81,7 @@ final class Appends {
     Receipts.Key key = context.receipts.key(fanOut.messageKey(), fanOut.timelines().size());
     List<AppendResult> results = new ArrayList<>(fanOut.timelines().size());
     for (byte[] timeline : fanOut.timelines()) {
+      prefetch(context, fanOut, results.size());
       Command.Append append =
           new Command.Append(
               timeline,

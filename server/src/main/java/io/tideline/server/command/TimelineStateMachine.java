@@ -208,6 +208,7 @@ public final class TimelineStateMachine implements StateMachine {
       throws IOException {
     List<CommandResult> results = new ArrayList<>(commands.size());
     for (Command command : commands) {
+      Appends.prefetch(context, commands, results.size());
       context.startCommand(results.size());
       results.add(apply(context, command));
     }

@@ -1,7 +1,7 @@
 package io.tideline.lsm;
 
-import java.util.List;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +38,8 @@ public interface ReadView extends AutoCloseable {
 
   /**
    * A hint that the heads of some timelines are about to be read. The processor then fetches their
-   * memory side by side, instead of once for each {@link #head}. Reads no file and changes no answer.
+   * memory side by side, instead of once for each {@link #head}. Reads no file and changes no
+   * answer.
    *
    * @param timelines a few dozen at most, or the first leave the processor's cache again
    */

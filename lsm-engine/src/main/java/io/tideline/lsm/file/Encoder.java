@@ -94,6 +94,12 @@ public final class Encoder {
     size = 0;
   }
 
+  /** Removes bytes at the start, and moves the rest there. */
+  public void removeFirst(int count) {
+    System.arraycopy(bytes, count, bytes, 0, size - count);
+    size -= count;
+  }
+
   public byte[] toByteArray() {
     return Arrays.copyOf(bytes, size);
   }

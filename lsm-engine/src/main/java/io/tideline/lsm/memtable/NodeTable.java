@@ -119,11 +119,18 @@ final class NodeTable {
     for (int i = 0; i < count; i++) {
       sum += arena.getLong(table.at(table.home((int) (hashes[i] >>> 32))));
     }
+    long[] offsets = new long[count];
+    int found = 0;
     for (int i = 0; i < count; i++) {
-      long node = SlabArena.address(likelyNode(table, (int) (hashes[i] >>> 32)));
+      int node = likelyNode(table, (int) (hashes[i] >>> 32));
       if (node != 0) {
-        sum += arena.getByte(node) + arena.getByte(node + Layout.NODE_KEY);
+        offsets[found++] = arena.offset(SlabArena.address(node));
       }
+    }
+    MemorySegment memory = arena.memory();
+    for (int i = 0; i < found; i++) {
+      sum += memory.get(ValueLayout.JAVA_BYTE, offsets[i]);
+      sum += memory.get(ValueLayout.JAVA_BYTE, offsets[i] + Layout.NODE_KEY);
     }
     return sum;
   }

@@ -38,6 +38,11 @@ final class Fragment {
   private long ends;
   private long values;
 
+  // Where the value lies that was asked for last: a walk asks several times for each.
+  private int foundRow;
+  private long foundStart;
+  private long foundEnd;
+
   /** Fragments in a block. */
   static int count(MemorySegment block) {
     return block.get(INT, block.byteSize() - Integer.BYTES);
@@ -50,6 +55,7 @@ final class Fragment {
   /** Moves to fragment {@code index} of {@code count} in a block. */
   void load(MemorySegment in, int index, int count) {
     block = in;
+    foundRow = -1;
     start = startOf(in, index, count);
     keyLength = block.get(SHORT, start) & 0xFFFF;
     flags = block.get(ValueLayout.JAVA_BYTE, start + 2);
@@ -206,12 +212,21 @@ final class Fragment {
   }
 
   int valueSize(int row) {
-    return (int) (valueEnd(row) - (row == 0 ? 0 : valueEnd(row - 1)));
+    findValue(row);
+    return (int) (foundEnd - foundStart);
+  }
+
+  private void findValue(int row) {
+    if (row != foundRow) {
+      foundStart = row == 0 ? 0 : valueEnd(row - 1);
+      foundEnd = valueEnd(row);
+      foundRow = row;
+    }
   }
 
   void copyValue(int row, byte[] dst, int offset) {
-    long from = values + (row == 0 ? 0 : valueEnd(row - 1));
-    MemorySegment.copy(block, ValueLayout.JAVA_BYTE, from, dst, offset, valueSize(row));
+    int size = valueSize(row);
+    MemorySegment.copy(block, ValueLayout.JAVA_BYTE, values + foundStart, dst, offset, size);
   }
 
   private long column(long at, int width, int row) {

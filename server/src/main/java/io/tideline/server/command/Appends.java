@@ -28,7 +28,9 @@ final class Appends {
 
   private Appends() {}
 
-  /** Called before each command. Now and then it tells the engine what the next appends will read. */
+  /**
+   * Called before each command. Now and then it tells the engine what the next appends will read.
+   */
   static void prefetch(ApplyContext context, List<Command> commands, int index) {
     List<Command> next = nextToPrefetch(commands, index);
     if (next.isEmpty()) {

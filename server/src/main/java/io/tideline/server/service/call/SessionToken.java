@@ -10,7 +10,6 @@ import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import java.util.Collections;
-import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -103,7 +102,9 @@ public record SessionToken(SortedMap<Long, Long> seen, boolean incomplete) {
 
   /** What is also in this. */
   public SessionToken and(long partitionId, long appliedIndex) {
-    return and(new SessionToken(new TreeMap<>(Map.of(partitionId, appliedIndex)), false));
+    SortedMap<Long, Long> both = seen.isEmpty() ? new TreeMap<>() : new TreeMap<>(seen);
+    both.merge(partitionId, appliedIndex, Math::max);
+    return new SessionToken(both, incomplete).within(PARTITIONS_MAX);
   }
 
   /** Without the oldest partitions if there are more than so many; their ids are the smallest. */

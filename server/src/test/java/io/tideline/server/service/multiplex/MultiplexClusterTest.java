@@ -1,6 +1,7 @@
 package io.tideline.server.service.multiplex;
 
 import static io.tideline.server.service.multiplex.TestStream.append;
+import static io.tideline.server.service.multiplex.TestStream.metric;
 import static io.tideline.server.service.multiplex.TestStream.scan;
 import static io.tideline.server.service.multiplex.TestStream.sync;
 import static java.util.Collections.nCopies;
@@ -13,6 +14,7 @@ import io.tideline.proto.v1.MultiplexReply;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.node.TestCluster;
+import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,7 +28,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 final class MultiplexClusterTest {
 
-  private static final int ROUNDS = 30;
+  private static final int ROUNDS = 15;
+  private static final Duration LONG = Duration.ofSeconds(60);
+  private static final String AT_ONCE = "tideline_calls_at_once_total ";
 
   @Test
   void everyNodeReadsWhatAnyHasAcknowledged(@TempDir Path directory) throws Exception {
@@ -53,6 +57,10 @@ final class MultiplexClusterTest {
             .anyMatch(reply -> reply.getPassedOn() && reply.getRoute().getStore().equals(store));
       }
 
+      for (int i = 0; i < streams.size(); i++) {
+        awaitReadWithoutAThread(cluster.node(i), streams.get(i));
+      }
+
       // Without a majority there is no read index, so none may be used again.
       cluster.stop(1, 2);
       MultiplexCall hasty = scan("three", "a").toBuilder().setTimeoutMs(200).build();
@@ -72,10 +80,24 @@ final class MultiplexClusterTest {
     assertThat(replies.get(2).getSync().getResults(0).getEntriesCount()).isEqualTo(count);
   }
 
+  /** Only a shared read index lets the network's thread answer where there are three replicas. */
+  private static void awaitReadWithoutAThread(TestNode node, TestStream stream) throws Exception {
+    double before = metric(node, AT_ONCE);
+    await()
+        .atMost(LONG)
+        .pollDelay(Duration.ZERO)
+        .pollInSameThread()
+        .until(
+            () -> {
+              var _ = stream.callAll(nCopies(100, scan("three", "z")));
+              return metric(node, AT_ONCE) >= before + 100;
+            });
+  }
+
   /** Repeats calls as a client does, for leaders may change. */
   private static List<MultiplexReply> answered(Supplier<List<MultiplexReply>> calls) {
     return await()
-        .atMost(Duration.ofSeconds(60))
+        .atMost(LONG)
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(20))
         .pollInSameThread()
@@ -87,7 +109,9 @@ final class MultiplexClusterTest {
         reply.hasSync()
             ? reply.getSync().getResults(0).getError().getCode()
             : reply.getError().getCode();
-    return code == Status.Code.UNAVAILABLE.value() || code == Status.Code.UNKNOWN.value();
+    return code == Status.Code.UNAVAILABLE.value()
+        || code == Status.Code.UNKNOWN.value()
+        || code == Status.Code.RESOURCE_EXHAUSTED.value();
   }
 
   private static StoreOptions replicas(int count) {

@@ -2,8 +2,10 @@ package io.tideline.server.service.multiplex;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_HOT_TIMELINE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MALFORMED_REQUEST;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_IMPLEMENTED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REQUIRED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SHUTTING_DOWN;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
@@ -30,6 +32,7 @@ import io.tideline.proto.v1.MultiplexCall;
 import io.tideline.proto.v1.MultiplexError;
 import io.tideline.proto.v1.MultiplexReply;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
@@ -42,6 +45,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
@@ -73,6 +77,14 @@ final class MultiplexTest {
     node = cluster.node(0);
     node.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE, "m");
     node.createStore("other", SequenceMode.SEQUENCE_MODE_DENSE);
+    awaitLeader(node, "im", "a-first");
+    awaitLeader(node, "im", "z-first");
+    awaitLeader(node, "other", "first");
+  }
+
+  /** Then no call to the timeline's partition has to wait for one. */
+  private static void awaitLeader(TestNode of, String store, String timeline) {
+    assertThat(Refusals.retried(() -> of.append(store, timeline, "m"))).isOne();
   }
 
   @AfterAll
@@ -262,7 +274,7 @@ final class MultiplexTest {
     MultiplexCall slow = append("im", "slow", "m");
     try (TestStream stream = TestStream.open(node.channel())) {
       CompletableFuture<MultiplexReply> patient;
-      try (GatedFileSystem.Gate gate = DISK.holdNextForce(MultiplexTest::isOfTheLog);
+      try (GatedFileSystem.Gate gate = DISK.holdNextForce(_ -> isLogWriter());
           TestStream cancelled = TestStream.open(node.channel())) {
         patient = stream.send(List.of(slow)).getFirst();
         await().atMost(LONG).pollDelay(Duration.ZERO).until(gate::isHolding);
@@ -280,8 +292,64 @@ final class MultiplexTest {
     }
   }
 
-  private static boolean isOfTheLog(Path file) {
-    return file.getParent().endsWith("log");
+  @Test
+  @Tag("slow")
+  void appendsThatMeetASplitAreWrittenOnceOrSaySo() {
+    node.createStore("cut", SequenceMode.SEQUENCE_MODE_DENSE);
+    awaitLeader(node, "cut", "first");
+    SplitPartitionRequest split =
+        SplitPartitionRequest.newBuilder()
+            .setPartitionId(node.partitions("cut").getFirst().getPartition().getPartitionId())
+            .setSplitPoint(TestNode.timeline("m"))
+            .build();
+    List<MultiplexCall> calls = nCopies(10, append("cut", "z", "m"));
+    List<MultiplexReply> replies = new ArrayList<>();
+    try (TestStream stream = TestStream.open(node.channel())) {
+      replies.addAll(stream.callAll(calls));
+      var done = CompletableFuture.supplyAsync(() -> node.admin().splitPartition(split));
+      do {
+        replies.addAll(stream.callAll(calls));
+      } while (!done.isDone());
+      assertThat(done).isCompleted();
+    }
+
+    List<Long> ids =
+        replies.stream()
+            .filter(MultiplexReply::hasAppend)
+            .map(reply -> reply.getAppend().getSequenceId())
+            .toList();
+    long unknown = replies.stream().filter(r -> reason(r) == ERROR_REASON_OUTCOME_UNKNOWN).count();
+    assertThat(ids).isNotEmpty().doesNotHaveDuplicates();
+    assertThat(Refusals.retried(() -> node.append("cut", "z", "last")) - 1)
+        .isBetween((long) ids.size(), ids.size() + unknown);
+  }
+
+  @Test
+  @Tag("slow")
+  void aHotTimelineIsRefusedAlone(@TempDir Path data) throws Exception {
+    var config = TestNode.config(data).with("partition.timeline_entries_max=20");
+    try (TestNode limited = TestNode.start(config, InstantSource.system());
+        TestStream stream = TestStream.open(limited.channel())) {
+      limited.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE);
+      awaitLeader(limited, "im", "first");
+      AtomicInteger others = new AtomicInteger();
+
+      await()
+          .atMost(LONG)
+          .pollInSameThread()
+          .until(
+              () -> {
+                List<MultiplexCall> calls = new ArrayList<>(nCopies(50, append("im", "hot", "m")));
+                calls.add(append("im", "other " + others.incrementAndGet(), "m"));
+                List<MultiplexReply> replies = stream.callAll(calls);
+                assertThat(replies.getLast().getAppend().getSequenceId()).isOne();
+                return replies.stream().anyMatch(one -> reason(one) == ERROR_REASON_HOT_TIMELINE);
+              });
+    }
+  }
+
+  private static boolean isLogWriter() {
+    return Thread.currentThread().getName().startsWith("log-writer");
   }
 
   @Test

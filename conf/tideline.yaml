@@ -95,7 +95,7 @@ grpc:
   # Close a connection whose client pings more often than this.
   keepalive_permitted_ms: 10s
   # Calls one connection may have in flight; more wait in the client, without an error. At least 500:
-  # a Java client opens up to 500 tails on a connection.
+  # a Java client opens up to 500 tails on a connection. A Multiplex stream carries as many calls.
   calls_per_connection_max: 1000
   # Longest a call waits for a partition, whatever its deadline. Far longer than an election, so only
   # hanging calls end.

@@ -36,9 +36,9 @@ import org.jspecify.annotations.Nullable;
 final class MultiplexStream implements DuplexStream.Listener {
 
   /** Reads of a turn. Their replies leave before the next, so the caller has work meanwhile. */
-  private static final int TURN_READS_MAX = 32;
+  private static final int TURN_READS_MAX = 16;
 
-  /** Appends of a turn: about as much work. */
+  /** Appends of a turn: as many as make a log entry worth its cost. */
   private static final int TURN_APPENDS_MAX = 256;
 
   /** A sync of some thirty timelines. A larger read is worth a thread. */

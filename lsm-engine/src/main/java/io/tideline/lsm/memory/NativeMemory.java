@@ -29,7 +29,7 @@ public final class NativeMemory {
   private static final Logger log = LoggerFactory.getLogger(NativeMemory.class);
 
   /** Size of a transparent huge page of x86-64 and, with pages of 4 KiB, of ARM64. */
-  private static final long HUGE_PAGE_BYTES = 2L << 20;
+  public static final long HUGE_PAGE_BYTES = 2L << 20;
 
   /** Advice to {@code madvise}, by Linux's number; see madvise(2). */
   private static final int MADV_HUGEPAGE = 14;

@@ -69,7 +69,7 @@ public final class Memtable {
   private final long[] hashes = new long[TOUCH_AHEAD];
   private long elements;
 
-  /** Keeps the reads of {@link #touch} from being optimised away. */
+  /** Keeps reads ahead from being optimised away. Any thread writes it. */
   @SuppressWarnings("UnusedVariable")
   private long touched;
 
@@ -473,8 +473,10 @@ public final class Memtable {
   /** Tells the hash of each key of a space, in no order. */
   public void forEachHash(int space, LongConsumer action) {
     byte[] key = new byte[1 + WriteBatch.KEY_BYTES_MAX];
-    for (int reference : nodes.nodesFrom(0)) {
-      long node = SlabArena.address(reference);
+    int[] all = nodes.nodesFrom(0);
+    for (int i = 0; i < all.length; i++) {
+      touched += NodeReader.touchKeys(arena, all, 0, i, all.length);
+      long node = SlabArena.address(all[i]);
       if (arena.getByte(node + Layout.NODE_KEY) == space) {
         int length = arena.getUnsignedShort(node + Layout.NODE_KEY_LENGTH);
         arena.copyOut(node + Layout.NODE_KEY, key, 0, length);

@@ -16,6 +16,9 @@ final class NodeReader {
 
   private static final int CACHE_LINE_BYTES = 64;
 
+  /** Keys that are touched together. */
+  private static final int TOUCH_KEYS = 64;
+
   private NodeReader() {}
 
   /**
@@ -35,6 +38,27 @@ final class NodeReader {
     int sum = 0;
     for (int at = 0; at <= bytes; at += CACHE_LINE_BYTES) {
       sum += memory.get(ValueLayout.JAVA_BYTE, Math.min(from + at, last));
+    }
+    return sum;
+  }
+
+  /**
+   * Called at each position of a pass over the nodes in {@code [from, to)}. Now and then it has the
+   * processor fetch the first bytes of the next keys side by side.
+   *
+   * @return a number to keep, or the reads are optimised away
+   */
+  static int touchKeys(SlabArena arena, int[] nodes, int from, int at, int to) {
+    if ((at - from) % TOUCH_KEYS != 0) {
+      return 0;
+    }
+    MemorySegment memory = arena.memory();
+    long last = memory.byteSize() - 1;
+    int sum = 0;
+    for (int i = at, end = Math.min(to, at + TOUCH_KEYS); i < end; i++) {
+      long length = arena.offset(SlabArena.address(nodes[i])) + Layout.NODE_KEY_LENGTH;
+      sum += memory.get(ValueLayout.JAVA_BYTE, length);
+      sum += memory.get(ValueLayout.JAVA_BYTE, Math.min(length + CACHE_LINE_BYTES, last));
     }
     return sum;
   }

@@ -12,7 +12,7 @@ import java.util.Deque;
  * Sorts nodes by key. Puts the first bits of each key, behind those that all keys share, and the
  * node's ordinal into one long, sorts the longs, and looks closer only where those bits are equal.
  *
- * <p>Nodes are visited in the order of their addresses, which the processor fetches ahead.
+ * <p>Nodes are visited in the order of their addresses, and touched ahead.
  *
  * <p>Keys may be such that each closer look tells few apart: {@code b, aaaaaab, aaaaaaaaaaaab} and
  * so on. So one look ends before the next begins, which bounds the heap to 28 bytes a node, and
@@ -42,6 +42,10 @@ final class NodeSort {
   private final SlabArena arena;
   private final MemorySegment memory;
   private final int[] nodes;
+
+  /** Keeps the reads of {@link NodeReader#touchKeys} from being optimised away. */
+  @SuppressWarnings("UnusedVariable")
+  private int touched;
 
   private NodeSort(SlabArena arena, int[] nodes) {
     this.arena = arena;
@@ -112,6 +116,7 @@ final class NodeSort {
     long[] prefixes = new long[count];
     long[] packed = new long[count];
     for (int i = 0; i < count; i++) {
+      touched += NodeReader.touchKeys(arena, old, 0, i, count);
       prefixes[i] =
           ended ? (long) keyLength(SlabArena.address(old[i])) << 48 : prefix(old[i], start);
       packed[i] = flip((prefixes[i] & ~ordinalMask) | i);
@@ -138,6 +143,10 @@ final class NodeSort {
   /** Puts a few nodes whose packed bits are equal in order, by their whole prefixes first. */
   private void resolve(
       int from, int start, int end, long[] packed, long ordinalMask, long[] prefixes, int[] old) {
+    if (prefixes[(int) (packed[start] & ordinalMask)] == prefixes[(int) (packed[end - 1] & ordinalMask)]) {
+      // Their keys will be compared.
+      touched += NodeReader.touchKeys(arena, nodes, from + start, from + start, from + end);
+    }
     for (int i = start + 1; i < end; i++) {
       long moved = packed[i];
       int at = i;
@@ -178,6 +187,7 @@ final class NodeSort {
     long firstKey = keyOffset(first);
     int common = keyLength(first);
     for (int i = from + 1; i < to && common > depth; i++) {
+      touched += NodeReader.touchKeys(arena, nodes, from + 1, i, to);
       long node = SlabArena.address(nodes[i]);
       common = shared(firstKey, keyOffset(node), Math.min(common, keyLength(node)));
     }

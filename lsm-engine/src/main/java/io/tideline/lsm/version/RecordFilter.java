@@ -1,5 +1,7 @@
 package io.tideline.lsm.version;
 
+import static io.tideline.lsm.memory.NativeMemory.HUGE_PAGE_BYTES;
+
 import io.tideline.lsm.cache.BlockCache;
 import io.tideline.lsm.memtable.Memtable;
 import java.lang.foreign.MemorySegment;
@@ -34,9 +36,6 @@ public final class RecordFilter {
   /** An engine without such keys gets a page. */
   private static final long BYTES_MIN = 4 << 10;
 
-  /** From here on it asks for huge pages, of which the last is partly wasted. */
-  private static final long LARGE_BYTES = 8 << 20;
-
   /** Keys added in one loop, whose words the processor fetches side by side. */
   private static final int BATCH_KEYS = 1024;
 
@@ -61,7 +60,7 @@ public final class RecordFilter {
     this.keysMax = keysMax;
     wordCount = bytes / Long.BYTES;
     words =
-        bytes < LARGE_BYTES ? cache.memory().allocate(bytes) : cache.memory().allocateLarge(bytes);
+        bytes < HUGE_PAGE_BYTES ? cache.memory().allocate(bytes) : cache.memory().allocateLarge(bytes);
     words.fill((byte) 0);
   }
 
@@ -72,7 +71,8 @@ public final class RecordFilter {
    */
   public static @Nullable RecordFilter allocate(int table, long storedKeys, BlockCache cache) {
     long wanted = Math.max(BYTES_MIN, storedKeys * BYTES_PER_KEY);
-    long bytes = cache.takeFilterBytes(wanted / SHRINK_MAX, wanted);
+    long inPages = wanted < HUGE_PAGE_BYTES ? wanted : Math.ceilDiv(wanted, HUGE_PAGE_BYTES) * HUGE_PAGE_BYTES;
+    long bytes = cache.takeFilterBytes(wanted / SHRINK_MAX, inPages);
     // A small filter must last a while too: building it reads all keys.
     long keysMax = Math.max(bytes, storedKeys + storedKeys / 2);
     return bytes == 0 ? null : new RecordFilter(table, cache, bytes, keysMax);

@@ -10,6 +10,19 @@ class BlockCacheTest {
   private static final int BLOCKS = 4_000;
   private static final int BLOCK_BYTES = 1 << 10;
 
+  @Test
+  void recordFiltersShareAQuarterOfTheBudget() {
+    try (BlockCache shared = new BlockCache(4_000)) {
+      assertThat(shared.takeFilterBytes(100, 700)).isEqualTo(700);
+      assertThat(shared.takeFilterBytes(301, 700)).isZero();
+      assertThat(shared.takeFilterBytes(100, 700)).isEqualTo(300);
+
+      shared.giveBackFilterBytes(700);
+
+      assertThat(shared.takeFilterBytes(100, 2_000)).isEqualTo(700);
+    }
+  }
+
   /** Caffeine is told of only some uses of blocks that have a place on their shelf. */
   @Test
   void placesOnAShelfCostHardlyAnyHits() {

@@ -143,7 +143,8 @@ final class NodeSort {
   /** Puts a few nodes whose packed bits are equal in order, by their whole prefixes first. */
   private void resolve(
       int from, int start, int end, long[] packed, long ordinalMask, long[] prefixes, int[] old) {
-    if (prefixes[(int) (packed[start] & ordinalMask)] == prefixes[(int) (packed[end - 1] & ordinalMask)]) {
+    if (prefixes[(int) (packed[start] & ordinalMask)]
+        == prefixes[(int) (packed[end - 1] & ordinalMask)]) {
       // Their keys will be compared.
       touched += NodeReader.touchKeys(arena, nodes, from + start, from + start, from + end);
     }

@@ -60,7 +60,9 @@ public final class RecordFilter {
     this.keysMax = keysMax;
     wordCount = bytes / Long.BYTES;
     words =
-        bytes < HUGE_PAGE_BYTES ? cache.memory().allocate(bytes) : cache.memory().allocateLarge(bytes);
+        bytes < HUGE_PAGE_BYTES
+            ? cache.memory().allocate(bytes)
+            : cache.memory().allocateLarge(bytes);
     words.fill((byte) 0);
   }
 
@@ -71,7 +73,8 @@ public final class RecordFilter {
    */
   public static @Nullable RecordFilter allocate(int table, long storedKeys, BlockCache cache) {
     long wanted = Math.max(BYTES_MIN, storedKeys * BYTES_PER_KEY);
-    long inPages = wanted < HUGE_PAGE_BYTES ? wanted : Math.ceilDiv(wanted, HUGE_PAGE_BYTES) * HUGE_PAGE_BYTES;
+    long inPages =
+        wanted < HUGE_PAGE_BYTES ? wanted : Math.ceilDiv(wanted, HUGE_PAGE_BYTES) * HUGE_PAGE_BYTES;
     long bytes = cache.takeFilterBytes(wanted / SHRINK_MAX, inPages);
     // A small filter must last a while too: building it reads all keys.
     long keysMax = Math.max(bytes, storedKeys + storedKeys / 2);

@@ -65,7 +65,7 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
   private final Peers peers;
   private final ClientClock clock;
   private final Executor executor;
-  private final ClientCall<ByteString, ByteString> call;
+  private final ClientCall<byte[], ByteString> call;
 
   /** Attempts whose outcome has not been told yet; more than those in {@code waiting}. */
   private final AtomicInteger untold = new AtomicInteger();

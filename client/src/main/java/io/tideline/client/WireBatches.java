@@ -33,10 +33,7 @@ import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.TimedMessage;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TimelineServiceGrpc;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -50,12 +47,13 @@ final class WireBatches {
   /** BatchAppend, with a request of {@link #request}. */
   static final MethodDescriptor<byte[], BatchAppendResponse> METHOD =
       TimelineServiceGrpc.getBatchAppendMethod().toBuilder(
-              new Encoded(), TimelineServiceGrpc.getBatchAppendMethod().getResponseMarshaller())
+              new EncodedMessages(),
+              TimelineServiceGrpc.getBatchAppendMethod().getResponseMarshaller())
           .build();
 
   static final MethodDescriptor<byte[], AppendResponse> APPEND =
       TimelineServiceGrpc.getAppendMethod().toBuilder(
-              new Encoded(), TimelineServiceGrpc.getAppendMethod().getResponseMarshaller())
+              new EncodedMessages(), TimelineServiceGrpc.getAppendMethod().getResponseMarshaller())
           .build();
 
   /** The numbers of the fields that an item of a batch and a single append have in common. */
@@ -86,22 +84,6 @@ final class WireBatches {
   private static final int VALUE = 2;
 
   private WireBatches() {}
-
-  private static final class Encoded implements MethodDescriptor.Marshaller<byte[]> {
-    @Override
-    public InputStream stream(byte[] request) {
-      return new ByteArrayInputStream(request);
-    }
-
-    @Override
-    public byte[] parse(InputStream request) {
-      try {
-        return request.readAllBytes();
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    }
-  }
 
   /**
    * A {@code BatchAppendRequest}.

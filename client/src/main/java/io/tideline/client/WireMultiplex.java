@@ -8,7 +8,6 @@ import static com.google.protobuf.CodedOutputStream.computeUInt64Size;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -38,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class WireMultiplex {
 
-  static final MethodDescriptor<ByteString, ByteString> METHOD =
-      TimelineServiceGrpc.getMultiplexMethod().toBuilder(EntryPages.BYTES, EntryPages.BYTES)
+  static final MethodDescriptor<byte[], ByteString> METHOD =
+      TimelineServiceGrpc.getMultiplexMethod().toBuilder(new EncodedMessages(), EntryPages.BYTES)
           .build();
 
   /** A larger request is worth a call of its own, and would hold up those behind it. */
@@ -133,7 +132,7 @@ final class WireMultiplex {
   }
 
   /** A MultiplexRequest, in which each call has the time that is left to it. */
-  static ByteString request(List<StreamedAttempt<?>> calls, long nowNanoTime) {
+  static byte[] request(List<StreamedAttempt<?>> calls, long nowNanoTime) {
     int size = 0;
     for (StreamedAttempt<?> call : calls) {
       int callSize = size(call, nowNanoTime);
@@ -153,7 +152,7 @@ final class WireMultiplex {
       throw new AssertionError("writing to memory failed", e);
     }
     out.checkNoSpaceLeft();
-    return UnsafeByteOperations.unsafeWrap(bytes);
+    return bytes;
   }
 
   private static int size(StreamedAttempt<?> call, long nowNanoTime) {

@@ -14,6 +14,14 @@ public final class ToolsJar {
 
   private ToolsJar() {}
 
+  /**
+   * Whether a file is the tools jar in the lib directory of a build. Maven's own has no others
+   * beside it.
+   */
+  public static boolean isOne(Path file) {
+    return file.getFileSystem().getPathMatcher("glob:**/lib/" + PATTERN).matches(file);
+  }
+
   /** Empty if the directory has none, or is not there. */
   public static Optional<Path> in(Path lib) throws IOException {
     if (!Files.isDirectory(lib)) {

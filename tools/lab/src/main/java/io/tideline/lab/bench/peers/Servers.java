@@ -1,6 +1,7 @@
 package io.tideline.lab.bench.peers;
 
 import io.tideline.lab.bench.BenchStore;
+import io.tideline.lab.bench.ToolsJar;
 import io.tideline.lab.bench.WorkDirectory;
 import io.tideline.tools.Main;
 import io.tideline.tools.cli.ExitCode;
@@ -12,6 +13,7 @@ import io.tideline.tools.node.LocalCluster;
 import io.tideline.tools.node.NodePorts;
 import io.tideline.tools.node.NodeProcess;
 import java.io.Closeable;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -86,10 +88,17 @@ final class Servers implements Closeable {
 
   private Entrant startThisBuild(String name, WorkDirectory directory, Shape filled)
       throws IOException {
-    LocalCluster nodes = startNodes(directory, System.getProperty("java.class.path"));
+    LocalCluster nodes = startNodes(directory, ownClassPath());
     Contender client =
         new TidelineContender(nodes.endpoints(), rows, shape.timelines(), setup.keys());
     return entrant(name, nodes, client, filled);
+  }
+
+  /** The tools jar names all that a node needs. The lab's further jars would add to its memory. */
+  private static String ownClassPath() {
+    String all = System.getProperty("java.class.path");
+    String first = all.split(File.pathSeparator, 2)[0];
+    return ToolsJar.isOne(Path.of(first)) ? first : all;
   }
 
   Entrant startBaseline(Path toolsJar) throws IOException {

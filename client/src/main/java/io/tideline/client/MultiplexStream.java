@@ -46,7 +46,7 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
   static final long UNFIT_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** So many leave without waiting for the task: the node works on them while more are made. */
-  static final int MESSAGE_CALLS = 16;
+  static final int MESSAGE_CALLS = 32;
 
   /** A stream with no more calls than this is quiet. */
   private static final int QUIET_CALLS = 2;

@@ -14,6 +14,7 @@ import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.PartitionReplica;
@@ -86,13 +87,32 @@ final class ChatNodes implements AutoCloseable {
         String name = "v" + (written + j);
         appends.add(HostFixture.append("t", name, name + letters()));
       }
-      await()
-          .atMost(LONG)
-          .until(
-              () -> partition(node).appendBatch(appends).get(30, TimeUnit.SECONDS),
-              WriteOutcome.Applied.class::isInstance);
+      var _ = append(node, appends);
       written += BATCH;
     }
+  }
+
+  /** Appends a batch with keys as the Java client makes them, and returns it. */
+  List<Command.Append> writeGenerated(int node) {
+    List<Command.Append> appends = new ArrayList<>();
+    for (int j = 0; j < BATCH; j++) {
+      String key = "Zm9v_mFy-mF6cXV4-" + Integer.toString(written + j, 36);
+      appends.add(HostFixture.append("t", key, letters()));
+    }
+    var _ = append(node, appends);
+    written += BATCH;
+    return appends;
+  }
+
+  /** Repeats a batch until it is applied. */
+  List<AppendResult> append(int node, List<Command.Append> appends) {
+    WriteOutcome<List<AppendResult>> outcome =
+        await()
+            .atMost(LONG)
+            .until(
+                () -> partition(node).appendBatch(appends).get(30, TimeUnit.SECONDS),
+                WriteOutcome.Applied.class::isInstance);
+    return ((WriteOutcome.Applied<List<AppendResult>>) outcome).result();
   }
 
   /** What no codec makes much smaller, so that tables are rows for the most part. */

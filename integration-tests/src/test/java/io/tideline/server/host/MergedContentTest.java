@@ -8,6 +8,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.EngineResources;
+import io.tideline.lsm.ReadView;
+import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
@@ -23,6 +25,7 @@ import io.tideline.server.command.Command.CursorMove;
 import io.tideline.server.command.CommandResult;
 import io.tideline.server.command.CursorsResult;
 import io.tideline.server.command.PutMetaResult;
+import io.tideline.server.command.RecordTables;
 import io.tideline.server.controller.MergeSteps;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.WriteOutcome;
@@ -178,6 +181,7 @@ final class MergedContentTest {
   @Tag("slow")
   @Test
   void keysInReceiptsAreKeptThroughSplitsMergesAndRestarts() throws Exception {
+    var _ = applied(node.host.controller().finalizeVersion());
     node.create("receipts", HostFixture.DENSE);
     appendGenerated(0);
     split("receipts", "m");
@@ -188,6 +192,10 @@ final class MergedContentTest {
     appendGenerated(20);
     restart();
     assertGeneratedAreKnown(30);
+    try (ReadView view = node.view("receipts", "a");
+        RecordCursor records = view.records(RecordTables.DEDUP, null, null)) {
+      assertThat(records.next()).as("a key that is in no receipt").isFalse();
+    }
   }
 
   /** One log entry for each of two timelines, with ten keys that go on from a counter. */

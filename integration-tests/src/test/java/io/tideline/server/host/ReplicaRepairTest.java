@@ -8,16 +8,22 @@ import io.tideline.lsm.Engine;
 import io.tideline.lsm.EngineOptions;
 import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.LogPosition;
+import io.tideline.lsm.ReadView;
+import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.AlterStore;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.catalog.Changed;
+import io.tideline.server.command.AppendResult;
+import io.tideline.server.command.Command;
 import io.tideline.server.command.RecordTables;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.PartitionStatus;
 import io.tideline.server.replica.PartitionStatus.Role;
 import io.tideline.server.replica.Replica;
+import io.tideline.server.replica.WriteOutcome;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -31,6 +37,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -121,6 +128,54 @@ class ReplicaRepairTest {
 
     await().atMost(LONG).until(() -> readable(follower) == nodes.written());
     await().atMost(LONG).until(() -> readable(leader) == nodes.written());
+  }
+
+  /** A replica that took a retry for new would have more rows than the others. */
+  @Test
+  void replicasThatGotReceiptsByRepairOrSnapshotKnowTheirKeys() throws Exception {
+    await()
+        .atMost(LONG)
+        .until(
+            () ->
+                nodes
+                    .cluster
+                    .host(withRole(CATALOG, Role.LEADER))
+                    .controller()
+                    .finalizeVersion()
+                    .get(),
+            outcome ->
+                outcome instanceof WriteOutcome.Applied<Changed> applied
+                    && applied.result().outcome().hasNodes());
+    nodes.awaitSamePosition();
+    int firstId = nodes.written() + 1;
+    List<Command.Append> batch = nodes.writeGenerated(0);
+    nodes.cutLogs(0, 1, 2);
+
+    for (boolean isWiped : List.of(false, true)) {
+      int follower = withRole(chat, Role.FOLLOWER);
+      nodes.cluster.stop(follower);
+      if (isWiped) {
+        nodes.wipe(follower);
+      } else {
+        flipMiddle(largest(follower, chat, "MANIFEST"));
+      }
+      nodes.cluster.start(follower);
+      await().atMost(LONG).until(() -> readable(follower) == nodes.written());
+      awaitVotes(follower, CATALOG);
+      awaitVotes(follower, chat);
+      try (ReadView view = nodes.view(follower);
+          RecordCursor receipts = view.records(RecordTables.RECEIPT, null, null)) {
+        assertThat(receipts.next()).isTrue();
+      }
+
+      assertThat(nodes.append(follower, batch))
+          .map(AppendResult.Appended.class::cast)
+          .allMatch(AppendResult.Appended::duplicate)
+          .map(AppendResult.Appended::sequenceId)
+          .isEqualTo(LongStream.range(firstId, firstId + batch.size()).boxed().toList());
+      nodes.awaitSamePosition();
+      nodes.awaitSameContent(chat);
+    }
   }
 
   @Test

@@ -148,7 +148,8 @@ final class Appends {
           context.appendMillis(timeline) + context.state().options().store().getDedupWindowMs() + 1;
       long epoch = timeline.head().epoch();
       Outcome outcome = new Outcome(sequenceId, last, appendMillis, expiresAt, fingerprint, epoch);
-      if (!context.isActive(ClusterVersion.V0_3) || !key.add(dedupKey, outcome)) {
+      if (!context.isActive(ClusterVersion.V0_3)
+          || !key.add(append.timeline(), dedupKey, outcome)) {
         context.putDedup(dedupKey, recordOf(outcome));
       }
     }
@@ -162,15 +163,16 @@ final class Appends {
     if (own != null) {
       return own;
     }
-    Outcome outcome = key.find(dedupKey);
+    Outcome outcome = key.find(timeline, dedupKey);
     return outcome == null || isOfFormerTimeline(context, timeline, outcome)
         ? null
         : recordOf(outcome);
   }
 
   /**
-   * A receipt outlives a timeline that is erased, or left out of a restore. If that timeline is
-   * written again, it has the erasure's time as its epoch, or has skipped its former ids.
+   * A receipt of format 1 names a timeline even after it is erased, or left out of a restore. If
+   * that timeline is written again, it has the erasure's time as its epoch, or has skipped its
+   * former ids.
    */
   private static boolean isOfFormerTimeline(ApplyContext context, byte[] timeline, Outcome outcome)
       throws IOException {

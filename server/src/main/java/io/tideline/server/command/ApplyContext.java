@@ -169,13 +169,14 @@ final class ApplyContext implements AutoCloseable {
       WriteBatch out,
       @Nullable PartitionState state,
       IdFloor floor,
+      Receipts receipts,
       int commands) {
     this.timelines = HashMap.newHashMap(commands);
     this.position = position;
     this.now = now;
     this.stamp = stamp;
     this.view = view;
-    this.receipts = new Receipts(view, now);
+    this.receipts = receipts;
     this.out = out;
     this.state = state;
     this.floor = floor;

@@ -1,6 +1,8 @@
 package io.tideline.server.command;
 
+import io.tideline.server.receipt.Secret;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What one log entry carries: commands that become visible and durable together, applied in order.
@@ -11,8 +13,11 @@ import java.util.List;
  *     takes the larger of the time that has passed and the state's, so time never falls, and what
  *     expires goes by that
  * @param commands at least one
+ * @param seed the leader's random bits, from which timelines get their secrets. Null if the entry
+ *     is to write no receipt
  */
-public record CommandBatch(long timeMillis, long lagMillis, List<Command> commands) {
+public record CommandBatch(
+    long timeMillis, long lagMillis, List<Command> commands, @Nullable Secret seed) {
 
   /**
    * Most commands in one log entry. MONOTONIC ids leave {@value #ORDINAL_BITS} bits for the place
@@ -33,6 +38,11 @@ public record CommandBatch(long timeMillis, long lagMillis, List<Command> comman
       throw new IllegalArgumentException(
           "timeMillis " + timeMillis + " with lagMillis " + lagMillis);
     }
+  }
+
+  /** Without a seed. */
+  public CommandBatch(long timeMillis, long lagMillis, List<Command> commands) {
+    this(timeMillis, lagMillis, commands, null);
   }
 
   /** Of a leader whose clock has not stepped. */

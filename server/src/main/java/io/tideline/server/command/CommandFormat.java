@@ -1,5 +1,6 @@
 package io.tideline.server.command;
 
+import io.tideline.server.receipt.Secret;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -13,6 +14,9 @@ public final class CommandFormat {
 
   /** Added to the version if less time has surely passed than entries bear. */
   private static final int HAS_LAG = 0x10;
+
+  /** Added to the version if the entry has random bits. */
+  private static final int HAS_SEED = 0x20;
 
   // Type codes: on disk, never renumbered.
   private static final int APPEND = 1;
@@ -67,10 +71,14 @@ public final class CommandFormat {
   /** The log bytes of a batch. */
   public static byte[] encode(CommandBatch batch) {
     BinaryWriter out = new BinaryWriter(estimate(batch));
-    if (batch.lagMillis() == 0) {
-      out.putByte(VERSION).putLong(batch.timeMillis());
-    } else {
-      out.putByte(VERSION | HAS_LAG).putLong(batch.timeMillis()).putLong(batch.lagMillis());
+    Secret seed = batch.seed();
+    out.putByte(VERSION | (batch.lagMillis() == 0 ? 0 : HAS_LAG) | (seed == null ? 0 : HAS_SEED));
+    out.putLong(batch.timeMillis());
+    if (batch.lagMillis() != 0) {
+      out.putLong(batch.lagMillis());
+    }
+    if (seed != null) {
+      out.putLong(seed.k0()).putLong(seed.k1());
     }
     out.putLength(batch.commands().size());
     for (Command command : batch.commands()) {
@@ -183,7 +191,7 @@ public final class CommandFormat {
     }
     BinaryReader in = new BinaryReader(bytes, 0, bodyEnd);
     int format = in.readByte();
-    if ((format & ~HAS_LAG) != VERSION) {
+    if ((format & ~(HAS_LAG | HAS_SEED)) != VERSION) {
       throw new FormatException(
           "command batch version "
               + format
@@ -191,12 +199,14 @@ public final class CommandFormat {
               + VERSION
               + "; start the program that wrote it");
     }
-    return readBody(in, (format & HAS_LAG) != 0);
+    return readBody(in, (format & HAS_LAG) != 0, (format & HAS_SEED) != 0);
   }
 
-  private static CommandBatch readBody(BinaryReader in, boolean hasLag) throws FormatException {
+  private static CommandBatch readBody(BinaryReader in, boolean hasLag, boolean hasSeed)
+      throws FormatException {
     long timeMillis = in.readLong();
     long lagMillis = hasLag ? in.readLong() : 0;
+    Secret seed = hasSeed ? new Secret(in.readLong(), in.readLong()) : null;
     int count = in.readLength();
     if (count < 1
         || count > CommandBatch.COMMANDS_MAX
@@ -221,7 +231,7 @@ public final class CommandFormat {
       throw wrapped;
     }
     in.expectEnd();
-    return new CommandBatch(timeMillis, lagMillis, commands);
+    return new CommandBatch(timeMillis, lagMillis, commands, seed);
   }
 
   private static void write(BinaryWriter out, Command command) {
@@ -529,6 +539,7 @@ public final class CommandFormat {
   private static int estimate(CommandBatch batch) {
     long bytes = 1L + Long.BYTES + BinaryWriter.lengthSize(batch.commands().size()) + CRC_BYTES;
     bytes += batch.lagMillis() == 0 ? 0 : Long.BYTES;
+    bytes += batch.seed() == null ? 0 : 2 * Long.BYTES;
     for (Command command : batch.commands()) {
       bytes += command instanceof Command.Append append ? size(append) : encodedBound(command);
     }

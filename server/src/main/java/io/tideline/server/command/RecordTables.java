@@ -1,6 +1,7 @@
 package io.tideline.server.command;
 
 import io.tideline.server.receipt.Receipts;
+import io.tideline.server.receipt.Secrets;
 import io.tideline.server.receipt.Summaries;
 import java.util.Set;
 
@@ -45,6 +46,9 @@ public final class RecordTables {
 
   /** Which message keys the receipts may hold. */
   public static final int RECEIPT_SUMMARY = Summaries.TABLE;
+
+  /** What keeps receipts from telling an erased timeline: timeline to its secret. */
+  public static final int RECEIPT_SECRET = Secrets.TABLE;
 
   /** The tables that every part of a split gets whole, because their keys name no timeline. */
   public static final Set<Integer> COPIED = Set.of(PARTITION, RECEIPT, RECEIPT_SUMMARY);

@@ -45,6 +45,13 @@ public interface StateMachine {
     return SealRecord.NONE;
   }
 
+  /**
+   * Whether log entries may have a {@link CommandBatch#seed}, which 0.2 cannot read. Any thread.
+   */
+  default boolean takesSeeds() {
+    return false;
+  }
+
   /** The ids that the partition must not give. Any thread. */
   default IdFloor idFloor() {
     return IdFloor.NONE;

@@ -5,7 +5,11 @@ import io.tideline.lsm.Engine;
 import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.WriteBatch;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.server.receipt.Receipts;
+import io.tideline.server.receipt.Secret;
+import io.tideline.server.receipt.Secrets;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,6 +34,9 @@ public final class TimelineStateMachine implements StateMachine {
 
   /** Confined to the apply thread. */
   private Engine engine;
+
+  /** Likewise. */
+  private Secrets secrets = new Secrets();
 
   private final WriteBatch out = new WriteBatch();
   private volatile @Nullable PartitionState state;
@@ -83,6 +90,7 @@ public final class TimelineStateMachine implements StateMachine {
     state = newState;
     newestRowMillis = other.stats().newestRowMillis();
     engine = other;
+    secrets = new Secrets();
     incomplete = null;
   }
 
@@ -90,6 +98,12 @@ public final class TimelineStateMachine implements StateMachine {
   public Optional<PartitionOptions> options() {
     PartitionState present = state;
     return present == null ? Optional.empty() : Optional.of(present.options());
+  }
+
+  @Override
+  public boolean takesSeeds() {
+    PartitionState present = state;
+    return present != null && present.options().version().isAtLeast(ClusterVersion.V0_3);
   }
 
   @Override
@@ -146,9 +160,18 @@ public final class TimelineStateMachine implements StateMachine {
     long now = view.state().timeMillis();
     LogPosition last = view.state().position();
     LogPosition next = new LogPosition(last.index() + 1, last.term());
+    Receipts receipts = new Receipts(view, now, new Secrets(), new Secret(0, 0));
     try (ApplyContext context =
         new ApplyContext(
-            next, now, now, view, new WriteBatch().clear(next), state, floor, commands.size())) {
+            next,
+            now,
+            now,
+            view,
+            new WriteBatch().clear(next),
+            state,
+            floor,
+            receipts,
+            commands.size())) {
       var unused = applyAll(context, commands);
     }
   }
@@ -166,11 +189,17 @@ public final class TimelineStateMachine implements StateMachine {
     PartitionState newState;
     SealRecord newSeal;
     IdFloor newFloor;
+    boolean erases = batch.commands().getFirst() instanceof Command.Erase;
+    if (erases) {
+      secrets = new Secrets();
+    }
+    ReadView view = engine.view();
+    Receipts receipts = new Receipts(view, now, secrets, batch.seed());
     try (ApplyContext context =
         new ApplyContext(
-            position, now, stamp, engine.view(), out, state, floor, batch.commands().size())) {
+            position, now, stamp, view, out, state, floor, receipts, batch.commands().size())) {
       // Nothing may come before an erasure in the engine's batch; the next entry notes the stamp.
-      if (!(batch.commands().getFirst() instanceof Command.Erase)) {
+      if (!erases) {
         noteStamp(context, batch.timeMillis());
       }
       results = applyAll(context, batch.commands());

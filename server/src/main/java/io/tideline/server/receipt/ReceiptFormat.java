@@ -23,6 +23,11 @@ final class ReceiptFormat {
 
   private static final int VERSION = 1;
 
+  /** Of a receipt whose tags and fingerprints depend on secrets. */
+  private static final int MASKED_VERSION = 2;
+
+  private static final int SECRET_BYTES = 1 + 2 * Long.BYTES;
+
   /** No encoded identifier begins with this byte, so no erasure removes the records. */
   private static final byte PREFIX = 0x20;
 
@@ -33,7 +38,6 @@ final class ReceiptFormat {
 
   private static final Outcome ZERO = new Outcome(0, 0, 0, 0, 0, 0);
 
-  /** Nobody can choose a timeline whose tag is that of somebody else's. */
   private static final HashFunction SIP_HASH =
       Hashing.sipHash24(0x0706050403020100L, 0x0f0e0d0c0b0a0908L);
 
@@ -52,7 +56,8 @@ final class ReceiptFormat {
     return Hashing.farmHashFingerprint64().hashBytes(bytes, 0, length).asLong();
   }
 
-  static long tag(byte[] dedupKey) {
+  /** The tag in a receipt of version 1. */
+  static long publicTag(byte[] dedupKey) {
     return SIP_HASH.hashBytes(dedupKey).asLong();
   }
 
@@ -78,7 +83,7 @@ final class ReceiptFormat {
   static byte[] encodeReceipt(Map<Long, Outcome> outcomes) throws IOException {
     byte[] bytes = new byte[1 + outcomes.size() * OUTCOME_BYTES_MAX];
     CodedOutputStream out = CodedOutputStream.newInstance(bytes);
-    out.writeRawByte(VERSION);
+    out.writeRawByte(MASKED_VERSION);
     Outcome last = ZERO;
     for (Map.Entry<Long, Outcome> tagged : outcomes.entrySet()) {
       Outcome next = tagged.getValue();
@@ -95,7 +100,7 @@ final class ReceiptFormat {
   }
 
   static Map<Long, Outcome> decodeReceipt(byte[] bytes) throws IOException {
-    checkHeader(bytes, 1, "receipt");
+    checkHeader(bytes, 1, MASKED_VERSION, "receipt");
     CodedInputStream in = CodedInputStream.newInstance(bytes, 1, bytes.length - 1);
     Map<Long, Outcome> outcomes = new LinkedHashMap<>();
     Outcome last = ZERO;
@@ -129,18 +134,33 @@ final class ReceiptFormat {
   }
 
   static Summary decodeSummary(byte[] bytes) throws IOException {
-    checkHeader(bytes, SUMMARY_HEADER_BYTES, "summary of receipts");
+    checkHeader(bytes, SUMMARY_HEADER_BYTES, VERSION, "summary of receipts");
     ByteBuffer in = ByteBuffer.wrap(bytes, 1, bytes.length - 1).order(ByteOrder.LITTLE_ENDIAN);
     long expiresAtMillis = in.getLong();
     return new Summary(BitSet.valueOf(in), expiresAtMillis);
   }
 
-  private static void checkHeader(byte[] bytes, int headerBytes, String what) throws IOException {
+  static byte[] encodeSecret(Secret secret) {
+    return buffer(SECRET_BYTES)
+        .put((byte) VERSION)
+        .putLong(secret.k0())
+        .putLong(secret.k1())
+        .array();
+  }
+
+  static Secret decodeSecret(byte[] bytes) throws IOException {
+    checkHeader(bytes, SECRET_BYTES, VERSION, "secret of a timeline");
+    ByteBuffer in = ByteBuffer.wrap(bytes, 1, bytes.length - 1).order(ByteOrder.LITTLE_ENDIAN);
+    return new Secret(in.getLong(), in.getLong());
+  }
+
+  private static void checkHeader(byte[] bytes, int headerBytes, int newest, String what)
+      throws IOException {
     if (bytes.length < headerBytes) {
       throw new IOException(what + " is truncated to " + bytes.length + " bytes");
     }
-    if (bytes[0] != VERSION) {
-      throw new IOException(what + " has version " + bytes[0] + ", this program reads " + VERSION);
+    if (bytes[0] < VERSION || bytes[0] > newest) {
+      throw new IOException(what + " has version " + bytes[0] + ", this program reads " + newest);
     }
   }
 

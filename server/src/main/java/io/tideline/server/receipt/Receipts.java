@@ -3,8 +3,11 @@ package io.tideline.server.receipt;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.WriteBatch;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -21,10 +24,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariants: (1) a slot is taken while a receipt holds its key; (2) a key whose slot is taken
  * gets no further receipt, so a look-up reads at most one block and one fan-out, however many
- * timelines share the key; (3) a receipt never changes. The owner keeps a record of its own for
- * each append that gets no receipt.
+ * timelines share the key; (3) a receipt never changes; (4) without its {@link Secrets secret}, no
+ * receipt tells a timeline or its messages. The owner keeps a record of its own for each append
+ * that gets no receipt.
  *
- * <p>Threading: confined. Lifetime: one log entry; nothing is kept in memory between two.
+ * <p>Threading: confined. Lifetime: one log entry; only secrets stay in memory between two.
  */
 public final class Receipts {
 
@@ -32,17 +36,26 @@ public final class Receipts {
   public static final int TABLE = 10;
 
   /** For fewer appends, a receipt and its summaries save too little. */
-  static final int OUTCOMES_MIN = 8;
+  public static final int OUTCOMES_MIN = 8;
+
+  /** Some 8 MiB. Each append of an entry may bring in the 10,001 outcomes of another fan-out. */
+  private static final int KEPT_OUTCOMES_MAX = 65_536;
 
   private final ReadView view;
   private final long now;
+  private final Secrets secrets;
+  private final @Nullable Secret seed;
+  private final Shared shared = new Shared();
   private final Map<Long, Group> groups = new LinkedHashMap<>();
 
   /**
    * @param view the state before the entry
    * @param now the partition's time
+   * @param seed the entry's random bits; without them no append gets a receipt
    */
-  public Receipts(ReadView view, long now) {
+  public Receipts(ReadView view, long now, Secrets secrets, @Nullable Secret seed) {
+    this.secrets = secrets;
+    this.seed = seed;
     this.view = view;
     this.now = now;
   }
@@ -66,10 +79,41 @@ public final class Receipts {
   private Group group(long id) throws IOException {
     Group group = groups.get(id);
     if (group == null) {
-      group = new Group(id, view, now);
+      group = new Group(id, view, now, shared);
       groups.put(id, group);
     }
     return group;
+  }
+
+  private final class Shared implements Group.Owner {
+    private final Map<ByteBuffer, Secret> made = new HashMap<>();
+    private int keptOutcomes;
+
+    @Override
+    public @Nullable Secret secret(byte[] timeline) throws IOException {
+      return secrets.read(view, timeline);
+    }
+
+    @Override
+    public Secret secret(byte[] timeline, WriteBatch out) throws IOException {
+      Secret secret = made.isEmpty() ? null : made.get(ByteBuffer.wrap(timeline));
+      secret = secret == null ? secret(timeline) : secret;
+      if (secret == null) {
+        secret = Objects.requireNonNull(seed).derive(timeline);
+        made.put(ByteBuffer.wrap(timeline), secret);
+        Secrets.put(out, timeline, secret);
+      }
+      return secret;
+    }
+
+    @Override
+    public void makeRoom(int outcomes) {
+      if (keptOutcomes + outcomes > KEPT_OUTCOMES_MAX) {
+        groups.values().forEach(Group::forgetEarlier);
+        keptOutcomes = 0;
+      }
+      keptOutcomes += outcomes;
+    }
   }
 
   /** The message key of one command. A <i>dedup key</i> names it together with one timeline. */
@@ -98,25 +142,25 @@ public final class Receipts {
     }
 
     /** The first outcome, null if no receipt remembers it. */
-    public @Nullable Outcome find(byte[] dedupKey) throws IOException {
-      boolean mayBeInBlock = isGenerated && block.isTaken(slot);
-      if (!mayBeInBlock && fanOut == null) {
-        return null;
-      }
-      long tag = ReceiptFormat.tag(dedupKey);
-      Outcome outcome = fanOut == null ? null : fanOut.find(0, tag);
-      return outcome == null && mayBeInBlock ? block.find(slot, tag) : outcome;
+    public @Nullable Outcome find(byte[] timeline, byte[] dedupKey) throws IOException {
+      Outcome outcome = fanOut == null ? null : fanOut.find(0, timeline, dedupKey);
+      return outcome == null && isGenerated && block.isTaken(slot)
+          ? block.find(slot, timeline, dedupKey)
+          : outcome;
     }
 
     /** Remembers the outcome of a new append; false if it gets no receipt. */
-    public boolean add(byte[] dedupKey, Outcome outcome) {
+    public boolean add(byte[] timeline, byte[] dedupKey, Outcome outcome) {
+      if (seed == null) {
+        return false;
+      }
       if (getsOwnReceipt && fanOut != null) {
-        fanOut.add(0, dedupKey, outcome);
+        fanOut.add(0, timeline, dedupKey, outcome);
         block.pin(slot, outcome.expiresAtMillis());
         return true;
       }
       if (isGenerated && !block.isTaken(slot)) {
-        block.add(slot, dedupKey, outcome);
+        block.add(slot, timeline, dedupKey, outcome);
         return true;
       }
       return false;

@@ -4,9 +4,9 @@
  * <p>It knows bytes and an engine's records, and nothing of commands. Start reading at {@link
  * io.tideline.server.receipt.Receipts}.
  *
- * <h2>Format of receipts and summaries, version 1</h2>
+ * <h2>Format of receipts, version 2, and of summaries and secrets, version 1</h2>
  *
- * <p><b>Files.</b> None of their own: two record tables of a partition's engine, written from
+ * <p><b>Files.</b> None of their own: three record tables of a partition's engine, written from
  * cluster version 0.3 on.
  *
  * <p><b>Layout.</b> An {@code i64} is little-endian. A {@code delta} is a zigzag varint: the
@@ -19,14 +19,19 @@
  *            | expiresAt delta | fingerprint delta | epoch delta
  * SUMMARY  key 20 | group i64
  *          value format u8 | expiresAt i64 | slots to the end
+ * SECRET   key timeline
+ *          value format u8 | k0 i64 | k1 i64
  * </pre>
  *
  * <p><b>Fields.</b> {@code group}: for a block, FarmHash's 64-bit fingerprint of the producer plus
  * the counter divided by 1,024. For a fan-out, the fingerprint of its message key. Group 0 has only
  * a summary, which exists while a fan-out with a key of the caller has a receipt. {@code tag}:
- * SipHash of the key that the append's DEDUP record would have. SipHash is SipHash-2-4 with the key
- * 00 01 … 0f. {@code slots}: bit {@code n % 8} of byte {@code n / 8} stands for the counter with
- * remainder {@code n}; other groups have only slot 0. Each record expires with its last outcome.
+ * SipHash-2-4 of the key that the append's DEDUP record would have, with the timeline's secret as
+ * the key. {@code fingerprint}: XORed with that SipHash of the tag. {@code k0}, {@code k1}: SipHash
+ * of the byte 0 or 1 and the timeline, with the seed of the log entry as the key. The hash in a
+ * receipt's key has the public key 00 01 … 0f. {@code slots}: bit {@code n % 8} of byte {@code n /
+ * 8} stands for the counter with remainder {@code n}; other groups have only slot 0. A receipt or
+ * summary expires with its last outcome; a secret never does.
  *
  * <p><b>Example</b>, a summary with slots 0 and 9 that expires at time 258:
  *
@@ -34,7 +39,8 @@
  * 01  02 01 00 00 00 00 00 00  01 02
  * </pre>
  *
- * <p><b>Compatibility.</b> A reader refuses other formats.
+ * <p><b>Compatibility.</b> A receipt of format 1 has tags with the public key, and plain
+ * fingerprints. A reader refuses other formats.
  */
 @NullMarked
 package io.tideline.server.receipt;

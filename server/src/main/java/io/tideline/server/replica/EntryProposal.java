@@ -3,10 +3,12 @@ package io.tideline.server.replica;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
 import io.tideline.server.command.CommandResult;
+import io.tideline.server.receipt.Secret;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The writes that share one log entry. */
 final class EntryProposal implements Proposal {
@@ -20,12 +22,14 @@ final class EntryProposal implements Proposal {
   /**
    * @param timeMillis as in {@link CommandBatch}
    * @param lagMillis as there
+   * @param seed as there
    * @param ended called once, before anybody is answered
    */
   EntryProposal(
       List<PendingWrite<?>> writes,
       long timeMillis,
       long lagMillis,
+      @Nullable Secret seed,
       Consumer<EntryProposal> ended) {
     this.writes = List.copyOf(writes);
     this.ended = ended;
@@ -33,7 +37,7 @@ final class EntryProposal implements Proposal {
     for (PendingWrite<?> write : writes) {
       commands.addAll(write.commands());
     }
-    this.batch = new CommandBatch(timeMillis, lagMillis, commands);
+    this.batch = new CommandBatch(timeMillis, lagMillis, commands, seed);
   }
 
   @Override

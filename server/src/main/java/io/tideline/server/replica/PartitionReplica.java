@@ -104,6 +104,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
         new Proposer(
             context.admission(),
             () -> engine.get().pressure(),
+            stateMachine::takesSeeds,
             context.clock(),
             context.passed(),
             context.timer(),

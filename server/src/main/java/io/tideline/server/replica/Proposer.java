@@ -1,8 +1,11 @@
 package io.tideline.server.replica;
 
 import io.tideline.lsm.Pressure;
+import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
 import io.tideline.server.command.CommandFormat;
+import io.tideline.server.receipt.Receipts;
+import io.tideline.server.receipt.Secret;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -14,6 +17,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -56,6 +60,7 @@ final class Proposer {
 
   private final Admission admission;
   private final Supplier<Pressure> pressure;
+  private final BooleanSupplier takesSeeds;
   private final InstantSource clock;
   private final InstantSource passed;
   private final ScheduledExecutorService timer;
@@ -76,6 +81,7 @@ final class Proposer {
 
   /**
    * @param pressure how full the partition's engine is
+   * @param takesSeeds whether entries may have random bits
    * @param clock stamps entries
    * @param passed as in {@link ReplicaContext}
    * @param timer for pauses under pressure
@@ -84,12 +90,14 @@ final class Proposer {
   Proposer(
       Admission admission,
       Supplier<Pressure> pressure,
+      BooleanSupplier takesSeeds,
       InstantSource clock,
       InstantSource passed,
       ScheduledExecutorService timer,
       Executor answers) {
     this.admission = admission;
     this.pressure = pressure;
+    this.takesSeeds = takesSeeds;
     this.clock = clock;
     this.passed = passed;
     this.timer = timer;
@@ -284,9 +292,23 @@ final class Proposer {
     long timeMillis = Math.max(0, clock.millis());
     // Read later, it is behind only if the clock has stepped.
     long lagMillis = Math.max(0, timeMillis - Math.max(0, passed.millis()));
-    EntryProposal entry = new EntryProposal(taken, timeMillis, lagMillis, this::ended);
+    Secret seed = mayWriteReceipt(taken) && takesSeeds.getAsBoolean() ? Secret.random() : null;
+    EntryProposal entry = new EntryProposal(taken, timeMillis, lagMillis, seed, this::ended);
     inFlight.add(entry);
     return entry;
+  }
+
+  private static boolean mayWriteReceipt(List<PendingWrite<?>> writes) {
+    int appends = 0;
+    for (PendingWrite<?> write : writes) {
+      for (Command command : write.commands()) {
+        appends += command instanceof Command.FanOut fanOut ? fanOut.timelines().size() : 1;
+        if (appends >= Receipts.OUTCOMES_MIN) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   private void ended(EntryProposal entry) {

@@ -8,6 +8,7 @@ import io.tideline.lsm.testing.Seeds;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.receipt.Secret;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -159,6 +160,22 @@ final class CommandFormatTest {
     bytes[9] = 0;
     assertThatThrownBy(() -> CommandFormat.decode(withChecksum(bytes)))
         .hasMessageContaining("lag 0");
+  }
+
+  @Test
+  void bytesOfABatchWithASeed() throws Exception {
+    CommandBatch batch =
+        new CommandBatch(3, 2, List.of(new Command.AdvanceTime()), new Secret(4, 5));
+    byte[] bytes = CommandFormat.encode(batch);
+    assertThat(HexFormat.of().formatHex(bytes, 0, bytes.length - Integer.BYTES))
+        .isEqualTo(
+            "31"
+                + "0300000000000000"
+                + "0200000000000000"
+                + "0400000000000000"
+                + "0500000000000000"
+                + "0106");
+    assertThat(CommandFormat.decode(bytes)).isEqualTo(batch);
   }
 
   @Test

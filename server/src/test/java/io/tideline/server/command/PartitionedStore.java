@@ -12,11 +12,16 @@ import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.inspect.EngineChecker;
 import io.tideline.lsm.testing.CrashFileSystem;
+import io.tideline.server.receipt.Outcome;
+import io.tideline.server.receipt.Receipts;
+import io.tideline.server.receipt.Secret;
+import io.tideline.server.receipt.Secrets;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The state machines of a store's partitions on engines in memory, which split and merge. */
 final class PartitionedStore implements AutoCloseable {
@@ -34,7 +39,8 @@ final class PartitionedStore implements AutoCloseable {
 
     List<CommandResult> apply(long timeMillis, List<Command> commands) throws IOException {
       LogPosition next = new LogPosition(engine.appliedState().position().index() + 1, 1);
-      return machine.apply(next, new CommandBatch(timeMillis, commands), null);
+      Secret seed = new Secret(next.index(), timeMillis);
+      return machine.apply(next, new CommandBatch(timeMillis, 0, commands, seed), null);
     }
   }
 
@@ -156,6 +162,28 @@ final class PartitionedStore implements AutoCloseable {
     var _ = old.engine.compactAll().join();
     old.engine.close();
     partitions.set(at, open(old.start, old.end, old.directory));
+  }
+
+  /** What the receipts of each partition tell of an append. */
+  List<@Nullable Outcome> guess(byte[] timeline, byte[] messageKey) throws IOException {
+    List<@Nullable Outcome> found = new ArrayList<>();
+    for (Partition partition : partitions) {
+      try (ReadView view = partition.engine.view()) {
+        Receipts receipts = new Receipts(view, view.state().timeMillis(), new Secrets(), null);
+        found.add(
+            receipts.key(messageKey, 1).find(timeline, DedupRecord.key(timeline, messageKey)));
+      }
+    }
+    return found;
+  }
+
+  /** The {@link StateDigest} of all partitions. */
+  List<String> digest() throws IOException {
+    List<String> lines = new ArrayList<>();
+    for (Partition partition : partitions) {
+      lines.addAll(StateDigest.of(partition.engine));
+    }
+    return lines;
   }
 
   /** The live records of a table in all partitions. */

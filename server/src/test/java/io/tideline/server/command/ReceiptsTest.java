@@ -6,14 +6,18 @@ import static io.tideline.proto.v1.SequenceMode.SEQUENCE_MODE_DENSE;
 import static io.tideline.server.command.MachineFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.CodedOutputStream;
 import io.tideline.lsm.testing.Seeds;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.receipt.Outcome;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Random;
@@ -124,6 +128,50 @@ final class ReceiptsTest {
     store.merge(0, 1_001);
 
     assertThat(store.apply(1_002, fanOuts)).allMatch(ReceiptsTest::isDuplicate);
+  }
+
+  /** Whoever has the files and guesses everything else finds no receipt in any part of a split. */
+  @Test
+  void anErasureLeavesNothingThatConfirmsAGuess() throws IOException {
+    start(V0_3);
+    var _ = store.apply(1_000, batch(0, 10));
+    var _ = store.apply(1_000, List.of(fanOut("key", 0, 10)));
+    store.split(timeline(5));
+
+    var _ =
+        store.apply(1_001, List.of(new Command.Erase(1_001, bytes("salt"), List.of(timeline(3)))));
+
+    assertThat(store.records(RecordTables.RECEIPT_SECRET)).isEqualTo(9);
+    long fingerprint = DedupRecord.fingerprint(1, bytes("text"));
+    for (String key : List.of("key", generated(3))) {
+      assertThat(store.guess(timeline(3), bytes(key))).containsExactly(null, null);
+    }
+    assertThat(store.guess(timeline(4), bytes("key")).getFirst())
+        .extracting(Outcome::fingerprint)
+        .isEqualTo(fingerprint);
+    ByteArrayOutputStream plain = new ByteArrayOutputStream();
+    CodedOutputStream out = CodedOutputStream.newInstance(plain);
+    out.writeSInt64NoTag(fingerprint);
+    out.flush();
+    assertThat(store.digest())
+        .filteredOn(line -> line.startsWith("record " + RecordTables.RECEIPT + " "))
+        .hasSize(4)
+        .noneMatch(line -> line.contains(HexFormat.of().formatHex(plain.toByteArray())));
+  }
+
+  /** More outcomes than one log entry keeps in memory, each receipt asked for twice. */
+  @Tag("slow")
+  @Test
+  void oneEntryRepeatsTheKeysOfManyLargeFanOuts() throws IOException {
+    start(V0_3);
+    List<Command> repeated = new ArrayList<>();
+    for (int i = 0; i < 70; i++) {
+      var _ = store.apply(1_000, List.of(fanOut("key" + i, 0, 1_000)));
+      repeated.add(append(i, "key" + i));
+    }
+    repeated.addAll(List.copyOf(repeated));
+
+    assertThat(store.apply(1_001, repeated)).hasSize(140).allMatch(ReceiptsTest::isDuplicate);
   }
 
   @ParameterizedTest

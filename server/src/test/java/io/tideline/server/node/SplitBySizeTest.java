@@ -71,10 +71,10 @@ final class SplitBySizeTest {
     var _ = node.append(store, name(0), "waits for the leader");
     FanOutRequest.Builder fanOut =
         FanOutRequest.newBuilder().setInboxStore(store).setMessage(TestNode.message("x"));
-    for (int i = 0; i < 1_000; i++) {
+    for (int i = 0; i < 400; i++) {
       fanOut.addInboxes(TestNode.timeline(name(i)));
     }
-    for (int i = 0; i < 40; i++) {
+    for (int i = 0; i < 60; i++) {
       var _ = node.timelines().fanOut(fanOut.setMessageKey("key" + i).build());
     }
   }

@@ -29,7 +29,8 @@ final class ReceiptFormatTest {
     outcomes.put(1L, new Outcome(7, 6, 1_000, 2_000, -1, 0));
     outcomes.put(2L, new Outcome(3, 0, 1_000, 2_000, -1, 2));
 
-    assertThat(HEX.formatHex(ReceiptFormat.encodeReceipt(outcomes))).isEqualTo(RECEIPT);
+    assertThat(HEX.formatHex(ReceiptFormat.encodeReceipt(outcomes)))
+        .isEqualTo("02" + RECEIPT.substring(2));
     assertThat(ReceiptFormat.decodeReceipt(HEX.parseHex(RECEIPT))).isEqualTo(outcomes);
   }
 
@@ -54,6 +55,26 @@ final class ReceiptFormatTest {
   }
 
   @Test
+  void secretsHaveTheBytesOfTheirFormat() throws IOException {
+    byte[] bytes = ReceiptFormat.encodeSecret(new Secret(1, 258));
+
+    assertThat(HEX.formatHex(bytes)).isEqualTo("01" + "0100000000000000" + "0201000000000000");
+    assertThat(ReceiptFormat.decodeSecret(bytes)).isEqualTo(new Secret(1, 258));
+  }
+
+  /** SipHash's published values for the inputs 00, and 00 to 07. */
+  @Test
+  void whatASecretGivesStays() {
+    Secret secret = new Secret(0x0706050403020100L, 0x0f0e0d0c0b0a0908L);
+
+    assertThat(secret.tag(new byte[1])).isEqualTo(0x74f839c593dc67fdL);
+    assertThat(secret.derive(new byte[0]))
+        .isEqualTo(new Secret(0x74f839c593dc67fdL, secret.tag(new byte[] {1})));
+    assertThat(secret.mask(0x0706050403020100L, new Outcome(1, 2, 3, 4, 1, 5)))
+        .isEqualTo(new Outcome(1, 2, 3, 4, 0x93f5f5799a932462L ^ 1, 5));
+  }
+
+  @Test
   void keysAndTagsStay() {
     byte[] key = "Zm9v_mFy-mF6cXV4-1z1".getBytes(UTF_8);
     long block = ReceiptFormat.blockOf(key, GeneratedKeys.counter(key));
@@ -64,7 +85,7 @@ final class ReceiptFormatTest {
                 HEX.formatHex(ReceiptFormat.receiptKey(block, HEX.parseHex(RECEIPT)))))
         .isEqualTo(List.of("208a2741eaeda692ab", "200ca572ce343d41dfbc38465dd11a4bce"));
     // SipHash's published value for the empty input.
-    assertThat(ReceiptFormat.tag(new byte[0])).isEqualTo(0x726fdb47dd0e0e31L);
+    assertThat(ReceiptFormat.publicTag(new byte[0])).isEqualTo(0x726fdb47dd0e0e31L);
   }
 
   @Test
@@ -74,10 +95,10 @@ final class ReceiptFormatTest {
         .isInstanceOf(IOException.class);
     assertThatThrownBy(() -> ReceiptFormat.decodeSummary(Arrays.copyOf(bytes, 8)))
         .hasMessage("summary of receipts is truncated to 8 bytes");
-    bytes[0] = 2;
+    bytes[0] = 3;
     assertThatThrownBy(() -> ReceiptFormat.decodeReceipt(bytes))
-        .hasMessage("receipt has version 2, this program reads 1");
-    assertThatThrownBy(() -> ReceiptFormat.decodeSummary(bytes)).hasMessageContaining("version 2");
+        .hasMessage("receipt has version 3, this program reads 2");
+    assertThatThrownBy(() -> ReceiptFormat.decodeSummary(bytes)).hasMessageContaining("version 3");
   }
 
   @ParameterizedTest

@@ -29,6 +29,7 @@ final class ProposerTest {
       new Proposer(
           admission,
           () -> pressure,
+          () -> false,
           () -> Instant.ofEpochMilli(5_000),
           () -> Instant.ofEpochMilli(4_000),
           timer,

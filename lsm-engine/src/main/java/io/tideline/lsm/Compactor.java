@@ -182,7 +182,7 @@ final class Compactor {
       if (wayPast.isPresent()) {
         cut(runs, wayPast.get());
       } else {
-        new Job(plan, all, runs, slices, durable.state()).run(UnaryOperator.identity());
+        new Job(plan, all, runs, slices, durable.state()).run(UnaryOperator.identity(), damaged);
       }
       return true;
     }
@@ -203,7 +203,7 @@ final class Compactor {
         new CompactionPlan(
             run.generation(), run.generation(), work, Urgency.SPACE, durable.nextFileId());
     long before = bytesWritten.get();
-    new Job(plan, durable.runs(), List.of(run), List.of(slice), durable.state()).run(leavingOut);
+    new Job(plan, durable.runs(), List.of(run), List.of(slice), durable.state()).run(leavingOut, Set.of());
     return bytesWritten.get() - before;
   }
 
@@ -339,7 +339,7 @@ final class Compactor {
       return part == null ? null : new Input(table, part, rest == null ? null : table.as(rest));
     }
 
-    void run(UnaryOperator<GroupSource> leavingOut) throws IOException {
+    void run(UnaryOperator<GroupSource> leavingOut, Set<Long> damaged) throws IOException {
       if (plan.isMove(slices.getFirst())) {
         install(inputs().map(Input::table).toList());
         return;
@@ -350,7 +350,7 @@ final class Compactor {
       }
       RunWriter writer =
           new RunWriter(
-              output.target(style(), minLogIndex(), maxLogIndex()), retention(), older(), pace);
+              output.target(style(), minLogIndex(), maxLogIndex()), retention(), older(damaged), pace);
       try (GroupSource groups = leavingOut.apply(groups())) {
         List<Table> written = output.write(writer, groups);
         output.install(writer, written, () -> install(written));
@@ -413,10 +413,17 @@ final class Compactor {
       return all.subList(all.indexOf(runs.getLast()) + 1, all.size());
     }
 
-    /** Asks the filters of the older runs, unless that costs more than keeping a tombstone. */
-    private RunWriter.Older older() {
+    /**
+     * Asks the filters of the older runs, unless that costs more than keeping a tombstone, or one
+     * may be damaged.
+     */
+    private RunWriter.Older older(Set<Long> damaged) {
       List<Run> older = olderRuns();
-      if (older.size() > CompactionPicker.RUNS_SOFT_MAX) {
+      boolean isAnyDamaged =
+          older.stream()
+              .flatMap(run -> run.meta().tables().stream())
+              .anyMatch(table -> damaged.contains(table.fileId()));
+      if (isAnyDamaged || older.size() > CompactionPicker.RUNS_SOFT_MAX) {
         return key -> true;
       }
       return key -> {

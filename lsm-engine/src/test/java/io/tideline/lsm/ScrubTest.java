@@ -157,6 +157,36 @@ class ScrubTest {
     }
   }
 
+  /** A compaction asks the filters of older runs whether a dead record hides anything. */
+  @Test
+  void deadRecordsAboveADamagedFilterAreMergedAndStillHideOlderOnes() throws Exception {
+    try (Engine engine = Engine.open(DIRECTORY, OPTIONS, resources)) {
+      byte[] key = timeline(0);
+      WriteBatch batch = new WriteBatch().clear(new LogPosition(++index, 1));
+      engine.apply(batch.putRecord(0, key, key, WriteBatch.NEVER));
+      engine.flush().get();
+      byte[] sound = disk.contents(table(1));
+      overwrite(table(1), new byte[sound.length]);
+      engine.scrub().get();
+      for (int i = 0; i < OPTIONS.runsPerTier(); i++) {
+        engine.apply(batch.clear(new LogPosition(++index, 1)).deleteRecord(0, key));
+        engine.flush().get();
+      }
+      engine.awaitQuiescence();
+      assertThat(engine.stats().runs()).isEqualTo(2);
+      overwrite(table(1), sound);
+      try (ReadView view = engine.view()) {
+        assertThat(view.record(0, key)).isEmpty();
+      }
+    }
+  }
+
+  private void overwrite(Path path, byte[] bytes) throws IOException {
+    try (StorageFile file = disk.open(path, Mode.READ_WRITE)) {
+      file.write(ByteBuffer.wrap(bytes), 0);
+    }
+  }
+
   /** Rows that live are older than some that have expired: those must not be dropped unread. */
   @Test
   void whatIsNewerThanADamagedTableExpiresAsEver() throws Exception {

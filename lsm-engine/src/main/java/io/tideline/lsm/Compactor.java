@@ -203,7 +203,8 @@ final class Compactor {
         new CompactionPlan(
             run.generation(), run.generation(), work, Urgency.SPACE, durable.nextFileId());
     long before = bytesWritten.get();
-    new Job(plan, durable.runs(), List.of(run), List.of(slice), durable.state()).run(leavingOut, Set.of());
+    new Job(plan, durable.runs(), List.of(run), List.of(slice), durable.state())
+        .run(leavingOut, Set.of());
     return bytesWritten.get() - before;
   }
 
@@ -350,7 +351,10 @@ final class Compactor {
       }
       RunWriter writer =
           new RunWriter(
-              output.target(style(), minLogIndex(), maxLogIndex()), retention(), older(damaged), pace);
+              output.target(style(), minLogIndex(), maxLogIndex()),
+              retention(),
+              older(damaged),
+              pace);
       try (GroupSource groups = leavingOut.apply(groups())) {
         List<Table> written = output.write(writer, groups);
         output.install(writer, written, () -> install(written));

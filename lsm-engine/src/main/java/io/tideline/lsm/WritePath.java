@@ -277,7 +277,8 @@ final class WritePath {
     lock.lock();
     try {
       checkWorking();
-      if (frozenState.equals(versions.published().state())) {
+      // An amendment adds records and leaves the state as it is.
+      if (frozenState.equals(versions.published().state()) && active().isEmpty()) {
         flushes.whenFlushed(done, versions::durableState);
       } else {
         rotateNow(done);

@@ -315,6 +315,22 @@ class EngineSplitTest {
   }
 
   @Test
+  void anAmendmentOfAFlushedPositionSurvivesAnErasureAndARestart() throws Exception {
+    LogPosition flushed = new LogPosition(1, 1);
+    byte[] key = timeline(1);
+    try (Engine engine = Engine.open(WHOLE, OPTIONS, resources)) {
+      engine.apply(new WriteBatch().clear(flushed));
+      engine.flush().get();
+      engine.apply(new WriteBatch().amend(flushed).putRecord(1, key, key, WriteBatch.NEVER));
+      engine.apply(new WriteBatch().clear(new LogPosition(2, 1)).erase(timeline(2)));
+    }
+    try (Engine engine = Engine.open(WHOLE, OPTIONS, resources);
+        ReadView view = engine.view()) {
+      assertThat(view.record(1, key)).contains(key);
+    }
+  }
+
+  @Test
   void whatBothSidesHaveInheritedOfACopiedTableIsLinkedOnce() throws Exception {
     byte[] key = timeline(500);
     try (Engine engine = Engine.open(WHOLE, OPTIONS, resources)) {

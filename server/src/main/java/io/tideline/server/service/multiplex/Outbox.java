@@ -3,6 +3,7 @@ package io.tideline.server.service.multiplex;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.CallMemory;
 import io.tideline.server.service.rpc.DuplexStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,68 +16,84 @@ import java.util.List;
  * The replies of a stream that its caller has not taken yet. They leave together, as fast as the
  * caller reads, and count as memory of their calls until then.
  *
+ * <p>Small replies overtake large ones, as they would on streams of their own: messages of the two
+ * kinds take turns. Large replies do not make the outbox full, for then no small call would begin.
+ * The memory of calls bounds them.
+ *
  * <p>Threading: confined to the stream's event loop.
  */
 final class Outbox {
 
-  /** Of a message with several replies. A larger reply leaves alone, so that clients take it. */
+  /** Of a message of small replies. A large reply leaves alone, so that clients take it. */
   private static final int MESSAGE_BYTES_MAX = 256 << 10;
 
   /** One flow-control window: a caller who leaves so much waiting has stopped reading. */
-  private static final int WAITING_BYTES_MAX = 1 << 20;
+  private static final int SMALL_BYTES_MAX = 1 << 20;
 
   private final DuplexStream stream;
-  private final ArrayDeque<Answer> waiting = new ArrayDeque<>();
+  private final ArrayDeque<Answer> small = new ArrayDeque<>();
+  private final ArrayDeque<Answer> large = new ArrayDeque<>();
 
   /** Calls whose replies are in the network's buffers. */
   private final List<CallContext> untaken = new ArrayList<>();
 
-  private long waitingBytes;
+  private long smallBytes;
+  private boolean wasLastLarge;
 
   Outbox(DuplexStream stream) {
     this.stream = stream;
   }
 
   void add(Answer answer) {
-    waiting.add(answer);
-    waitingBytes += answer.size();
+    if (CallMemory.isSmall(answer.size())) {
+      small.add(answer);
+      smallBytes += answer.size();
+    } else {
+      large.add(answer);
+    }
   }
 
   /** Replies that were not sent yet. */
   int count() {
-    return waiting.size();
+    return small.size() + large.size();
   }
 
   /** Whether more replies would only wait, too. */
   boolean isFull() {
-    return waitingBytes >= WAITING_BYTES_MAX;
+    return smallBytes >= SMALL_BYTES_MAX;
   }
 
   /** Sends what the caller has room for. */
   void flush() {
     while (stream.isReady()) {
       releaseUntaken();
-      if (waiting.isEmpty()) {
+      if (count() == 0) {
         return;
       }
-      stream.send(nextMessage());
+      wasLastLarge = small.isEmpty() || (!wasLastLarge && !large.isEmpty());
+      stream.send(wasLastLarge ? nextLarge() : nextSmall());
     }
   }
 
-  private Message nextMessage() {
+  private Message nextLarge() {
+    Answer answer = take(large);
+    return new Message(List.of(answer), answer.size());
+  }
+
+  private Message nextSmall() {
     List<Answer> answers = new ArrayList<>();
     int size = 0;
     do {
-      Answer answer = take();
+      Answer answer = take(small);
       answers.add(answer);
       size += answer.size();
-    } while (!waiting.isEmpty() && size + waiting.getFirst().size() <= MESSAGE_BYTES_MAX);
+    } while (!small.isEmpty() && size + small.getFirst().size() <= MESSAGE_BYTES_MAX);
+    smallBytes -= size;
     return new Message(answers, size);
   }
 
-  private Answer take() {
+  private Answer take(ArrayDeque<Answer> waiting) {
     Answer answer = waiting.removeFirst();
-    waitingBytes -= answer.size();
     if (answer.memory() != null) {
       untaken.add(answer.memory());
     }
@@ -85,9 +102,10 @@ final class Outbox {
 
   /** Drops all: nobody takes it any more. */
   void clear() {
-    while (!waiting.isEmpty()) {
-      var _ = take();
+    while (count() > 0) {
+      var _ = take(small.isEmpty() ? large : small);
     }
+    smallBytes = 0;
     releaseUntaken();
   }
 

@@ -348,6 +348,43 @@ final class MultiplexTest {
     }
   }
 
+  private static ManagedChannel narrowChannel() {
+    return NettyChannelBuilder.forTarget(cluster.grpcAddress(0))
+        .usePlaintext()
+        .flowControlWindow(64 << 10)
+        .build();
+  }
+
+  @Test
+  void largePagesThatWaitForTheCallerHoldUpNoAppend() throws Exception {
+    int pages = 12;
+    try (TestStream writer = TestStream.open(node.channel())) {
+      assertThat(writer.callAll(nCopies(10, append("other", "large", "x".repeat(30_000)))))
+          .allMatch(MultiplexReply::hasAppend);
+    }
+    ManagedChannel narrow = narrowChannel();
+    try (TestStream stream = new TestStream(narrow, CallOptions.DEFAULT)) {
+      String served = "tideline_rpc_duration_seconds_count{";
+      double before = metric(node, served);
+      List<CompletableFuture<MultiplexReply>> scans =
+          stream.send(nCopies(pages, scan("other", "large")));
+      await().atMost(LONG).until(() -> metric(node, served) >= before + pages);
+
+      CompletableFuture<Long> pagesBefore =
+          stream
+              .send(List.of(append("other", "behind", "m")))
+              .getFirst()
+              .thenApply(_ -> scans.stream().filter(CompletableFuture::isDone).count());
+      await().atMost(LONG).until(() -> metric(node, served) > before + pages);
+
+      stream.read();
+      assertThat(patiently(pagesBefore)).isLessThan(pages / 2);
+      assertThat(scans).allMatch(reply -> patiently(reply).getScan().getEntriesCount() == 10);
+    } finally {
+      narrow.shutdownNow();
+    }
+  }
+
   private static boolean isLogWriter() {
     return Thread.currentThread().getName().startsWith("log-writer");
   }
@@ -357,11 +394,7 @@ final class MultiplexTest {
   void aCallerWhoDoesNotReadHoldsLittleAndLosesNothing() throws Exception {
     int calls = 600;
     node.append("other", "page", "x".repeat(30_000));
-    ManagedChannel narrow =
-        NettyChannelBuilder.forTarget(cluster.grpcAddress(0))
-            .usePlaintext()
-            .flowControlWindow(64 << 10)
-            .build();
+    ManagedChannel narrow = narrowChannel();
     try (TestStream stream = new TestStream(narrow, CallOptions.DEFAULT)) {
       double before = metric(node, CALLS);
       List<CompletableFuture<MultiplexReply>> replies = new ArrayList<>();

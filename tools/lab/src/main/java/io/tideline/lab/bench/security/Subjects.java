@@ -219,11 +219,11 @@ final class Subjects implements AutoCloseable {
   }
 
   private TidelineClientBuilder to(Variant variant) {
-    // A call for each poll: those of end users are never gathered.
+    // A call for each poll and append: those of end users never share a stream.
     return TidelineClient.builder()
         .addresses(node(variant).endpoint(0))
         .deadline(DEADLINE)
-        .gatherReads(false);
+        .multiplex(false);
   }
 
   private TidelineClient connect(TidelineClientBuilder builder) {

@@ -48,6 +48,12 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
   /** So many leave without waiting for the task: the node works on them while more are made. */
   static final int MESSAGE_CALLS = 32;
 
+  /**
+   * Of the requests in a message; any one fits. A node keeps room for messages up to 32 KiB when
+   * large ones fill its memory, and a message without room ends the stream with all its calls.
+   */
+  private static final int MESSAGE_BYTES_MAX = 30 << 10;
+
   /** A stream with no more calls than this is quiet. */
   private static final int QUIET_CALLS = 2;
 
@@ -197,9 +203,13 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
 
   private synchronized List<StreamedAttempt<?>> takeUnsent() {
     List<StreamedAttempt<?>> calls = new ArrayList<>(Math.min(unsent.size(), MESSAGE_CALLS));
-    while (!unsent.isEmpty() && calls.size() < MESSAGE_CALLS) {
+    int bytesLeft = MESSAGE_BYTES_MAX;
+    while (!unsent.isEmpty()
+        && calls.size() < MESSAGE_CALLS
+        && unsent.element().request().length <= bytesLeft) {
       StreamedAttempt<?> attempt = unsent.remove();
       if (waiting.containsKey(attempt.id)) {
+        bytesLeft -= attempt.request().length;
         attempt.isSent = true;
         calls.add(attempt);
       }
@@ -358,8 +368,9 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
   }
 
   /**
-   * The status is the stream's and says nothing of its calls. For them it is a connection that
-   * broke: what was sent may have been written.
+   * A node that stops has answered every call that it began, so its refusal holds for the others.
+   * Any other status says nothing of the calls. For them it is a connection that broke: what was
+   * sent may have been written.
    */
   @Override
   public void onClose(Status status, Metadata trailers) {
@@ -369,9 +380,17 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
         Status.UNAVAILABLE
             .withDescription("the stream to the node ended with " + status.getCode() + why)
             .withCause(status.getCause());
+    boolean hasStopped =
+        ErrorDecoder.ofCall(status, trailers, "").code() == ErrorCode.SHUTTING_DOWN;
     synchronized (this) {
       stopLooking();
-      waiting.values().forEach(attempt -> fail(attempt, broken));
+      for (StreamedAttempt<?> attempt : waiting.values()) {
+        if (hasStopped) {
+          executor.execute(() -> attempt.failed(status, trailers));
+        } else {
+          fail(attempt, broken);
+        }
+      }
       waiting.clear();
       unsent.clear();
     }

@@ -52,7 +52,11 @@ final class MultiplexStreamTest implements Attempt.Outcome<AppendResponse> {
   }
 
   private List<Attempt> append(int count) {
-    AppendItem item = AppendItem.of(TimelineKey.of("chat", "room"), Message.of("text", "hello"));
+    return append(count, "hello");
+  }
+
+  private List<Attempt> append(int count, String text) {
+    AppendItem item = AppendItem.of(TimelineKey.of("chat", "room"), Message.of("text", text));
     CallSettings settings = CallSettings.of(LONG.toNanos(), RetryPolicy.never());
     List<Attempt> attempts = new ArrayList<>();
     for (int i = 0; i < count; i++) {
@@ -90,6 +94,22 @@ final class MultiplexStreamTest implements Attempt.Outcome<AppendResponse> {
     runTasks();
 
     assertMessagesOf(1, 1, MultiplexStream.MESSAGE_CALLS, 5);
+  }
+
+  @Test
+  void aMessageStaysWithinTheRoomThatANodeKeepsForSmallRequests() {
+    append(12, "x".repeat(4_000));
+
+    await()
+        .atMost(LONG)
+        .pollInSameThread()
+        .until(
+            () -> {
+              runTasks();
+              return streams.calls().size() == 12;
+            });
+
+    assertThat(streams.messages()).allMatch(message -> message.getSerializedSize() <= 32 << 10);
   }
 
   @Test

@@ -231,7 +231,8 @@ final class MultiplexingTest {
     server.faults().awaitUsed("Append");
 
     // Of a call, this status would say that nothing was written.
-    streams.end(Status.PERMISSION_DENIED);
+    streams.end(
+        Fault.refuse(Status.Code.RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES));
 
     assertThat(failureOf(keyless).code()).isEqualTo(ErrorCode.UNAVAILABLE);
     assertThat(failureOf(keyless).isOutcomeUnknown()).isTrue();
@@ -239,6 +240,17 @@ final class MultiplexingTest {
     assertThat(server.services().received("Append", AppendRequest.class))
         .extracting(AppendRequest::getMessageKey)
         .containsExactly("", "k", "k");
+  }
+
+  @Test
+  void anAppendWithoutAKeyThatAStoppingNodeHasNotBegunIsSentAgain() throws InterruptedException {
+    reconnect(builder -> builder.autoMessageKeys(false));
+    openStream();
+    var keyless = hanging(client);
+
+    streams.end(Fault.refuse(Status.Code.UNAVAILABLE, ErrorReason.ERROR_REASON_SHUTTING_DOWN));
+
+    assertThat(afterRetries(keyless).sequenceId()).isOne();
   }
 
   @Test

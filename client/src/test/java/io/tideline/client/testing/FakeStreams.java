@@ -70,7 +70,12 @@ public final class FakeStreams {
 
   /** Ends all streams without another reply. */
   public void end(Status status) {
-    open.forEach(stream -> stream.end(status));
+    open.forEach(stream -> stream.end(status.asRuntimeException()));
+  }
+
+  /** Likewise, with a reason of the contract. */
+  public void end(Fault refusal) {
+    open.forEach(stream -> stream.end(refusal.toException()));
   }
 
   StreamObserver<MultiplexRequest> open(
@@ -80,7 +85,7 @@ public final class FakeStreams {
     ((ServerCallStreamObserver<?>) out).setOnCancelHandler(() -> open.remove(stream));
     open.add(stream);
     if (now == Mode.UNIMPLEMENTED) {
-      stream.end(Status.UNIMPLEMENTED);
+      stream.end(Status.UNIMPLEMENTED.asRuntimeException());
     } else if (now == Mode.ACCEPTED) {
       stream.send(MultiplexResponse.getDefaultInstance()); // Brings the headers.
     }
@@ -115,9 +120,9 @@ public final class FakeStreams {
       }
     }
 
-    synchronized void end(Status status) {
+    synchronized void end(Throwable why) {
       if (open.remove(this)) {
-        out.onError(status.asRuntimeException());
+        out.onError(why);
       }
     }
 

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * arrives together is served together, and nothing waits for a timer.
  *
  * <p>Invariants: (1) every admitted call gets one answer; (2) nothing here blocks; (3) the stream
- * is not read while it has too many open calls or its caller leaves replies waiting.
+ * is not read while it has too many open calls or its caller leaves small replies waiting.
  *
  * <p>Threading: confined to the connection's event loop, but for {@link #stop} and {@link #onLoop}.
  */
@@ -301,6 +301,7 @@ final class MultiplexStream implements DuplexStream.Listener {
     drain(null);
   }
 
+  /** Every call that was admitted is answered before the end; clients rely on that in a stop. */
   private void drain(@Nullable Failure why) {
     if (!isDraining) {
       isDraining = true;

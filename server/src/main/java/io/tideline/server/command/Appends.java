@@ -116,15 +116,23 @@ final class Appends {
     }
     byte[] dedupKey =
         key == null ? NO_KEY : DedupRecord.key(append.timeline(), append.messageKey());
-    if (key != null) {
-      DedupRecord first = first(context, append.timeline(), key, dedupKey);
-      AppendResult known =
-          knownResult(context, first, fingerprint, append.firstAttemptTimeMillis());
-      if (known != null) {
-        return known;
-      }
+    DedupRecord first = key == null ? null : context.dedup(dedupKey);
+    if (first != null) {
+      return repeated(context, first, fingerprint);
     }
     ApplyContext.Timeline timeline = context.timeline(append.timeline());
+    long dedupSince = 0;
+    if (key != null) {
+      Outcome outcome = key.find(append.timeline(), dedupKey, context.hasAppended(timeline));
+      if (outcome != null) {
+        return repeated(context, recordOf(outcome), fingerprint);
+      }
+      dedupSince = context.state().dedupSinceMillis(context.now);
+      long firstAttempt = append.firstAttemptTimeMillis();
+      if (firstAttempt > 0 && firstAttempt < dedupSince) {
+        return new AppendResult.DedupWindowExpired(firstAttempt, dedupSince);
+      }
+    }
     long last = timeline.head().lastSequenceId();
     OptionalLong expectedLast = append.expectedLastSequenceId();
     if (expectedLast.isPresent() && expectedLast.getAsLong() != last) {
@@ -139,76 +147,31 @@ final class Appends {
         && appendMillis >= context.state().expireBeforeMillis(context.now)) {
       return new AppendResult.TimeExpired(appendMillis, expiredBefore);
     }
+    long idleMillis = timeline.head().exists() ? context.stamp - timeline.head().lastMillis() : 0;
     long sequenceId = context.append(timeline, appendMillis, append.kind(), append.value());
-    long dedupSince = 0;
     if (key != null) {
-      dedupSince = context.state().dedupSinceMillis(context.now);
       // Still known when exactly the window has passed, however old the entry's own time is.
       long expiresAt =
           context.appendMillis(timeline) + context.state().options().store().getDedupWindowMs() + 1;
-      long epoch = timeline.head().epoch();
-      Outcome outcome = new Outcome(sequenceId, last, appendMillis, expiresAt, fingerprint, epoch);
+      Outcome outcome = new Outcome(sequenceId, last, appendMillis, expiresAt, fingerprint);
       if (!context.isActive(ClusterVersion.V0_3)
-          || !key.add(append.timeline(), dedupKey, outcome)) {
+          || !key.add(append.timeline(), dedupKey, outcome, idleMillis)) {
         context.putDedup(dedupKey, recordOf(outcome));
       }
     }
     return new AppendResult.Appended(sequenceId, last, appendMillis, false, dedupSince);
   }
 
-  /** The first result of a message key, null if it is not remembered. */
-  private static @Nullable DedupRecord first(
-      ApplyContext context, byte[] timeline, Receipts.Key key, byte[] dedupKey) throws IOException {
-    DedupRecord own = context.dedup(dedupKey);
-    if (own != null) {
-      return own;
-    }
-    Outcome outcome = key.find(timeline, dedupKey);
-    return outcome == null || isOfFormerTimeline(context, timeline, outcome)
-        ? null
-        : recordOf(outcome);
-  }
-
-  /**
-   * A receipt of format 1 names a timeline even after it is erased, or left out of a restore. If
-   * that timeline is written again, it has the erasure's time as its epoch, or has skipped its
-   * former ids.
-   */
-  private static boolean isOfFormerTimeline(ApplyContext context, byte[] timeline, Outcome outcome)
-      throws IOException {
-    ApplyContext.Head head = context.head(timeline);
-    if (!head.exists()) {
-      return true;
-    }
-    if (outcome.epoch() < head.epoch()) {
-      long erasedAtMillis = context.erasedAtMillis(timeline);
-      if (outcome.epoch() < erasedAtMillis && erasedAtMillis <= head.epoch()) {
-        return true;
-      }
-    }
-    long sequenceId = outcome.sequenceId();
-    return sequenceId <= context.floor().throughSequenceId()
-        && context.skipped(timeline).ceiling(sequenceId) != sequenceId;
-  }
-
-  /** What an append answers because of its message key alone, null if it is to be carried out. */
-  private static @Nullable AppendResult knownResult(
-      ApplyContext context, @Nullable DedupRecord first, long fingerprint, long firstAttempt) {
-    long dedupSince = context.state().dedupSinceMillis(context.now);
-    if (first != null) {
-      return first.fingerprint() == fingerprint
-          ? new AppendResult.Appended(
-              first.sequenceId(),
-              first.previousSequenceId(),
-              first.appendTimeMillis(),
-              true,
-              dedupSince)
-          : new AppendResult.MessageKeyReused(first.sequenceId(), first.appendTimeMillis());
-    }
-    if (firstAttempt > 0 && firstAttempt < dedupSince) {
-      return new AppendResult.DedupWindowExpired(firstAttempt, dedupSince);
-    }
-    return null;
+  /** What an append answers whose message key is remembered. */
+  private static AppendResult repeated(ApplyContext context, DedupRecord first, long fingerprint) {
+    return first.fingerprint() == fingerprint
+        ? new AppendResult.Appended(
+            first.sequenceId(),
+            first.previousSequenceId(),
+            first.appendTimeMillis(),
+            true,
+            context.state().dedupSinceMillis(context.now))
+        : new AppendResult.MessageKeyReused(first.sequenceId(), first.appendTimeMillis());
   }
 
   private static DedupRecord recordOf(Outcome outcome) {

@@ -88,6 +88,9 @@ final class ApplyContext implements AutoCloseable {
     private final byte[] key;
     private Head head;
 
+    /** The place in the entry of the last command that appended to it. */
+    private int appendOrdinal = -1;
+
     private Timeline(byte[] key, Head head) {
       this.key = key;
       this.head = head;
@@ -289,6 +292,11 @@ final class ApplyContext implements AutoCloseable {
     timeline(timeline).head = head;
   }
 
+  /** Whether the present command has appended to a timeline. */
+  boolean hasAppended(Timeline timeline) {
+    return timeline.appendOrdinal == ordinal;
+  }
+
   /** What an append to a timeline bears: times rise with the ids. */
   long appendMillis(Timeline timeline) {
     return Math.max(stamp, timeline.head.lastMillis());
@@ -332,6 +340,7 @@ final class ApplyContext implements AutoCloseable {
     }
     out.append(timeline.key, sequenceId, millis, kind, value);
     timeline.head = head.withAppend(sequenceId, millis);
+    timeline.appendOrdinal = ordinal;
     if (erasedAtMillis != 0) {
       // As after a deletion, readers are told that all before this entry is gone.
       out.trim(timeline.key, sequenceId - 1, sequenceId - 1);

@@ -1,6 +1,6 @@
 package io.tideline.server.command;
 
-import io.tideline.server.receipt.Secret;
+import io.tideline.server.receipt.Seed;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -13,11 +13,10 @@ import org.jspecify.annotations.Nullable;
  *     takes the larger of the time that has passed and the state's, so time never falls, and what
  *     expires goes by that
  * @param commands at least one
- * @param seed the leader's random bits, from which timelines get their secrets. Null if the entry
- *     is to write no receipt
+ * @param seed null if the entry is to write no receipt
  */
 public record CommandBatch(
-    long timeMillis, long lagMillis, List<Command> commands, @Nullable Secret seed) {
+    long timeMillis, long lagMillis, List<Command> commands, @Nullable Seed seed) {
 
   /**
    * Most commands in one log entry. MONOTONIC ids leave {@value #ORDINAL_BITS} bits for the place

@@ -1,6 +1,6 @@
 package io.tideline.server.command;
 
-import io.tideline.server.receipt.Secret;
+import io.tideline.server.receipt.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -15,7 +15,7 @@ public final class CommandFormat {
   /** Added to the version if less time has surely passed than entries bear. */
   private static final int HAS_LAG = 0x10;
 
-  /** Added to the version if the entry has random bits. */
+  /** Added to the version if the entry has a seed. */
   private static final int HAS_SEED = 0x20;
 
   // Type codes: on disk, never renumbered.
@@ -71,14 +71,14 @@ public final class CommandFormat {
   /** The log bytes of a batch. */
   public static byte[] encode(CommandBatch batch) {
     BinaryWriter out = new BinaryWriter(estimate(batch));
-    Secret seed = batch.seed();
+    Seed seed = batch.seed();
     out.putByte(VERSION | (batch.lagMillis() == 0 ? 0 : HAS_LAG) | (seed == null ? 0 : HAS_SEED));
     out.putLong(batch.timeMillis());
     if (batch.lagMillis() != 0) {
       out.putLong(batch.lagMillis());
     }
     if (seed != null) {
-      out.putLong(seed.k0()).putLong(seed.k1());
+      out.putLong(seed.k0()).putLong(seed.k1()).putLong(seed.idleMillisMax());
     }
     out.putLength(batch.commands().size());
     for (Command command : batch.commands()) {
@@ -206,7 +206,7 @@ public final class CommandFormat {
       throws FormatException {
     long timeMillis = in.readLong();
     long lagMillis = hasLag ? in.readLong() : 0;
-    Secret seed = hasSeed ? new Secret(in.readLong(), in.readLong()) : null;
+    Seed seed = hasSeed ? new Seed(in.readLong(), in.readLong(), in.readLong()) : null;
     int count = in.readLength();
     if (count < 1
         || count > CommandBatch.COMMANDS_MAX
@@ -539,7 +539,7 @@ public final class CommandFormat {
   private static int estimate(CommandBatch batch) {
     long bytes = 1L + Long.BYTES + BinaryWriter.lengthSize(batch.commands().size()) + CRC_BYTES;
     bytes += batch.lagMillis() == 0 ? 0 : Long.BYTES;
-    bytes += batch.seed() == null ? 0 : 2 * Long.BYTES;
+    bytes += batch.seed() == null ? 0 : 3 * Long.BYTES;
     for (Command command : batch.commands()) {
       bytes += command instanceof Command.Append append ? size(append) : encodedBound(command);
     }

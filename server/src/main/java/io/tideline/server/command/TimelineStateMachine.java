@@ -8,8 +8,8 @@ import io.tideline.lsm.WriteBatch;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.server.receipt.Receipts;
-import io.tideline.server.receipt.Secret;
 import io.tideline.server.receipt.Secrets;
+import io.tideline.server.receipt.Seed;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -160,7 +160,7 @@ public final class TimelineStateMachine implements StateMachine {
     long now = view.state().timeMillis();
     LogPosition last = view.state().position();
     LogPosition next = new LogPosition(last.index() + 1, last.term());
-    Receipts receipts = new Receipts(view, now, new Secrets(), new Secret(0, 0));
+    Receipts receipts = new Receipts(view, now, new Secrets(), new Seed(0, 0, Long.MAX_VALUE));
     try (ApplyContext context =
         new ApplyContext(
             next,

@@ -16,7 +16,7 @@
  * length or count is an unsigned varint, 7 bits a byte, low bits first.
  *
  * <pre>
- * batch   := version u8 | time i64 [ lag i64  if version &amp; 16 ] [ seed i64 * 2  if version &amp; 32 ]
+ * batch   := version u8 | time i64 [ lag i64  if version &amp; 16 ] [ seed i64 * 3  if version &amp; 32 ]
  *            | count varint | command * count | crc32c u32
  * command := type u8 | body
  *
@@ -62,10 +62,11 @@
  * <p><b>Fields.</b> {@code options}: {@code StoreOptions} of store.proto. {@code announcement}: an
  * entry appended in the same step; flag 2 of REPLACE_ENTRY: at most once. {@code time}: the
  * leader's clock at the proposal, milliseconds since the epoch. {@code lag}: {@code time} minus the
- * time that has certainly passed, at least 1; absent if there is no difference. {@code seed}:
- * random bits, from cluster version 0.3 on. {@code crc32c}: of everything before it. The leader
- * computes it. Replicas check it when they decode the entry, to detect damage in memory, log or
- * network. Durations and times are milliseconds.
+ * time that has certainly passed, at least 1; absent if there is no difference. {@code seed}: 128
+ * random bits, then the longest time since a timeline's last append with which it gets a receipt;
+ * from cluster version 0.3 on. {@code crc32c}: of everything before it. The leader computes it.
+ * Replicas check it when they decode the entry, to detect damage in memory, log or network.
+ * Durations and times are milliseconds.
  *
  * <p><b>Example</b>, appending "hi" to timeline 0x61 at time 1 (crc in the last four bytes):
  *

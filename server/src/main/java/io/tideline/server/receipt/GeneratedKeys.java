@@ -16,6 +16,15 @@ final class GeneratedKeys {
 
   private static final int RADIX = 36;
 
+  /** By byte: one read instead of eight comparisons. */
+  private static final boolean[] IS_BASE64_URL = new boolean[1 << Byte.SIZE];
+
+  static {
+    for (int c = 0; c <= Byte.MAX_VALUE; c++) {
+      IS_BASE64_URL[c] = isBase64Url((byte) c);
+    }
+  }
+
   private GeneratedKeys() {}
 
   static long counter(byte[] messageKey) {
@@ -28,7 +37,7 @@ final class GeneratedKeys {
       return NO_COUNTER;
     }
     for (int i = 0; i < PRODUCER_BYTES; i++) {
-      if (!isBase64Url(messageKey[i])) {
+      if (!IS_BASE64_URL[messageKey[i] & 0xFF]) {
         return NO_COUNTER;
       }
     }

@@ -5,9 +5,10 @@ import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.WriteBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -23,21 +24,15 @@ final class Group {
     /** Gives the timeline one if it has none. */
     Secret secret(byte[] timeline, WriteBatch out) throws IOException;
 
+    /** The secrets of these timelines are about to be asked for. */
+    void prefetchSecrets(List<byte[]> timelines);
+
     /** A group is about to keep so many outcomes in memory. */
     void makeRoom(int outcomes);
   }
 
-  private static final class Added {
-    final byte[] timeline;
-    final byte[] dedupKey;
-    final Outcome outcome;
-
-    Added(byte[] timeline, byte[] dedupKey, Outcome outcome) {
-      this.timeline = timeline;
-      this.dedupKey = dedupKey;
-      this.outcome = outcome;
-    }
-  }
+  /** Secrets whose memory is fetched together. */
+  private static final int PREFETCH_SECRETS = 64;
 
   private final long id;
   private final ReadView view;
@@ -48,10 +43,15 @@ final class Group {
   /** The live outcomes of earlier entries by tag; null until one may be needed. */
   private @Nullable Map<Long, Outcome> earlier;
 
-  // What this entry adds, by dedup key.
-  private final Map<ByteBuffer, Added> added = new LinkedHashMap<>();
+  // What this entry adds; the lists have an element for each append.
+  private final List<byte[]> timelines = new ArrayList<>();
+  private final List<byte[]> dedupKeys = new ArrayList<>();
+  private final List<Outcome> added = new ArrayList<>();
   private final BitSet slots = new BitSet();
   private long expiresAtMillis;
+
+  /** The first of {@link #added} by dedup key. Filled only when a key comes again. */
+  private final Map<ByteBuffer, Outcome> addedByKey = new HashMap<>();
 
   /** Whether the group is written however few outcomes it gets. */
   private boolean isPinned;
@@ -69,22 +69,24 @@ final class Group {
   }
 
   @Nullable Outcome find(int slot, byte[] timeline, byte[] dedupKey) throws IOException {
-    Added fresh = added.get(ByteBuffer.wrap(dedupKey));
-    if (fresh != null) {
-      return fresh.outcome;
-    }
-    if (!stored.slots().get(slot)) {
-      return null;
+    Outcome fresh = slots.get(slot) ? findAdded(dedupKey) : null;
+    if (fresh != null || !stored.slots().get(slot)) {
+      return fresh;
     }
     Secret secret = owner.secret(timeline);
-    if (secret != null) {
-      long tag = secret.tag(dedupKey);
-      Outcome masked = earlier().get(tag);
-      if (masked != null) {
-        return secret.mask(tag, masked);
-      }
+    if (secret == null) {
+      return null;
     }
-    return earlier().get(ReceiptFormat.publicTag(dedupKey));
+    SipHash hash = secret.hash(dedupKey);
+    Outcome masked = earlier().get(hash.low());
+    return masked == null ? null : masked.masked(hash.high());
+  }
+
+  private @Nullable Outcome findAdded(byte[] dedupKey) {
+    for (int i = addedByKey.size(); i < added.size(); i++) {
+      addedByKey.put(ByteBuffer.wrap(dedupKeys.get(i)), added.get(i));
+    }
+    return addedByKey.get(ByteBuffer.wrap(dedupKey));
   }
 
   /** They are read again if they are needed. */
@@ -121,7 +123,9 @@ final class Group {
 
   /** The key must not have been added before. */
   void add(int slot, byte[] timeline, byte[] dedupKey, Outcome outcome) {
-    added.put(ByteBuffer.wrap(dedupKey), new Added(timeline, dedupKey, outcome));
+    timelines.add(timeline);
+    dedupKeys.add(dedupKey);
+    added.add(outcome);
     take(slot, outcome.expiresAtMillis());
   }
 
@@ -139,31 +143,34 @@ final class Group {
   /** As {@link Receipts#write}. */
   void write(WriteBatch out, BiConsumer<byte[], Outcome> tooFew) throws IOException {
     if (!isPinned && added.size() < Receipts.OUTCOMES_MIN) {
-      added.values().forEach(one -> tooFew.accept(one.dedupKey, one.outcome));
+      for (int i = 0; i < added.size(); i++) {
+        tooFew.accept(dedupKeys.get(i), added.get(i));
+      }
       return;
     }
     if (!added.isEmpty()) {
-      byte[] receipt = ReceiptFormat.encodeReceipt(masked(out));
+      byte[] receipt = ReceiptFormat.encodeReceipt(added, hashes(out));
       out.putRecord(Receipts.TABLE, ReceiptFormat.receiptKey(id, receipt), receipt, lastExpiry());
     }
     Summaries.put(
         out, ReceiptFormat.summaryKey(id), stored.union(new Summary(slots, expiresAtMillis)));
   }
 
-  private Map<Long, Outcome> masked(WriteBatch out) throws IOException {
-    Map<Long, Outcome> byTag = LinkedHashMap.newLinkedHashMap(added.size());
-    for (Added one : added.values()) {
-      Secret secret = owner.secret(one.timeline, out);
-      long tag = secret.tag(one.dedupKey);
-      byTag.put(tag, secret.mask(tag, one.outcome));
+  private SipHash[] hashes(WriteBatch out) throws IOException {
+    SipHash[] hashes = new SipHash[added.size()];
+    for (int i = 0; i < hashes.length; i++) {
+      if (i % PREFETCH_SECRETS == 0) {
+        owner.prefetchSecrets(timelines.subList(i, Math.min(hashes.length, i + PREFETCH_SECRETS)));
+      }
+      hashes[i] = owner.secret(timelines.get(i), out).hash(dedupKeys.get(i));
     }
-    return byTag;
+    return hashes;
   }
 
   private long lastExpiry() {
     long millis = 0;
-    for (Added one : added.values()) {
-      millis = Math.max(millis, one.outcome.expiresAtMillis());
+    for (Outcome outcome : added) {
+      millis = Math.max(millis, outcome.expiresAtMillis());
     }
     return millis;
   }

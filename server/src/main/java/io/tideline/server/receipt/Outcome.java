@@ -8,12 +8,17 @@ package io.tideline.server.receipt;
  * @param appendTimeMillis the time that the entry bears
  * @param expiresAtMillis from when on the key is forgotten, milliseconds since the epoch
  * @param fingerprint of the entry's content
- * @param epoch of the timeline after the append
  */
 public record Outcome(
     long sequenceId,
     long previousSequenceId,
     long appendTimeMillis,
     long expiresAtMillis,
-    long fingerprint,
-    long epoch) {}
+    long fingerprint) {
+
+  /** Hides the fingerprint, or brings a hidden one back. */
+  Outcome masked(long mask) {
+    return new Outcome(
+        sequenceId, previousSequenceId, appendTimeMillis, expiresAtMillis, fingerprint ^ mask);
+  }
+}

@@ -1,6 +1,5 @@
 package io.tideline.server.receipt;
 
-import com.google.common.hash.HashFunction;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
@@ -10,6 +9,7 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /** The keys and values of receipts and summaries; the package's documentation has the layout. */
@@ -23,23 +23,17 @@ final class ReceiptFormat {
 
   private static final int VERSION = 1;
 
-  /** Of a receipt whose tags and fingerprints depend on secrets. */
-  private static final int MASKED_VERSION = 2;
-
   private static final int SECRET_BYTES = 1 + 2 * Long.BYTES;
 
   /** No encoded identifier begins with this byte, so no erasure removes the records. */
   private static final byte PREFIX = 0x20;
 
-  /** A tag and six varints. */
-  private static final int OUTCOME_BYTES_MAX = Long.BYTES + 6 * 10;
+  /** A tag, a fingerprint and four varints. */
+  private static final int OUTCOME_BYTES_MAX = 2 * Long.BYTES + 4 * 10;
 
   private static final int SUMMARY_HEADER_BYTES = 1 + Long.BYTES;
 
-  private static final Outcome ZERO = new Outcome(0, 0, 0, 0, 0, 0);
-
-  private static final HashFunction SIP_HASH =
-      Hashing.sipHash24(0x0706050403020100L, 0x0f0e0d0c0b0a0908L);
+  private static final Outcome ZERO = new Outcome(0, 0, 0, 0, 0);
 
   private ReceiptFormat() {}
 
@@ -56,11 +50,6 @@ final class ReceiptFormat {
     return Hashing.farmHashFingerprint64().hashBytes(bytes, 0, length).asLong();
   }
 
-  /** The tag in a receipt of version 1. */
-  static long publicTag(byte[] dedupKey) {
-    return SIP_HASH.hashBytes(dedupKey).asLong();
-  }
-
   /** Also what the keys of the group's receipts begin with. */
   static byte[] summaryKey(long group) {
     return buffer(1 + Long.BYTES).put(PREFIX).putLong(group).array();
@@ -68,7 +57,7 @@ final class ReceiptFormat {
 
   /** Equal keys have equal values, so a merge can take the receipts of both partitions. */
   static byte[] receiptKey(long group, byte[] value) {
-    long hash = SIP_HASH.hashBytes(value).asLong();
+    long hash = SipHash.of(0, 0, value).low();
     return buffer(1 + 2 * Long.BYTES).put(PREFIX).putLong(group).putLong(hash).array();
   }
 
@@ -78,29 +67,29 @@ final class ReceiptFormat {
   }
 
   /**
-   * @param outcomes by tag
+   * @param hashes the {@link Secret#hash} of each outcome
    */
-  static byte[] encodeReceipt(Map<Long, Outcome> outcomes) throws IOException {
+  static byte[] encodeReceipt(List<Outcome> outcomes, SipHash[] hashes) throws IOException {
     byte[] bytes = new byte[1 + outcomes.size() * OUTCOME_BYTES_MAX];
     CodedOutputStream out = CodedOutputStream.newInstance(bytes);
-    out.writeRawByte(MASKED_VERSION);
+    out.writeRawByte(VERSION);
     Outcome last = ZERO;
-    for (Map.Entry<Long, Outcome> tagged : outcomes.entrySet()) {
-      Outcome next = tagged.getValue();
-      out.writeFixed64NoTag(tagged.getKey());
+    for (int i = 0; i < hashes.length; i++) {
+      Outcome next = outcomes.get(i);
+      out.writeFixed64NoTag(hashes[i].low());
       out.writeSInt64NoTag(next.sequenceId() - last.sequenceId());
       out.writeSInt64NoTag(step(next) - step(last));
       out.writeSInt64NoTag(next.appendTimeMillis() - last.appendTimeMillis());
       out.writeSInt64NoTag(next.expiresAtMillis() - last.expiresAtMillis());
-      out.writeSInt64NoTag(next.fingerprint() - last.fingerprint());
-      out.writeSInt64NoTag(next.epoch() - last.epoch());
+      out.writeFixed64NoTag(next.fingerprint() ^ hashes[i].high());
       last = next;
     }
     return Arrays.copyOf(bytes, out.getTotalBytesWritten());
   }
 
+  /** The outcomes by tag, with their fingerprints masked. */
   static Map<Long, Outcome> decodeReceipt(byte[] bytes) throws IOException {
-    checkHeader(bytes, 1, MASKED_VERSION, "receipt");
+    checkHeader(bytes, 1, "receipt");
     CodedInputStream in = CodedInputStream.newInstance(bytes, 1, bytes.length - 1);
     Map<Long, Outcome> outcomes = new LinkedHashMap<>();
     Outcome last = ZERO;
@@ -113,8 +102,7 @@ final class ReceiptFormat {
               sequenceId - (step(last) + in.readSInt64()),
               last.appendTimeMillis() + in.readSInt64(),
               last.expiresAtMillis() + in.readSInt64(),
-              last.fingerprint() + in.readSInt64(),
-              last.epoch() + in.readSInt64());
+              in.readFixed64());
       outcomes.put(tag, last);
     }
     return outcomes;
@@ -134,7 +122,7 @@ final class ReceiptFormat {
   }
 
   static Summary decodeSummary(byte[] bytes) throws IOException {
-    checkHeader(bytes, SUMMARY_HEADER_BYTES, VERSION, "summary of receipts");
+    checkHeader(bytes, SUMMARY_HEADER_BYTES, "summary of receipts");
     ByteBuffer in = ByteBuffer.wrap(bytes, 1, bytes.length - 1).order(ByteOrder.LITTLE_ENDIAN);
     long expiresAtMillis = in.getLong();
     return new Summary(BitSet.valueOf(in), expiresAtMillis);
@@ -149,18 +137,17 @@ final class ReceiptFormat {
   }
 
   static Secret decodeSecret(byte[] bytes) throws IOException {
-    checkHeader(bytes, SECRET_BYTES, VERSION, "secret of a timeline");
+    checkHeader(bytes, SECRET_BYTES, "secret of a timeline");
     ByteBuffer in = ByteBuffer.wrap(bytes, 1, bytes.length - 1).order(ByteOrder.LITTLE_ENDIAN);
     return new Secret(in.getLong(), in.getLong());
   }
 
-  private static void checkHeader(byte[] bytes, int headerBytes, int newest, String what)
-      throws IOException {
+  private static void checkHeader(byte[] bytes, int headerBytes, String what) throws IOException {
     if (bytes.length < headerBytes) {
       throw new IOException(what + " is truncated to " + bytes.length + " bytes");
     }
-    if (bytes[0] < VERSION || bytes[0] > newest) {
-      throw new IOException(what + " has version " + bytes[0] + ", this program reads " + newest);
+    if (bytes[0] != VERSION) {
+      throw new IOException(what + " has version " + bytes[0] + ", this program reads " + VERSION);
     }
   }
 

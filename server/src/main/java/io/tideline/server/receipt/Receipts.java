@@ -4,8 +4,10 @@ import io.tideline.lsm.ReadView;
 import io.tideline.lsm.WriteBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiConsumer;
@@ -44,16 +46,21 @@ public final class Receipts {
   private final ReadView view;
   private final long now;
   private final Secrets secrets;
-  private final @Nullable Secret seed;
+  private final @Nullable Seed seed;
   private final Shared shared = new Shared();
   private final Map<Long, Group> groups = new LinkedHashMap<>();
+
+  // The last generated key and its block: most keys follow one of the same.
+  private byte[] lastKey = {};
+  private long lastCounter;
+  private @Nullable Group lastBlock;
 
   /**
    * @param view the state before the entry
    * @param now the partition's time
-   * @param seed the entry's random bits; without them no append gets a receipt
+   * @param seed the entry's; without one no append gets a receipt
    */
-  public Receipts(ReadView view, long now, Secrets secrets, @Nullable Secret seed) {
+  public Receipts(ReadView view, long now, Secrets secrets, @Nullable Seed seed) {
     this.secrets = secrets;
     this.seed = seed;
     this.view = view;
@@ -74,6 +81,20 @@ public final class Receipts {
     for (Group group : groups.values()) {
       group.write(out, tooFew);
     }
+  }
+
+  private Group block(byte[] generatedKey, long counter) throws IOException {
+    Group block = lastBlock;
+    int length = GeneratedKeys.PRODUCER_BYTES;
+    if (block == null
+        || counter / ReceiptFormat.BLOCK_SLOTS != lastCounter / ReceiptFormat.BLOCK_SLOTS
+        || !Arrays.equals(generatedKey, 0, length, lastKey, 0, length)) {
+      block = group(ReceiptFormat.blockOf(generatedKey, counter));
+      lastBlock = block;
+      lastKey = generatedKey;
+      lastCounter = counter;
+    }
+    return block;
   }
 
   private Group group(long id) throws IOException {
@@ -107,6 +128,11 @@ public final class Receipts {
     }
 
     @Override
+    public void prefetchSecrets(List<byte[]> timelines) {
+      secrets.prefetch(timelines);
+    }
+
+    @Override
     public void makeRoom(int outcomes) {
       if (keptOutcomes + outcomes > KEPT_OUTCOMES_MAX) {
         groups.values().forEach(Group::forgetEarlier);
@@ -130,9 +156,7 @@ public final class Receipts {
     private Key(byte[] messageKey, int timelines) throws IOException {
       long counter = GeneratedKeys.counter(messageKey);
       isGenerated = counter != GeneratedKeys.NO_COUNTER;
-      block =
-          group(
-              isGenerated ? ReceiptFormat.blockOf(messageKey, counter) : ReceiptFormat.OTHER_KEYS);
+      block = isGenerated ? block(messageKey, counter) : group(ReceiptFormat.OTHER_KEYS);
       slot = isGenerated ? (int) (counter % ReceiptFormat.BLOCK_SLOTS) : 0;
       boolean isTaken = block.isTaken(slot);
       boolean isLarge = timelines >= OUTCOMES_MIN;
@@ -141,17 +165,30 @@ public final class Receipts {
       fanOut = own != null && (getsOwnReceipt || own.isTaken(0)) ? own : null;
     }
 
-    /** The first outcome, null if no receipt remembers it. */
-    public @Nullable Outcome find(byte[] timeline, byte[] dedupKey) throws IOException {
+    /**
+     * The first outcome, null if no receipt remembers it.
+     *
+     * @param isRepeated whether this command has appended to the timeline already
+     */
+    public @Nullable Outcome find(byte[] timeline, byte[] dedupKey, boolean isRepeated)
+        throws IOException {
+      if (getsOwnReceipt && !isRepeated) {
+        return null; // No receipt had the key before this command.
+      }
       Outcome outcome = fanOut == null ? null : fanOut.find(0, timeline, dedupKey);
       return outcome == null && isGenerated && block.isTaken(slot)
           ? block.find(slot, timeline, dedupKey)
           : outcome;
     }
 
-    /** Remembers the outcome of a new append; false if it gets no receipt. */
-    public boolean add(byte[] timeline, byte[] dedupKey, Outcome outcome) {
-      if (seed == null) {
+    /**
+     * Remembers the outcome of a new append; false if it gets no receipt.
+     *
+     * @param idleMillis since the timeline's last append; 0 for a new one, which has no secret to
+     *     read
+     */
+    public boolean add(byte[] timeline, byte[] dedupKey, Outcome outcome, long idleMillis) {
+      if (seed == null || idleMillis > seed.idleMillisMax()) {
         return false;
       }
       if (getsOwnReceipt && fanOut != null) {

@@ -4,6 +4,7 @@ import io.tideline.lsm.ReadView;
 import io.tideline.lsm.WriteBatch;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -33,6 +34,11 @@ public final class Secrets {
   private static final AtomicReferenceArray<@Nullable Cached> CACHE =
       new AtomicReferenceArray<>(2 << SET_BITS);
 
+  /** Nearly every cached secret outlasts the arrival of so many others. */
+  static final int MISSES_SURVIVED = CACHE.length() / 4;
+
+  private static final AtomicLong MISSES = new AtomicLong();
+
   private static final AtomicLong OWNERS = new AtomicLong();
 
   private static final class Cached {
@@ -51,10 +57,37 @@ public final class Secrets {
 
   private final long owner = OWNERS.incrementAndGet();
 
+  /** Keeps reads ahead from being optimised away. Any thread writes it. */
+  @SuppressWarnings("UnusedVariable")
+  private int touched;
+
+  /** How many secrets this process has read from record tables. */
+  static long misses() {
+    return MISSES.get();
+  }
+
+  /** Has the processor fetch side by side what {@link #read} would fetch one after the other. */
+  void prefetch(List<byte[]> timelines) {
+    int[] sets = new int[timelines.size()];
+    for (int i = 0; i < sets.length; i++) {
+      sets[i] = firstSlot(timelines.get(i));
+    }
+    int sum = 0;
+    for (int first : sets) {
+      Cached known = CACHE.getAcquire(first);
+      sum += known == null ? 0 : known.timeline.length;
+    }
+    touched = sum;
+  }
+
+  private int firstSlot(byte[] timeline) {
+    long hash = ((owner << Integer.SIZE) + Arrays.hashCode(timeline)) * 0x9E3779B97F4A7C15L;
+    return 2 * (int) (hash >>> (Long.SIZE - SET_BITS));
+  }
+
   /** Null if the timeline has none. */
   @Nullable Secret read(ReadView view, byte[] timeline) throws IOException {
-    long hash = ((owner << Integer.SIZE) + Arrays.hashCode(timeline)) * 0x9E3779B97F4A7C15L;
-    int first = 2 * (int) (hash >>> (Long.SIZE - SET_BITS));
+    int first = firstSlot(timeline);
     for (int slot = first; slot < first + 2; slot++) {
       Cached known = CACHE.getAcquire(slot);
       if (known != null && known.owner == owner && Arrays.equals(known.timeline, timeline)) {
@@ -66,6 +99,7 @@ public final class Secrets {
       return null;
     }
     Secret secret = ReceiptFormat.decodeSecret(stored.get());
+    MISSES.incrementAndGet();
     if (timeline.length <= TIMELINE_BYTES_MAX) {
       CACHE.setRelease(first + 1, CACHE.getAcquire(first));
       CACHE.setRelease(first, new Cached(owner, timeline, secret));

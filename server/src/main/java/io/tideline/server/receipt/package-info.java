@@ -4,7 +4,7 @@
  * <p>It knows bytes and an engine's records, and nothing of commands. Start reading at {@link
  * io.tideline.server.receipt.Receipts}.
  *
- * <h2>Format of receipts, version 2, and of summaries and secrets, version 1</h2>
+ * <h2>Format of receipts, summaries and secrets, version 1</h2>
  *
  * <p><b>Files.</b> None of their own: three record tables of a partition's engine, written from
  * cluster version 0.3 on.
@@ -16,7 +16,7 @@
  * RECEIPT  key 20 | group i64 | SipHash of the value i64
  *          value format u8 | outcome *
  * outcome := tag i64 | sequenceId delta | sequenceId - previousSequenceId delta | appendTime delta
- *            | expiresAt delta | fingerprint delta | epoch delta
+ *            | expiresAt delta | fingerprint i64
  * SUMMARY  key 20 | group i64
  *          value format u8 | expiresAt i64 | slots to the end
  * SECRET   key timeline
@@ -25,13 +25,14 @@
  *
  * <p><b>Fields.</b> {@code group}: for a block, FarmHash's 64-bit fingerprint of the producer plus
  * the counter divided by 1,024. For a fan-out, the fingerprint of its message key. Group 0 has only
- * a summary, which exists while a fan-out with a key of the caller has a receipt. {@code tag}:
- * SipHash-2-4 of the key that the append's DEDUP record would have, with the timeline's secret as
- * the key. {@code fingerprint}: XORed with that SipHash of the tag. {@code k0}, {@code k1}: SipHash
- * of the byte 0 or 1 and the timeline, with the seed of the log entry as the key. The hash in a
- * receipt's key has the public key 00 01 … 0f. {@code slots}: bit {@code n % 8} of byte {@code n /
- * 8} stands for the counter with remainder {@code n}; other groups have only slot 0. A receipt or
- * summary expires with its last outcome; a secret never does.
+ * a summary, which exists while a fan-out with a key of the caller has a receipt. SipHash is
+ * SipHash-2-4 with 128 bits of output. {@code tag}: the first half of the SipHash of the key that
+ * the append's DEDUP record would have, with the timeline's secret as the key. {@code fingerprint}:
+ * XORed with the second half. {@code k0}, {@code k1}: the SipHash of the timeline, with the seed of
+ * the log entry as the key. A receipt's key has the first half of a SipHash whose key is 0. {@code
+ * slots}: bit {@code n % 8} of byte {@code n / 8} stands for the counter with remainder {@code n};
+ * other groups have only slot 0. A receipt or summary expires with its last outcome; a secret never
+ * does.
  *
  * <p><b>Example</b>, a summary with slots 0 and 9 that expires at time 258:
  *
@@ -39,8 +40,7 @@
  * 01  02 01 00 00 00 00 00 00  01 02
  * </pre>
  *
- * <p><b>Compatibility.</b> A receipt of format 1 has tags with the public key, and plain
- * fingerprints. A reader refuses other formats.
+ * <p><b>Compatibility.</b> A reader refuses other formats.
  */
 @NullMarked
 package io.tideline.server.receipt;

@@ -3,7 +3,7 @@ package io.tideline.server.replica;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
 import io.tideline.server.command.CommandResult;
-import io.tideline.server.receipt.Secret;
+import io.tideline.server.receipt.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -29,7 +29,7 @@ final class EntryProposal implements Proposal {
       List<PendingWrite<?>> writes,
       long timeMillis,
       long lagMillis,
-      @Nullable Secret seed,
+      @Nullable Seed seed,
       Consumer<EntryProposal> ended) {
     this.writes = List.copyOf(writes);
     this.ended = ended;
@@ -46,7 +46,11 @@ final class EntryProposal implements Proposal {
   }
 
   long bytes() {
-    return writes.stream().mapToLong(PendingWrite::bytes).sum();
+    long bytes = 0;
+    for (PendingWrite<?> write : writes) {
+      bytes += write.bytes();
+    }
+    return bytes;
   }
 
   @Override

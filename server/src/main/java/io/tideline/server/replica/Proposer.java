@@ -5,7 +5,8 @@ import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
 import io.tideline.server.command.CommandFormat;
 import io.tideline.server.receipt.Receipts;
-import io.tideline.server.receipt.Secret;
+import io.tideline.server.receipt.Seed;
+import io.tideline.server.receipt.SeedSource;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -71,6 +72,7 @@ final class Proposer {
   // Guarded by lock.
   private final ArrayDeque<PendingWrite<?>> waiting = new ArrayDeque<>();
   private final Set<EntryProposal> inFlight = new HashSet<>();
+  private final SeedSource seeds;
   private int waitingCommands;
   private long waitingBytes;
   private long term;
@@ -81,7 +83,7 @@ final class Proposer {
 
   /**
    * @param pressure how full the partition's engine is
-   * @param takesSeeds whether entries may have random bits
+   * @param takesSeeds whether entries may have a seed
    * @param clock stamps entries
    * @param passed as in {@link ReplicaContext}
    * @param timer for pauses under pressure
@@ -102,6 +104,7 @@ final class Proposer {
     this.passed = passed;
     this.timer = timer;
     this.answers = answers;
+    this.seeds = new SeedSource(clock.millis());
   }
 
   /** From now on entries go to {@code newGroup}, in {@code newTerm}. */
@@ -292,7 +295,7 @@ final class Proposer {
     long timeMillis = Math.max(0, clock.millis());
     // Read later, it is behind only if the clock has stepped.
     long lagMillis = Math.max(0, timeMillis - Math.max(0, passed.millis()));
-    Secret seed = mayWriteReceipt(taken) && takesSeeds.getAsBoolean() ? Secret.random() : null;
+    Seed seed = mayWriteReceipt(taken) && takesSeeds.getAsBoolean() ? seeds.next(timeMillis) : null;
     EntryProposal entry = new EntryProposal(taken, timeMillis, lagMillis, seed, this::ended);
     inFlight.add(entry);
     return entry;

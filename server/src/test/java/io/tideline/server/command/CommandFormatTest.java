@@ -8,7 +8,7 @@ import io.tideline.lsm.testing.Seeds;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
-import io.tideline.server.receipt.Secret;
+import io.tideline.server.receipt.Seed;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -165,7 +165,7 @@ final class CommandFormatTest {
   @Test
   void bytesOfABatchWithASeed() throws Exception {
     CommandBatch batch =
-        new CommandBatch(3, 2, List.of(new Command.AdvanceTime()), new Secret(4, 5));
+        new CommandBatch(3, 2, List.of(new Command.AdvanceTime()), new Seed(4, 5, 6));
     byte[] bytes = CommandFormat.encode(batch);
     assertThat(HexFormat.of().formatHex(bytes, 0, bytes.length - Integer.BYTES))
         .isEqualTo(
@@ -174,6 +174,7 @@ final class CommandFormatTest {
                 + "0200000000000000"
                 + "0400000000000000"
                 + "0500000000000000"
+                + "0600000000000000"
                 + "0106");
     assertThat(CommandFormat.decode(bytes)).isEqualTo(batch);
   }

@@ -14,8 +14,8 @@ import io.tideline.lsm.inspect.EngineChecker;
 import io.tideline.lsm.testing.CrashFileSystem;
 import io.tideline.server.receipt.Outcome;
 import io.tideline.server.receipt.Receipts;
-import io.tideline.server.receipt.Secret;
 import io.tideline.server.receipt.Secrets;
+import io.tideline.server.receipt.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -37,9 +37,10 @@ final class PartitionedStore implements AutoCloseable {
           && (end.length == 0 || Arrays.compareUnsigned(timeline, end) < 0);
     }
 
-    List<CommandResult> apply(long timeMillis, List<Command> commands) throws IOException {
+    List<CommandResult> apply(long timeMillis, List<Command> commands, long idleMillisMax)
+        throws IOException {
       LogPosition next = new LogPosition(engine.appliedState().position().index() + 1, 1);
-      Secret seed = new Secret(next.index(), timeMillis);
+      Seed seed = new Seed(next.index(), timeMillis, idleMillisMax);
       return machine.apply(next, new CommandBatch(timeMillis, 0, commands, seed), null);
     }
   }
@@ -48,6 +49,7 @@ final class PartitionedStore implements AutoCloseable {
   private final EngineResources resources = EngineResources.create(files, 32L << 20, 4L << 20, 1);
   private final List<Partition> partitions = new ArrayList<>();
   private int lastId;
+  private long idleMillisMax = Long.MAX_VALUE;
 
   PartitionedStore() throws IOException {
     partitions.add(open(OPEN, OPEN, newDirectory()));
@@ -73,7 +75,7 @@ final class PartitionedStore implements AutoCloseable {
       List<Command> share = new ArrayList<>();
       commands.forEach(command -> addShare(partition, command, share));
       if (!share.isEmpty()) {
-        for (CommandResult result : partition.apply(timeMillis, share)) {
+        for (CommandResult result : partition.apply(timeMillis, share, idleMillisMax)) {
           results.addAll(result instanceof FanOutResult all ? all.results() : List.of(result));
         }
       }
@@ -125,8 +127,8 @@ final class PartitionedStore implements AutoCloseable {
     Partition left = partitions.remove(at);
     Partition right = partitions.remove(at);
     long mergeId = lastId + 1L;
-    left.apply(timeMillis, List.of(new Command.Seal(mergeId)));
-    right.apply(timeMillis, List.of(new Command.Seal(mergeId)));
+    left.apply(timeMillis, List.of(new Command.Seal(mergeId)), idleMillisMax);
+    right.apply(timeMillis, List.of(new Command.Seal(mergeId)), idleMillisMax);
     LogPosition joinedAt = MergedPartition.joinedAt(left.machine.seal(), right.machine.seal());
     EnginePart both = part(left.start, right.end, joinedAt);
     MergedPartition.join(left.engine, right.engine, right.start, both);
@@ -164,6 +166,11 @@ final class PartitionedStore implements AutoCloseable {
     partitions.set(at, open(old.start, old.end, old.directory));
   }
 
+  /** As in the {@link Seed} of later entries. */
+  void limitIdleMillis(long millis) {
+    idleMillisMax = millis;
+  }
+
   /** What the receipts of each partition tell of an append. */
   List<@Nullable Outcome> guess(byte[] timeline, byte[] messageKey) throws IOException {
     List<@Nullable Outcome> found = new ArrayList<>();
@@ -171,7 +178,9 @@ final class PartitionedStore implements AutoCloseable {
       try (ReadView view = partition.engine.view()) {
         Receipts receipts = new Receipts(view, view.state().timeMillis(), new Secrets(), null);
         found.add(
-            receipts.key(messageKey, 1).find(timeline, DedupRecord.key(timeline, messageKey)));
+            receipts
+                .key(messageKey, 1)
+                .find(timeline, DedupRecord.key(timeline, messageKey), false));
       }
     }
     return found;

@@ -86,6 +86,34 @@ final class ReceiptsTest {
         .allMatch(ReceiptsTest::isDuplicate);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"the caller's", PRODUCER + "-7"})
+  void aFanOutThatNamesATimelineTwiceAppendsOnce(String key) throws IOException {
+    start(V0_3);
+    List<byte[]> timelines = IntStream.range(0, 12).mapToObj(i -> timeline(i % 10)).toList();
+
+    List<CommandResult> results =
+        store.apply(1_000, List.of(new Command.FanOut(bytes(key), 0, 1, bytes("text"), timelines)));
+
+    assertThat(results).filteredOn(ReceiptsTest::isDuplicate).hasSize(2);
+    assertRecords(0, 1);
+  }
+
+  @Test
+  void timelinesThatWereIdleTooLongTakeARecordEachAndNoSecret() throws IOException {
+    start(V0_3);
+    var _ = store.apply(1_000, IntStream.range(0, 10).mapToObj(i -> append(i, "")).toList());
+    var _ = store.apply(1_001, IntStream.range(10, 20).mapToObj(i -> append(i, "")).toList());
+    store.limitIdleMillis(100);
+    List<Command> commands = List.of(fanOut("key", 0, 30));
+
+    List<CommandResult> first = store.apply(1_101, commands);
+
+    assertRecords(10, 1);
+    assertThat(store.records(RecordTables.RECEIPT_SECRET)).isEqualTo(20);
+    assertRepeated(store.apply(2_000, commands), first);
+  }
+
   /** Else each further part would read the receipts of all parts before it. */
   @ParameterizedTest
   @ValueSource(strings = {"the caller's", PRODUCER + "-7"})
@@ -151,7 +179,7 @@ final class ReceiptsTest {
         .isEqualTo(fingerprint);
     ByteArrayOutputStream plain = new ByteArrayOutputStream();
     CodedOutputStream out = CodedOutputStream.newInstance(plain);
-    out.writeSInt64NoTag(fingerprint);
+    out.writeFixed64NoTag(fingerprint);
     out.flush();
     assertThat(store.digest())
         .filteredOn(line -> line.startsWith("record " + RecordTables.RECEIPT + " "))
@@ -203,6 +231,7 @@ final class ReceiptsTest {
       for (int step = 0; step < 1_200; step++) {
         time += 1 + random.nextInt(100);
         if (step % 50 == 0) {
+          store.limitIdleMillis(random.nextBoolean() ? Long.MAX_VALUE : random.nextInt(300));
           int window = 500 + random.nextInt(WINDOW);
           var _ = reference.apply(time, List.of(options(mode, window, step, V0_2)));
           var _ = store.apply(time, List.of(options(mode, window, step, step == 0 ? V0_2 : V0_3)));

@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HexFormat;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -21,28 +20,36 @@ final class ReceiptFormatTest {
   private static final HexFormat HEX = HexFormat.of();
 
   private static final String RECEIPT =
-      "01" + "0100000000000000" + "0e02d00fa01f0100" + "0200000000000000" + "070400000004";
+      "01"
+          + "0100000000000000"
+          + "0e02d00fa01f"
+          + "feffffffffffffff"
+          + "0200000000000000"
+          + "07040000"
+          + "fbffffffffffffff";
 
   @Test
   void receiptsHaveTheBytesOfTheirFormat() throws IOException {
-    Map<Long, Outcome> outcomes = new LinkedHashMap<>();
-    outcomes.put(1L, new Outcome(7, 6, 1_000, 2_000, -1, 0));
-    outcomes.put(2L, new Outcome(3, 0, 1_000, 2_000, -1, 2));
+    Outcome first = new Outcome(7, 6, 1_000, 2_000, -1);
+    Outcome second = new Outcome(3, 0, 1_000, 2_000, -1);
+    SipHash[] hashes = {new SipHash(1, 1), new SipHash(2, 4)};
 
-    assertThat(HEX.formatHex(ReceiptFormat.encodeReceipt(outcomes)))
-        .isEqualTo("02" + RECEIPT.substring(2));
-    assertThat(ReceiptFormat.decodeReceipt(HEX.parseHex(RECEIPT))).isEqualTo(outcomes);
+    assertThat(HEX.formatHex(ReceiptFormat.encodeReceipt(List.of(first, second), hashes)))
+        .isEqualTo(RECEIPT);
+    assertThat(ReceiptFormat.decodeReceipt(HEX.parseHex(RECEIPT)))
+        .isEqualTo(Map.of(1L, first.masked(1), 2L, second.masked(4)));
   }
 
   @Test
   void extremeNumbersAreReadBack() throws IOException {
     long max = Long.MAX_VALUE;
     long min = Long.MIN_VALUE;
-    Map<Long, Outcome> outcomes =
-        Map.of(min, new Outcome(max, 0, max, max, min, max), max, new Outcome(1, 0, 0, 0, max, 0));
+    List<Outcome> outcomes =
+        List.of(new Outcome(max, 0, max, max, min), new Outcome(1, 0, 0, 0, max));
+    SipHash[] hashes = {new SipHash(min, 0), new SipHash(max, 0)};
 
-    assertThat(ReceiptFormat.decodeReceipt(ReceiptFormat.encodeReceipt(outcomes)))
-        .isEqualTo(outcomes);
+    assertThat(ReceiptFormat.decodeReceipt(ReceiptFormat.encodeReceipt(outcomes, hashes)))
+        .isEqualTo(Map.of(min, outcomes.getFirst(), max, outcomes.getLast()));
   }
 
   @Test
@@ -62,20 +69,31 @@ final class ReceiptFormatTest {
     assertThat(ReceiptFormat.decodeSecret(bytes)).isEqualTo(new Secret(1, 258));
   }
 
-  /** SipHash's published values for the inputs 00, and 00 to 07. */
-  @Test
-  void whatASecretGivesStays() {
-    Secret secret = new Secret(0x0706050403020100L, 0x0f0e0d0c0b0a0908L);
+  /** OpenSSL's values for the key 00 01 … 0f, and inputs that count likewise. */
+  @ParameterizedTest
+  @CsvSource({
+    "0, a3817f04ba25a8e66df67214c7550293",
+    "1, da87c1d86b99af44347659119b22fc45",
+    "8, 3b62a9ba6258f5610f83e264f31497b4",
+    "15, 5493e99933b0a8117e08ec0f97cfc3d9",
+    "20, 9e25fc833f2290733e9344a5e83839eb"
+  })
+  void secretsAndWhatTheyGiveAreSipHashes(int length, String expected) {
+    long k0 = 0x0706050403020100L;
+    long k1 = 0x0f0e0d0c0b0a0908L;
+    byte[] input = new byte[length];
+    for (int i = 0; i < length; i++) {
+      input[i] = (byte) i;
+    }
+    long low = Long.reverseBytes(HexFormat.fromHexDigitsToLong(expected, 0, 16));
+    long high = Long.reverseBytes(HexFormat.fromHexDigitsToLong(expected, 16, 32));
 
-    assertThat(secret.tag(new byte[1])).isEqualTo(0x74f839c593dc67fdL);
-    assertThat(secret.derive(new byte[0]))
-        .isEqualTo(new Secret(0x74f839c593dc67fdL, secret.tag(new byte[] {1})));
-    assertThat(secret.mask(0x0706050403020100L, new Outcome(1, 2, 3, 4, 1, 5)))
-        .isEqualTo(new Outcome(1, 2, 3, 4, 0x93f5f5799a932462L ^ 1, 5));
+    assertThat(new Secret(k0, k1).hash(input)).isEqualTo(new SipHash(low, high));
+    assertThat(new Seed(k0, k1, 0).derive(input)).isEqualTo(new Secret(low, high));
   }
 
   @Test
-  void keysAndTagsStay() {
+  void keysStay() {
     byte[] key = "Zm9v_mFy-mF6cXV4-1z1".getBytes(UTF_8);
     long block = ReceiptFormat.blockOf(key, GeneratedKeys.counter(key));
 
@@ -83,9 +101,7 @@ final class ReceiptFormatTest {
             List.of(
                 HEX.formatHex(ReceiptFormat.summaryKey(ReceiptFormat.fanOutOf(key))),
                 HEX.formatHex(ReceiptFormat.receiptKey(block, HEX.parseHex(RECEIPT)))))
-        .isEqualTo(List.of("208a2741eaeda692ab", "200ca572ce343d41dfbc38465dd11a4bce"));
-    // SipHash's published value for the empty input.
-    assertThat(ReceiptFormat.publicTag(new byte[0])).isEqualTo(0x726fdb47dd0e0e31L);
+        .isEqualTo(List.of("208a2741eaeda692ab", "200ca572ce343d41df7d2fb595ff4b131d"));
   }
 
   @Test
@@ -97,7 +113,7 @@ final class ReceiptFormatTest {
         .hasMessage("summary of receipts is truncated to 8 bytes");
     bytes[0] = 3;
     assertThatThrownBy(() -> ReceiptFormat.decodeReceipt(bytes))
-        .hasMessage("receipt has version 3, this program reads 2");
+        .hasMessage("receipt has version 3, this program reads 1");
     assertThatThrownBy(() -> ReceiptFormat.decodeSummary(bytes)).hasMessageContaining("version 3");
   }
 

@@ -98,11 +98,13 @@ final class BatchAppend implements Caller.Call {
   }
 
   CompletableFuture<List<AppendOutcome>> begin() {
-    caller.began(this);
+    caller.began();
+    caller.watchClose(this);
     CompletableFuture<List<AppendOutcome>> unusedStage =
         future.whenComplete(
             (settled, failure) -> {
-              caller.ended(this);
+              caller.ended();
+              caller.unwatchClose(this);
               if (future.isCancelled()) {
                 cancel();
               }

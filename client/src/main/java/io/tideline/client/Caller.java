@@ -7,8 +7,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,8 +27,10 @@ final class Caller {
   private final Multiplexing multiplexing;
   private final Routes routes = new Routes(this);
 
-  /** Calls under way, so that those waiting for their next attempt can be failed at close. */
-  private final Set<Call> calls = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger callCount = new AtomicInteger();
+
+  /** Calls that may be waiting for their next attempt, so that they can be failed at close. */
+  private final Set<Call> watchingClose = ConcurrentHashMap.newKeySet();
 
   private volatile boolean closed;
 
@@ -132,7 +136,7 @@ final class Caller {
 
   /** How many calls are under way. */
   int callCount() {
-    return calls.size();
+    return callCount.get();
   }
 
   boolean isClosed() {
@@ -159,40 +163,54 @@ final class Caller {
       String store,
       @Nullable TimelineKey timeline,
       CallSettings settings) {
-    return callRebuilding(method, () -> request, kind, store, timeline, settings);
+    return call(method, () -> request, kind, store, timeline, settings, r -> r, e -> e);
   }
 
-  /**
-   * As above, with a request that tells when it is sent.
-   *
-   * @param request asked once for each attempt
-   */
-  <Q, R> CompletableFuture<R> callRebuilding(
+  /** A read that any node may serve, with the result that {@code read} makes of its response. */
+  <Q, R, T> CompletableFuture<T> read(
+      MethodDescriptor<Q, R> method,
+      Q request,
+      String store,
+      CallSettings settings,
+      Function<R, T> read) {
+    return call(method, () -> request, WriteKind.READ, store, null, settings, read, e -> e);
+  }
+
+  /** A call with all its choices; see {@link RetryingCall}. */
+  <Q, R, T> CompletableFuture<T> call(
       MethodDescriptor<Q, R> method,
       Supplier<Q> request,
       WriteKind kind,
       String store,
       @Nullable TimelineKey timeline,
-      CallSettings settings) {
-    RetryingCall<Q, R> call =
-        new RetryingCall<>(this, method, request, kind, store, timeline, settings);
-    began(call);
-    call.begin();
-    return call.future();
+      CallSettings settings,
+      Function<R, T> read,
+      UnaryOperator<TidelineException> explain) {
+    return new RetryingCall<>(this, method, request, kind, store, timeline, settings, read, explain)
+        .begin();
   }
 
-  void began(Call call) {
-    calls.add(call);
+  void began() {
+    callCount.incrementAndGet();
   }
 
-  void ended(Call call) {
-    calls.remove(call);
+  void ended() {
+    callCount.decrementAndGet();
+  }
+
+  /** A call that finds the client open after this is told when it closes. */
+  void watchClose(Call call) {
+    watchingClose.add(call);
+  }
+
+  void unwatchClose(Call call) {
+    watchingClose.remove(call);
   }
 
   /** Refuses new calls and ends those that wait for another attempt; those on their way go on. */
   void close() {
     closed = true;
-    calls.forEach(Call::clientClosed);
+    watchingClose.forEach(Call::clientClosed);
   }
 
   static Failure closedFailure() {

@@ -1,8 +1,9 @@
 package io.tideline.client;
 
+import java.util.Iterator;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
@@ -10,6 +11,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,15 +20,15 @@ import org.slf4j.LoggerFactory;
  * and may block, and one for delays, which only hands tasks over and therefore never blocks.
  *
  * <p>To wake a thread costs more than most tasks. So tasks wait in a queue, and while one is there
- * exactly one thread is on its way to it; a thread that has finished a task takes the next. So no
- * task waits for another that blocks, and a busy client wakes a thread for many.
+ * a thread is on its way to it; a thread that has finished a task takes the next. So no task waits
+ * for another that blocks, and a busy client wakes a thread for many.
  *
  * <p>No task is ever refused or lost: who waits for an answer would wait for ever. If the process
  * can have no further thread, the task is tried again until one is free; one thread is always kept.
  *
  * <p>Thread-safe.
  */
-final class ClientExecutor implements Executor, AutoCloseable {
+final class ClientExecutor implements BatchExecutor, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ClientExecutor.class);
 
@@ -39,8 +41,8 @@ final class ClientExecutor implements Executor, AutoCloseable {
   private final ScheduledThreadPoolExecutor timer;
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
-  /** Whether a thread has been asked for that has not looked into the queue yet. */
-  private final AtomicBoolean isThreadComing = new AtomicBoolean();
+  /** Threads that will look into the queue before they run a task. Never too high. */
+  private final AtomicInteger coming = new AtomicInteger();
 
   ClientExecutor() {
     this(
@@ -71,14 +73,41 @@ final class ClientExecutor implements Executor, AutoCloseable {
     callThread();
   }
 
+  @Override
+  public void executeAll(List<Runnable> batch) {
+    if (tasks.addAll(batch)) {
+      callThread();
+    }
+  }
+
   private void callThread() {
-    if (!isThreadComing.get() && isThreadComing.compareAndSet(false, true)) {
+    if (coming.get() == 0 && coming.compareAndSet(0, 1)) {
       startThread();
     }
   }
 
+  private void comesNoMore() {
+    coming.updateAndGet(threads -> Math.max(0, threads - 1));
+  }
+
+  private boolean hasSeveralTasks() {
+    Iterator<Runnable> queued = tasks.iterator();
+    if (queued.hasNext()) {
+      var unused = queued.next();
+    }
+    return queued.hasNext();
+  }
+
+  /**
+   * A thread that is woken often takes the processor of the one that woke it. So a thread calls the
+   * next before it takes a task, and counts as coming meanwhile: if it loses its processor, no task
+   * is left behind with it, and the next need not wake a third.
+   */
   private void work() {
-    isThreadComing.set(false);
+    if (hasSeveralTasks() && coming.compareAndSet(1, 2)) {
+      startThread();
+    }
+    comesNoMore();
     for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
       if (!tasks.isEmpty()) {
         callThread();
@@ -96,7 +125,7 @@ final class ClientExecutor implements Executor, AutoCloseable {
       try {
         var unused = timer.schedule(this::startThread, NO_THREAD_MILLIS, TimeUnit.MILLISECONDS);
       } catch (RejectedExecutionException closed) {
-        isThreadComing.set(false); // The next task tries again.
+        comesNoMore(); // The next task tries again.
       }
     }
   }
@@ -121,7 +150,7 @@ final class ClientExecutor implements Executor, AutoCloseable {
   @Override
   public void close() {
     timer.shutdownNow();
-    isThreadComing.set(false); // A second attempt to get one may just have been dropped.
+    coming.set(0); // A second attempt to get one may just have been dropped.
     if (!tasks.isEmpty()) {
       callThread();
     }

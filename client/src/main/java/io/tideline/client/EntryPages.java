@@ -11,11 +11,8 @@ import io.grpc.Status;
 import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.ItemError;
-import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.ScanResponse;
-import io.tideline.proto.v1.SyncRequest;
 import io.tideline.proto.v1.SyncResponse;
-import io.tideline.proto.v1.TimelineServiceGrpc;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -61,11 +58,6 @@ final class EntryPages {
           }
         }
       };
-
-  static final MethodDescriptor<ScanRequest, ByteString> SCAN =
-      unparsed(TimelineServiceGrpc.getScanMethod());
-  static final MethodDescriptor<SyncRequest, ByteString> SYNC =
-      unparsed(TimelineServiceGrpc.getSyncMethod());
 
   private static final int VARINT = WireFormat.WIRETYPE_VARINT;
   private static final int DELIMITED = WireFormat.WIRETYPE_LENGTH_DELIMITED;
@@ -115,10 +107,6 @@ final class EntryPages {
   private EntryPages(ByteString reply) {
     this.reply = reply;
     this.in = reply.newCodedInput();
-  }
-
-  private static <Q> MethodDescriptor<Q, ByteString> unparsed(MethodDescriptor<Q, ?> method) {
-    return method.toBuilder(method.getRequestMarshaller(), BYTES).build();
   }
 
   static Reply scan(ByteString reply) {

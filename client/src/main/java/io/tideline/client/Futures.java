@@ -65,16 +65,6 @@ final class Futures {
     void complete(CompletableFuture<U> target, X outcome);
   }
 
-  static <T> CompletableFuture<T> mapFailure(
-      CompletableFuture<T> source, Function<TidelineException, TidelineException> function) {
-    return derive(
-        source,
-        CompletableFuture::complete,
-        (target, failure) ->
-            target.completeExceptionally(
-                failure instanceof TidelineException e ? function.apply(e) : failure));
-  }
-
   /**
    * A future that never fails: a failure too becomes a value, and so does what {@code onValue}
    * throws, as the cause of an IllegalStateException.
@@ -97,7 +87,13 @@ final class Futures {
 
   private static <T, U> CompletableFuture<U> derive(
       CompletableFuture<T> source, Completion<U, T> onValue, Completion<U, Throwable> onFailure) {
-    CompletableFuture<U> target = new CompletableFuture<>();
+    CompletableFuture<U> target =
+        new CallFuture<>() {
+          @Override
+          void cancelled() {
+            source.cancel(true);
+          }
+        };
     CompletableFuture<T> unusedStage =
         source.whenComplete(
             (value, failure) -> {
@@ -110,13 +106,6 @@ final class Futures {
               } catch (Throwable e) {
                 // An Error too, such as that of a full heap: somebody waits for the target.
                 target.completeExceptionally(e);
-              }
-            });
-    CompletableFuture<U> unusedCancelStage =
-        target.whenComplete(
-            (value, failure) -> {
-              if (target.isCancelled()) {
-                source.cancel(true);
               }
             });
     return target;

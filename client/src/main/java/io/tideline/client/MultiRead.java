@@ -77,20 +77,19 @@ final class MultiRead {
   }
 
   static List<SyncResult> sync(SyncSpec spec, List<EntryPages.Part> parts) {
-    List<Identifier> asked = List.copyOf(spec.positions().keySet());
-    requireCount(asked.size(), parts.size());
-    List<SyncResult> out = new ArrayList<>(asked.size());
-    for (int i = 0; i < asked.size(); i++) {
+    requireCount(spec.size(), parts.size());
+    SyncResult[] out = new SyncResult[spec.size()];
+    for (int i = 0; i < out.length; i++) {
       EntryPages.Part part = parts.get(i);
       ItemError error = part.error();
-      out.add(
+      out[i] =
           new SyncResult(
-              new TimelineKey(spec.store(), asked.get(i)),
-              List.copyOf(part.entries()),
+              new TimelineKey(spec.store(), spec.timeline(i)),
+              part.entries().isEmpty() ? List.of() : List.copyOf(part.entries()),
               part.coverage(),
-              error == null ? null : failure(error, spec.store())));
+              error == null ? null : failure(error, spec.store()));
     }
-    return List.copyOf(out);
+    return List.of(out);
   }
 
   static List<CursorResult> cursors(

@@ -11,7 +11,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -70,7 +69,7 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
   private final Multiplexing.Headers headers;
   private final Peers peers;
   private final ClientClock clock;
-  private final Executor executor;
+  private final BatchExecutor executor;
   private final ClientCall<byte[], ByteString> call;
 
   /** Attempts whose outcome has not been told yet; more than those in {@code waiting}. */
@@ -104,7 +103,7 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
       Channel channel,
       Multiplexing.Headers headers,
       Peers peers,
-      Executor executor) {
+      BatchExecutor executor) {
     this.owner = owner;
     this.headers = headers;
     this.peers = peers;
@@ -353,8 +352,9 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
         }
       }
     }
-    // A task for each, since a callback may block.
-    outcomes.forEach(executor::execute);
+    // A task for each, since a callback may block. All at once, so that the write which the first
+    // one asks for queues behind the last.
+    executor.executeAll(outcomes);
     windUpIfRetired();
   }
 

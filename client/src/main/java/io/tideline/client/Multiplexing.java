@@ -64,10 +64,11 @@ record Multiplexing(
       Q request,
       CallSettings settings,
       Attempt.Outcome<R> outcome) {
-    WireMultiplex.Kind<Q, R> kind = WireMultiplex.kindOf(method);
+    WireMultiplex.Kind<R> kind = WireMultiplex.kindOf(method);
     if (kind == null
         || !(method.equals(WireBatches.APPEND) ? appends : reads)
-        || !kind.isSmall().test(request)
+        || !(request instanceof byte[] encoded)
+        || encoded.length > WireMultiplex.REQUEST_BYTES_MAX
         || settings.deadlineNanos() <= 0) {
       return null;
     }
@@ -85,8 +86,7 @@ record Multiplexing(
       return null;
     }
     StreamedAttempt<R> attempt =
-        new StreamedAttempt<>(
-            stream, kind, kind.encode().apply(request), settings, bearer, listeners, outcome);
+        new StreamedAttempt<>(stream, kind, encoded, settings, bearer, listeners, outcome);
     return attempt.start() ? attempt : null;
   }
 }

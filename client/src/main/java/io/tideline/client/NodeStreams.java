@@ -3,7 +3,6 @@ package io.tideline.client;
 import io.grpc.Channel;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,14 +17,14 @@ final class NodeStreams {
 
   private final Channel channel;
   private final Peers peers;
-  private final Executor executor;
+  private final BatchExecutor executor;
   private final Map<Multiplexing.Headers, MultiplexStream> streams = new ConcurrentHashMap<>();
 
   // Guarded by this.
   private long pausedUntilNanoTime;
   private boolean isClosed;
 
-  NodeStreams(Channel channel, Peers peers, Executor executor) {
+  NodeStreams(Channel channel, Peers peers, BatchExecutor executor) {
     this.channel = channel;
     this.peers = peers;
     this.executor = executor;

@@ -4,7 +4,9 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,9 +21,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariants: at most one of {@code attempt} and {@code timer} is set; once {@code done},
  * neither starts again. {@code maybeWritten} never falls: after one attempt with an unknown
- * outcome, no later refusal can say that nothing was written.
+ * outcome, no later refusal can say that nothing was written. Whoever sets {@code done} gives the
+ * call its outcome.
  */
-final class RetryingCall<Q, R> implements Attempt.Outcome<R>, Caller.Call {
+final class RetryingCall<Q, R, T> implements Attempt.Outcome<R>, Caller.Call {
 
   private final Caller caller;
   private final MethodDescriptor<Q, R> method;
@@ -32,7 +35,16 @@ final class RetryingCall<Q, R> implements Attempt.Outcome<R>, Caller.Call {
   private final CallSettings settings;
   private final RetryPolicy policy;
   private final long deadlineNanoTime;
-  private final CompletableFuture<R> future = new CompletableFuture<>();
+  private final Function<R, T> read;
+  private final UnaryOperator<TidelineException> explain;
+  private final CompletableFuture<T> future =
+      new CallFuture<>() {
+        @Override
+        void cancelled() {
+          end();
+          cancelAttempts();
+        }
+      };
 
   private int attempts;
   private boolean maybeWritten;
@@ -44,6 +56,10 @@ final class RetryingCall<Q, R> implements Attempt.Outcome<R>, Caller.Call {
   private boolean leftAlone;
 
   private boolean done;
+
+  /** Whether the caller would tell of its closing, which only matters between attempts. */
+  private boolean isWatchingClose;
+
   private @Nullable Attempt attempt;
   private ClientClock.@Nullable Timer timer;
 
@@ -55,6 +71,9 @@ final class RetryingCall<Q, R> implements Attempt.Outcome<R>, Caller.Call {
 
   /**
    * @param request asked once for each attempt
+   * @param read makes the result of the response
+   * @param explain makes what the call fails with of a failure, also of one that {@code read}
+   *     throws
    */
   RetryingCall(
       Caller caller,
@@ -63,7 +82,11 @@ final class RetryingCall<Q, R> implements Attempt.Outcome<R>, Caller.Call {
       WriteKind kind,
       String store,
       @Nullable TimelineKey timeline,
-      CallSettings settings) {
+      CallSettings settings,
+      Function<R, T> read,
+      UnaryOperator<TidelineException> explain) {
+    this.read = read;
+    this.explain = explain;
     this.caller = caller;
     this.method = method;
     this.request = request;
@@ -75,20 +98,42 @@ final class RetryingCall<Q, R> implements Attempt.Outcome<R>, Caller.Call {
     this.deadlineNanoTime = caller.clock().nanoTime() + settings.deadlineNanos();
   }
 
-  CompletableFuture<R> future() {
+  CompletableFuture<T> begin() {
+    caller.began();
+    try {
+      attempt();
+    } catch (RuntimeException | Error e) {
+      end();
+      throw e;
+    }
     return future;
   }
 
-  void begin() {
-    CompletableFuture<R> unusedStage =
-        future.whenComplete(
-            (response, failure) -> {
-              caller.ended(this);
-              if (future.isCancelled() || overtaken != null) {
-                cancel();
-              }
-            });
-    attempt();
+  /**
+   * Comes before the callbacks: a call that they make finds the client less busy.
+   *
+   * @return false if the call has ended before
+   */
+  private synchronized boolean end() {
+    if (done) {
+      return false;
+    }
+    done = true;
+    caller.ended();
+    if (isWatchingClose) {
+      caller.unwatchClose(this);
+    }
+    return true;
+  }
+
+  /** Under the lock of this. If true, {@link #clientClosed} ends the wait. */
+  private boolean mayWait() {
+    if (done) {
+      return false;
+    }
+    isWatchingClose = true;
+    caller.watchClose(this);
+    return !caller.isClosed();
   }
 
   private void attempt() {
@@ -138,11 +183,29 @@ final class RetryingCall<Q, R> implements Attempt.Outcome<R>, Caller.Call {
     } else if (passedOn) {
       caller.routes().refresh(store);
     }
-    synchronized (this) {
-      done = true;
+    if (!end()) {
+      return;
     }
-    caller.ended(this); // Before the callbacks: a call that they make finds the client less busy.
-    future.complete(response);
+    cancelIfOvertaken();
+    T result;
+    try {
+      result = read.apply(response);
+    } catch (Throwable e) {
+      // An Error too, such as that of a full heap: somebody waits for the future.
+      tell(e);
+      return;
+    }
+    future.complete(result);
+  }
+
+  private void tell(Throwable failure) {
+    Throwable told;
+    try {
+      told = failure instanceof TidelineException e ? explain.apply(e) : failure;
+    } catch (Throwable e) {
+      told = e;
+    }
+    future.completeExceptionally(told);
   }
 
   @Override
@@ -151,7 +214,7 @@ final class RetryingCall<Q, R> implements Attempt.Outcome<R>, Caller.Call {
       return false;
     }
     synchronized (this) {
-      if (slow.equals(attempt) && attempts < policy.maxAttempts() && !done && !caller.isClosed()) {
+      if (slow.equals(attempt) && attempts < policy.maxAttempts() && mayWait()) {
         overtaken = attempt;
         isTwofold = true;
         attempt = null;
@@ -185,11 +248,10 @@ final class RetryingCall<Q, R> implements Attempt.Outcome<R>, Caller.Call {
       delay = policy.delayNanos(attempts, failure.retryAfterMillis(), caller.clock().random());
       retry =
           !ended.equals(overtaken)
-              && !done
               && failure.isRetryable()
               && attempts < policy.maxAttempts()
               && delay < remainingNanos()
-              && !caller.isClosed();
+              && mayWait();
       if (retry) {
         timer = caller.clock().schedule(delay, this::attempt);
       } else if (isTwofold && mayBeOfOneNode(failure)) {
@@ -229,13 +291,16 @@ final class RetryingCall<Q, R> implements Attempt.Outcome<R>, Caller.Call {
   private void fail(Failure failure) {
     Failure verdict;
     synchronized (this) {
-      done = true;
+      if (!end()) {
+        return;
+      }
       verdict =
           failure
               .withVerdict(failure.isRetryable(), failure.isOutcomeUnknown() || maybeWritten)
               .withAttempts(attempts);
     }
-    future.completeExceptionally(verdict.toException());
+    cancelIfOvertaken();
+    tell(verdict.toException());
   }
 
   @Override
@@ -253,10 +318,16 @@ final class RetryingCall<Q, R> implements Attempt.Outcome<R>, Caller.Call {
     }
   }
 
-  private void cancel() {
+  private void cancelIfOvertaken() {
+    if (overtaken != null) {
+      cancelAttempts();
+    }
+  }
+
+  /** Of a call that has ended. */
+  private void cancelAttempts() {
     Attempt running;
     synchronized (this) {
-      done = true;
       running = attempt;
       attempt = null;
       if (timer != null) {

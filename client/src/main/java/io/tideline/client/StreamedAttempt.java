@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class StreamedAttempt<R> implements Attempt {
 
   private final MultiplexStream stream;
-  private final WireMultiplex.Kind<?, R> kind;
+  private final WireMultiplex.Kind<R> kind;
   private final byte[] request;
   private final long beginNanoTime;
   private final CallSettings settings;
@@ -34,7 +34,7 @@ final class StreamedAttempt<R> implements Attempt {
    */
   StreamedAttempt(
       MultiplexStream stream,
-      WireMultiplex.Kind<?, R> kind,
+      WireMultiplex.Kind<R> kind,
       byte[] request,
       CallSettings settings,
       @Nullable BearerToken token,

@@ -25,15 +25,25 @@ import org.jspecify.annotations.Nullable;
 public final class SyncSpec {
 
   private final String store;
-  private final Map<Identifier, Long> positions;
+  private final Identifier[] timelines;
+  private final long[] lastIds;
   private final @Nullable Integer limit;
   private final @Nullable Integer limitBytes;
   private final @Nullable Integer limitPerTimeline;
   private final Projection projection;
 
+  /** Made when it is first asked for. */
+  private volatile @Nullable Map<Identifier, Long> positionMap;
+
   private SyncSpec(Builder builder) {
     this.store = builder.store;
-    this.positions = new LinkedHashMap<>(builder.positions);
+    this.timelines = new Identifier[builder.positions.size()];
+    this.lastIds = new long[timelines.length];
+    int i = 0;
+    for (Map.Entry<Identifier, Long> position : builder.positions.entrySet()) {
+      timelines[i] = position.getKey();
+      lastIds[i++] = position.getValue();
+    }
     this.limit = builder.limit;
     this.limitBytes = builder.limitBytes;
     this.limitPerTimeline = builder.limitPerTimeline;
@@ -50,7 +60,33 @@ public final class SyncSpec {
 
   /** The last id the device has, by timeline, in the order added. Unmodifiable. */
   public Map<Identifier, Long> positions() {
-    return Collections.unmodifiableMap(positions);
+    Map<Identifier, Long> known = positionMap;
+    if (known == null) {
+      known = Collections.unmodifiableMap(copyOfPositions());
+      positionMap = known;
+    }
+    return known;
+  }
+
+  private Map<Identifier, Long> copyOfPositions() {
+    Map<Identifier, Long> copy = new LinkedHashMap<>();
+    for (int i = 0; i < timelines.length; i++) {
+      copy.put(timelines[i], lastIds[i]);
+    }
+    return copy;
+  }
+
+  /** The number of positions. */
+  int size() {
+    return timelines.length;
+  }
+
+  Identifier timeline(int index) {
+    return timelines[index];
+  }
+
+  long lastId(int index) {
+    return lastIds[index];
   }
 
   public OptionalInt limit() {
@@ -89,7 +125,7 @@ public final class SyncSpec {
 
   @Override
   public String toString() {
-    return "SyncSpec[" + store + positions + "]";
+    return "SyncSpec[" + store + positions() + "]";
   }
 
   /** Collects positions. Not thread-safe. */
@@ -108,7 +144,7 @@ public final class SyncSpec {
 
     private Builder(SyncSpec spec) {
       this.store = spec.store;
-      this.positions = new LinkedHashMap<>(spec.positions);
+      this.positions = spec.copyOfPositions();
       this.limit = spec.limit;
       this.limitBytes = spec.limitBytes;
       this.limitPerTimeline = spec.limitPerTimeline;

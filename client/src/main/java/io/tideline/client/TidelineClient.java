@@ -220,26 +220,22 @@ public final class TidelineClient implements AutoCloseable {
   /** As {@link #append(AppendItem)}, without waiting. */
   public CompletableFuture<AppendResult> appendAsync(AppendItem item) {
     AppendItem sent = core.prepare(item);
-    CompletableFuture<AppendResult> result =
-        Futures.map(
-            core.caller()
-                .callRebuilding(
-                    WireBatches.APPEND,
-                    () -> WireBatches.single(sent, core.caller().clock().epochMillis()),
-                    BatchCall.kind(sent),
-                    sent.timeline().store(),
-                    sent.timeline(),
-                    settings),
+    return core.caller()
+        .call(
+            WireBatches.APPEND,
+            () -> WireBatches.single(sent, core.caller().clock().epochMillis()),
+            BatchCall.kind(sent),
+            sent.timeline().store(),
+            sent.timeline(),
+            settings,
             response -> {
               settings.saw(response.getSessionToken());
               return WireEntries.fromWire(response);
-            });
-    return Futures.mapFailure(
-        result,
-        failure ->
-            AppendTimes.explain(failure.failure(), List.of(sent))
-                .withAppendItem(sent)
-                .toException());
+            },
+            failure ->
+                AppendTimes.explain(failure.failure(), List.of(sent))
+                    .withAppendItem(sent)
+                    .toException());
   }
 
   /**
@@ -521,19 +517,17 @@ public final class TidelineClient implements AutoCloseable {
 
   /** As {@link #scanPage}, without waiting. */
   public CompletableFuture<Page> scanPageAsync(ScanSpec spec) {
-    return Futures.map(
-        core.caller()
-            .call(
-                EntryPages.SCAN,
-                WireEntries.toRequest(spec, settings.readOptions()),
-                WriteKind.READ,
-                spec.timeline().store(),
-                settings),
-        bytes -> {
-          EntryPages.Reply reply = EntryPages.scan(bytes);
-          settings.saw(reply.sessionToken());
-          return new Page(reply.parts().get(0).entries(), reply.parts().get(0).coverage());
-        });
+    return core.caller()
+        .read(
+            WireReads.SCAN,
+            WireReads.scan(spec, settings.readOptions()),
+            spec.timeline().store(),
+            settings,
+            bytes -> {
+              EntryPages.Reply reply = EntryPages.scan(bytes);
+              settings.saw(reply.sessionToken());
+              return new Page(reply.parts().get(0).entries(), reply.parts().get(0).coverage());
+            });
   }
 
   /**
@@ -661,19 +655,17 @@ public final class TidelineClient implements AutoCloseable {
 
   /** As {@link #sync}, without waiting. */
   public CompletableFuture<List<SyncResult>> syncAsync(SyncSpec spec) {
-    return Futures.map(
-        core.caller()
-            .call(
-                EntryPages.SYNC,
-                WireEntries.toRequest(spec, settings.readOptions()),
-                WriteKind.READ,
-                spec.store(),
-                settings),
-        bytes -> {
-          EntryPages.Reply reply = EntryPages.sync(bytes);
-          settings.saw(reply.sessionToken());
-          return MultiRead.sync(spec, reply.parts());
-        });
+    return core.caller()
+        .read(
+            WireReads.methodOf(spec),
+            WireReads.sync(spec, settings.readOptions()),
+            spec.store(),
+            settings,
+            bytes -> {
+              EntryPages.Reply reply = EntryPages.sync(bytes);
+              settings.saw(reply.sessionToken());
+              return MultiRead.sync(spec, reply.parts());
+            });
   }
 
   /**

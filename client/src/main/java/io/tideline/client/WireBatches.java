@@ -193,7 +193,7 @@ final class WireBatches {
   }
 
   /** A field of an identifier is as long as such a value of a message. */
-  private static int timelineSize(List<Value> timeline) {
+  static int timelineSize(List<Value> timeline) {
     int size = 0;
     for (int i = 0; i < timeline.size(); i++) {
       size += fieldSize(valueSize(timeline.get(i)));
@@ -201,8 +201,7 @@ final class WireBatches {
     return size;
   }
 
-  private static void writeTimeline(CodedOutputStream out, List<Value> timeline)
-      throws IOException {
+  static void writeTimeline(CodedOutputStream out, List<Value> timeline) throws IOException {
     for (int i = 0; i < timeline.size(); i++) {
       Value value = timeline.get(i);
       begin(out, TimelineId.FIELDS_FIELD_NUMBER, valueSize(value));
@@ -270,11 +269,11 @@ final class WireBatches {
   }
 
   /** Of a message of so many bytes, as a field with a number below 16. */
-  private static int fieldSize(int messageSize) {
+  static int fieldSize(int messageSize) {
     return 1 + computeUInt32SizeNoTag(messageSize) + messageSize;
   }
 
-  private static void begin(CodedOutputStream out, int field, int messageSize) throws IOException {
+  static void begin(CodedOutputStream out, int field, int messageSize) throws IOException {
     out.writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
     out.writeUInt32NoTag(messageSize);
   }

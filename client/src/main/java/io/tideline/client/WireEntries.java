@@ -1,11 +1,7 @@
 package io.tideline.client;
 
 import io.tideline.proto.v1.AppendResponse;
-import io.tideline.proto.v1.ReadOptions;
-import io.tideline.proto.v1.ScanDirection;
-import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.SyncPosition;
-import io.tideline.proto.v1.SyncRequest;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -103,49 +99,11 @@ final class WireEntries {
         response.getDedupSinceMs() == 0 ? null : Instant.ofEpochMilli(response.getDedupSinceMs()));
   }
 
-  static ScanRequest toRequest(ScanSpec spec, ReadOptions read) {
-    ScanRequest.Builder out =
-        ScanRequest.newBuilder()
-            .setStore(spec.timeline().store())
-            .setTimeline(WireValues.toWire(spec.timeline().identifier()))
-            .setDirection(
-                spec.isBackward()
-                    ? ScanDirection.SCAN_DIRECTION_BACKWARD
-                    : ScanDirection.SCAN_DIRECTION_FORWARD)
-            .setProjection(WireValues.toWire(spec.projection()))
-            .setRead(read);
-    spec.from().ifPresent(out::setFromSequenceId);
-    spec.to().ifPresent(out::setToSequenceId);
-    spec.fromTime().ifPresent(time -> out.setFromTimeMs(time.toEpochMilli()));
-    int pageSize = spec.pageSize().orElse(Limits.PAGE_SIZE_DEFAULT);
-    if (spec.limit().isPresent() && spec.limit().getAsLong() < pageSize) {
-      out.setLimit((int) spec.limit().getAsLong());
-    } else {
-      spec.pageSize().ifPresent(out::setLimit);
-    }
-    spec.pageBytes().ifPresent(out::setLimitBytes);
-    spec.filter().ifPresent(filter -> out.setFilter(WireValues.toWire(filter)));
-    return out.build();
-  }
-
   static SyncPosition position(Identifier timeline, long after) {
     SyncPosition.Builder out = SyncPosition.newBuilder().setTimeline(WireValues.toWire(timeline));
     if (after != Limits.BEFORE_ALL_IDS) {
       out.setAfterSequenceId(after);
     }
-    return out.build();
-  }
-
-  static SyncRequest toRequest(SyncSpec spec, ReadOptions read) {
-    SyncRequest.Builder out =
-        SyncRequest.newBuilder()
-            .setStore(spec.store())
-            .setProjection(WireValues.toWire(spec.projection()))
-            .setRead(read);
-    spec.positions().forEach((timeline, after) -> out.addPositions(position(timeline, after)));
-    spec.limit().ifPresent(out::setLimit);
-    spec.limitBytes().ifPresent(out::setLimitBytes);
-    spec.limitPerTimeline().ifPresent(out::setLimitPerTimeline);
     return out.build();
   }
 }

@@ -19,16 +19,12 @@ import io.tideline.proto.v1.MultiplexError;
 import io.tideline.proto.v1.MultiplexReply;
 import io.tideline.proto.v1.MultiplexRequest;
 import io.tideline.proto.v1.MultiplexResponse;
-import io.tideline.proto.v1.ScanRequest;
-import io.tideline.proto.v1.SyncRequest;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,9 +40,6 @@ final class WireMultiplex {
   /** A larger request is worth a call of its own, and would hold up those behind it. */
   static final int REQUEST_BYTES_MAX = 16 << 10;
 
-  /** Likewise for the reply to a sync of more timelines. */
-  private static final int TIMELINES_MAX = 16;
-
   /** Reads a reply. */
   interface Decoder<R> {
     R from(ByteString reply) throws IOException;
@@ -57,40 +50,16 @@ final class WireMultiplex {
    *
    * @param field of its request in a call, and of its response in a reply
    */
-  record Kind<Q, R>(
-      MethodDescriptor<Q, R> method,
-      int field,
-      Predicate<Q> isSmall,
-      Function<Q, byte[]> encode,
-      Decoder<R> decode) {}
+  record Kind<R>(MethodDescriptor<byte[], R> method, int field, Decoder<R> decode) {}
 
-  static final Kind<byte[], AppendResponse> APPEND =
-      new Kind<>(
-          WireBatches.APPEND,
-          MultiplexCall.APPEND_FIELD_NUMBER,
-          request -> request.length <= REQUEST_BYTES_MAX,
-          request -> request,
-          AppendResponse::parseFrom);
+  static final Kind<AppendResponse> APPEND =
+      new Kind<>(WireBatches.APPEND, MultiplexCall.APPEND_FIELD_NUMBER, AppendResponse::parseFrom);
 
-  private static final Kind<ScanRequest, ByteString> SCAN =
-      new Kind<>(
-          EntryPages.SCAN,
-          MultiplexCall.SCAN_FIELD_NUMBER,
-          request -> request.getSerializedSize() <= REQUEST_BYTES_MAX,
-          ScanRequest::toByteArray,
-          reply -> reply);
-
-  private static final Kind<SyncRequest, ByteString> SYNC =
-      new Kind<>(
-          EntryPages.SYNC,
-          MultiplexCall.SYNC_FIELD_NUMBER,
-          request ->
-              request.getPositionsCount() <= TIMELINES_MAX
-                  && request.getSerializedSize() <= REQUEST_BYTES_MAX,
-          SyncRequest::toByteArray,
-          reply -> reply);
-
-  private static final Kind<?, ?>[] KINDS = {APPEND, SCAN, SYNC};
+  private static final Kind<?>[] KINDS = {
+    APPEND,
+    new Kind<>(WireReads.SCAN, MultiplexCall.SCAN_FIELD_NUMBER, reply -> reply),
+    new Kind<>(WireReads.SYNC, MultiplexCall.SYNC_FIELD_NUMBER, reply -> reply)
+  };
 
   /** The field of a reply that is a failure. */
   static final int ERROR = MultiplexReply.ERROR_FIELD_NUMBER;
@@ -122,10 +91,10 @@ final class WireMultiplex {
 
   /** Null if no stream carries the method. */
   @SuppressWarnings("unchecked") // A kind has the types of its method.
-  static <Q, R> @Nullable Kind<Q, R> kindOf(MethodDescriptor<Q, R> method) {
-    for (Kind<?, ?> kind : KINDS) {
+  static <R> @Nullable Kind<R> kindOf(MethodDescriptor<?, R> method) {
+    for (Kind<?> kind : KINDS) {
       if (kind.method().equals(method)) {
-        return (Kind<Q, R>) kind;
+        return (Kind<R>) kind;
       }
     }
     return null;

@@ -2,6 +2,7 @@ package io.tideline.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Collections;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -60,6 +61,25 @@ class ClientExecutorTest {
                 }
               });
         }
+        assertThat(all.await(20, TimeUnit.SECONDS)).isTrue();
+      }
+    }
+  }
+
+  @Test
+  void noTaskOfABatchWaitsForAnother() throws Exception {
+    threadsLeft.set(Integer.MAX_VALUE);
+    try (ClientExecutor executor = new ClientExecutor(this::thread, this::thread)) {
+      for (int round = 0; round < 100; round++) {
+        int size = 1 + round % 8;
+        CountDownLatch all = new CountDownLatch(size);
+        executor.executeAll(
+            Collections.nCopies(
+                size,
+                () -> {
+                  all.countDown();
+                  awaitQuietly(all);
+                }));
         assertThat(all.await(20, TimeUnit.SECONDS)).isTrue();
       }
     }

@@ -2,6 +2,7 @@ package io.tideline.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -16,6 +17,21 @@ class FuturesTest {
     assertThat(Futures.map(answer, FuturesTest::full)).isCompletedExceptionally();
     assertThat(Futures.handle(answer, FuturesTest::full, Throwable::getMessage))
         .isCompletedWithValueMatching(told -> told.contains("heap"));
+  }
+
+  @Test
+  void eitherWayToCancelReachesTheSource() {
+    CompletableFuture<String> first = new CompletableFuture<>();
+    CompletableFuture<String> second = new CompletableFuture<>();
+    CompletableFuture<String> third = new CompletableFuture<>();
+
+    Futures.map(first, String::length).cancel(false);
+    Futures.map(second, String::length).completeExceptionally(new CancellationException());
+    Futures.map(third, String::length).completeExceptionally(new IllegalStateException());
+
+    assertThat(first).isCancelled();
+    assertThat(second).isCancelled();
+    assertThat(third).isNotDone();
   }
 
   private static String full(String answer) {

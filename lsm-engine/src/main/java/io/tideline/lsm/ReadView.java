@@ -26,6 +26,17 @@ public interface ReadView extends AutoCloseable {
   Optional<Long> firstRetainedSequenceId(byte[] timeline) throws IOException;
 
   /**
+   * {@link #head} and {@link #firstRetainedSequenceId} together, which an engine finds by one
+   * look-up; empty if the timeline never had a row.
+   */
+  default Optional<TimelineBounds> bounds(byte[] timeline) throws IOException {
+    Optional<TimelineHead> head = head(timeline);
+    return head.isEmpty()
+        ? Optional.empty()
+        : firstRetainedSequenceId(timeline).map(first -> new TimelineBounds(head.get(), first));
+  }
+
+  /**
    * Rows of one timeline with ids in {@code [low, high)}.
    *
    * @param low {@link Long#MIN_VALUE} for "from the first"

@@ -40,6 +40,12 @@ public interface RowCursor extends AutoCloseable {
     return copy;
   }
 
+  /**
+   * A hint, before the first {@link #next}, that about so many rows will be read. The processor may
+   * then fetch their memory side by side. Reads no file and changes no answer.
+   */
+  default void expect(int rows) {}
+
   @Override
   void close();
 }

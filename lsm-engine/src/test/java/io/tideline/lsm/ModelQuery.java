@@ -93,6 +93,9 @@ sealed interface ModelQuery {
       assertThat(view.firstRetainedSequenceId(key))
           .as(Arrays.toString(key))
           .isEqualTo(model.firstRetained(key));
+      assertThat(view.bounds(key).map(TimelineBounds::head))
+          .as(Arrays.toString(key))
+          .isEqualTo(model.head(key));
     }
   }
 

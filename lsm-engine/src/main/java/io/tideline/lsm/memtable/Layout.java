@@ -4,9 +4,9 @@ package io.tideline.lsm.memtable;
  * Offsets of the three things a memtable keeps in its arena. In memory only.
  *
  * <pre>
- * node     [base 8][last 4][elements 4][index 4][keyLen 2][flags 2]
+ * node     [base 8][last 4][jump 4][index 4][keyLen 2][elements, flags 2]
  *          [lastSeq 8][lastMillis 8][appended 4][mark 4][key ...]
- * element  [prev 4][valueLen 4][seq 8][millis 8][appended 4][mark 4][older 4][meta 4]
+ * element  [prev 4][valueLen 4][seq 8][millis 8][appended 4][mark 4][older or jump 4][meta 4]
  *          then, if meta has INLINE_HEAD, [lastSeq 8][lastMillis 8][trim 8][epoch 8]
  *          then the value
  * entry    [seq 8][element 4][next 4 x height]            (of a {@link RowIndex})
@@ -18,6 +18,11 @@ package io.tideline.lsm.memtable;
  * trim and epoch are in the element {@code mark} refers to; every other element has the head
  * inline.
  *
+ * <p>Appends and marks have no {@code older} version, and hold a {@code jump} in its place: the
+ * last element before them whose place in the chain is a multiple of {@link #JUMP_ELEMENTS}. A
+ * reader follows jumps only to fetch several parts of the chain side by side; no answer depends on
+ * them. The node's {@code jump} is that of its next element.
+ *
  * <p>{@code base} is 1 + the rows appended in all older layers, if a reader has found that they add
  * nothing else to the head; 0 until then.
  */
@@ -26,7 +31,7 @@ final class Layout {
   // Node.
   static final int NODE_BASE = 0;
   static final int NODE_LAST = 8;
-  static final int NODE_ELEMENTS = 12;
+  static final int NODE_JUMP = 12;
   static final int NODE_INDEX = 16;
   static final int NODE_KEY_LENGTH = 20;
   static final int NODE_FLAGS = 22;
@@ -48,6 +53,15 @@ final class Layout {
   /** NODE_LAST_SEQUENCE includes what older layers hold. */
   static final int FLAG_BASE_KNOWN = 8;
 
+  /** The bits of NODE_FLAGS from this one up count the node's elements. */
+  static final int ELEMENTS_SHIFT = 7;
+
+  /** From here on the count of elements goes round among its last {@link #JUMP_ELEMENTS} values. */
+  static final int ELEMENTS_MAX = 0xFFFF >>> ELEMENTS_SHIFT;
+
+  /** Elements from one target of jumps to the next. */
+  static final int JUMP_ELEMENTS = 4;
+
   // Element.
   static final int PREV = 0;
   static final int VALUE_LENGTH = 4;
@@ -56,6 +70,7 @@ final class Layout {
   static final int APPENDED = 24;
   static final int MARK = 28;
   static final int OLDER = 32;
+  static final int JUMP = OLDER;
   static final int META = 36;
   static final int ELEMENT_BYTES = 40;
 

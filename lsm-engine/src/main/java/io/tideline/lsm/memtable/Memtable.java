@@ -244,6 +244,7 @@ public final class Memtable {
     int appended = arena.getInt(node + Layout.NODE_APPENDED) + 1;
     long element = element(node, sequenceId, millis, RowType.meta(RowType.APPEND, kind), value);
     arena.putInt(element + Layout.APPENDED, appended);
+    arena.putInt(element + Layout.JUMP, arena.getInt(node + Layout.NODE_JUMP));
     link(node, element, sequenceId, true);
     VarHandle.storeStoreFence(); // Invariant 4.
     arena.putLong(node + Layout.NODE_LAST_SEQUENCE, sequenceId);
@@ -303,6 +304,7 @@ public final class Memtable {
     long element = element(node, 0, 0, meta, NO_VALUE);
     arena.putLong(element + Layout.HEAD_TRIM, trim);
     arena.putLong(element + Layout.HEAD_EPOCH, epoch);
+    arena.putInt(element + Layout.JUMP, arena.getInt(node + Layout.NODE_JUMP));
     link(node, element, 0, false);
   }
 
@@ -349,7 +351,7 @@ public final class Memtable {
     long node = arena.allocate(Layout.NODE_KEY + 1 + key.length);
     arena.putLong(node + Layout.NODE_BASE, 0);
     arena.putInt(node + Layout.NODE_LAST, 0);
-    arena.putInt(node + Layout.NODE_ELEMENTS, 0);
+    arena.putInt(node + Layout.NODE_JUMP, 0);
     arena.putInt(node + Layout.NODE_INDEX, 0);
     arena.putShort(node + Layout.NODE_KEY_LENGTH, key.length + 1);
     arena.putShort(node + Layout.NODE_FLAGS, flags);
@@ -392,15 +394,20 @@ public final class Memtable {
   private void link(long node, long element, long sequenceId, boolean isRow) {
     elements++;
     int reference = SlabArena.reference(element);
-    int count = arena.getInt(node + Layout.NODE_ELEMENTS) + 1;
-    arena.putInt(node + Layout.NODE_ELEMENTS, count);
+    int flags = arena.getUnsignedShort(node + Layout.NODE_FLAGS);
+    int before = flags >>> Layout.ELEMENTS_SHIFT;
+    int count = before < Layout.ELEMENTS_MAX ? before + 1 : before + 1 - Layout.JUMP_ELEMENTS;
+    arena.putShort(node + Layout.NODE_FLAGS, flags + ((count - before) << Layout.ELEMENTS_SHIFT));
+    if (count % Layout.JUMP_ELEMENTS == 0) {
+      arena.putInt(node + Layout.NODE_JUMP, reference);
+    }
     int index = arena.getInt(node + Layout.NODE_INDEX);
     if (index != 0 && isRow) {
       RowIndex.insert(arena, index, reference, sequenceId);
     }
     arena.releaseInt(node + Layout.NODE_LAST, reference);
-    int hot = hasFlag(node, Layout.FLAG_UNORDERED) ? INDEX_EDITED_ROWS_MIN : INDEX_ROWS_MIN;
-    if (index == 0 && count >= hot && !hasFlag(node, Layout.FLAG_RECORD)) {
+    int hot = (flags & Layout.FLAG_UNORDERED) != 0 ? INDEX_EDITED_ROWS_MIN : INDEX_ROWS_MIN;
+    if (index == 0 && count >= hot && (flags & Layout.FLAG_RECORD) == 0) {
       buildIndex(node);
     }
   }

@@ -184,7 +184,7 @@ final class MemtableGroups implements GroupSource {
     if (limit != NO_LIMIT
         || (flags & (Layout.FLAG_RECORD | Layout.FLAG_UNORDERED)) != 0
         || arena.getInt(node + Layout.NODE_MARK) != 0
-        || arena.getInt(node + Layout.NODE_ELEMENTS) > plain.length) {
+        || flags >>> Layout.ELEMENTS_SHIFT > plain.length) {
       return NOT_PLAIN;
     }
     if (at >= rowsTouchedTo) {

@@ -3,6 +3,8 @@ package io.tideline.lsm.memtable;
 import io.tideline.lsm.memory.SlabArena;
 import io.tideline.lsm.row.RowSource;
 import io.tideline.lsm.row.RowType;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 
 /**
@@ -16,6 +18,12 @@ final class MemtableRows implements RowSource {
 
   /** Most timelines have fewer in a memtable. */
   private static final int ROWS_INITIAL = 12;
+
+  /** Fewer elements are fetched one by one: jumps would save no wait. */
+  private static final int FETCHED_TOGETHER_MIN = 2 * Layout.JUMP_ELEMENTS;
+
+  /** Of usual size, so many stay in the processor's nearest cache until they are read. */
+  private static final int FETCHED_TOGETHER_MAX = 32;
 
   private final SlabArena arena;
   private final int limit;
@@ -36,6 +44,29 @@ final class MemtableRows implements RowSource {
 
   /** The present row, 0 if none. */
   private int element;
+
+  // Of the present row: a reader asks for each several times.
+  private long rowId;
+  private long rowMillis;
+  private int rowMeta;
+  private int rowValueSize;
+
+  /** Whether the node is a record, whose only row is its newest element. */
+  private boolean isRecord;
+
+  /**
+   * Whether ids rise along the chain. The flag is set before the first row that breaks the order is
+   * linked, so if it is unset every element below the limit is in order.
+   */
+  private boolean isOrdered;
+
+  /** Elements that were walked over along the chain, and how many of the chain were fetched. */
+  private int walked;
+
+  private int fetched;
+
+  /** What {@link #walked} is expected to come to; 0 if nothing is known. */
+  private int expected;
 
   /** Keeps the reads of {@link NodeReader#touch} from being optimised away. */
   @SuppressWarnings("UnusedVariable")
@@ -59,9 +90,15 @@ final class MemtableRows implements RowSource {
     entry = 0;
     element = 0;
     count = 0;
+    walked = 0;
+    fetched = 0;
+    expected = 0;
     index = arena.acquireInt(SlabArena.address(node) + Layout.NODE_INDEX);
     uncollected = index == 0 ? NodeReader.newest(arena, node, limit) : 0;
-    if (!isOrdered()) {
+    int flags = arena.getUnsignedShort(SlabArena.address(node) + Layout.NODE_FLAGS);
+    isRecord = (flags & Layout.FLAG_RECORD) != 0;
+    isOrdered = (flags & Layout.FLAG_UNORDERED) == 0;
+    if (!isOrdered) {
       has(Integer.MAX_VALUE);
     }
   }
@@ -69,22 +106,49 @@ final class MemtableRows implements RowSource {
   /** Collects until there is a row at a position of {@link #rows}; false if there are fewer. */
   private boolean has(int position) {
     while (count <= position && uncollected != 0) {
-      touched += NodeReader.touch(arena, uncollected);
+      fetch(uncollected, count == 0 ? 0 : rows[count - 1]);
       if (NodeReader.isRow(arena, uncollected)) {
         insertInOrder(uncollected);
       }
-      uncollected = NodeReader.isRecord(arena, node) ? 0 : NodeReader.previous(arena, uncollected);
+      uncollected = isRecord ? 0 : NodeReader.previous(arena, uncollected);
     }
     return position < count;
   }
 
+  /**
+   * Has the processor fetch the next element of a walk along the chain, and those that are likely
+   * to follow.
+   *
+   * @param lastRow that the walk has met, 0 if none
+   */
+  private void fetch(int next, int lastRow) {
+    if (walked++ < fetched) {
+      return;
+    }
+    int wanted = Math.min(expected - fetched, FETCHED_TOGETHER_MAX);
+    if (wanted >= FETCHED_TOGETHER_MIN && lastRow != 0 && isOrdered) {
+      touched += NodeReader.touchBefore(arena, lastRow, wanted);
+      fetched += wanted;
+    } else {
+      touched += NodeReader.touch(arena, next);
+      fetched++;
+    }
+  }
+
+  @Override
+  public void expectBackward(int rowCount) {
+    expected = rowCount;
+  }
+
   /** Inserts an element older than all collected ones, unless its id is there already. */
   private void insertInOrder(int candidate) {
-    long sequenceId = NodeReader.sequence(arena, candidate);
     int i = count;
-    for (; i > 0 && NodeReader.sequence(arena, rows[i - 1]) <= sequenceId; i--) {
-      if (NodeReader.sequence(arena, rows[i - 1]) == sequenceId) {
-        return;
+    if (!isOrdered) {
+      long sequenceId = NodeReader.sequence(arena, candidate);
+      for (; i > 0 && NodeReader.sequence(arena, rows[i - 1]) <= sequenceId; i--) {
+        if (NodeReader.sequence(arena, rows[i - 1]) == sequenceId) {
+          return;
+        }
       }
     }
     if (count == rows.length) {
@@ -101,6 +165,11 @@ final class MemtableRows implements RowSource {
   public boolean seekGE(long sequenceId) {
     if (index != 0) {
       return settleForward(RowIndex.seekGE(arena, index, sequenceId));
+    }
+    if (has(0) && NodeReader.sequence(arena, rows[0]) >= sequenceId) {
+      // The walk goes to the first row below the id. Ids that are far apart tell no count of rows.
+      long ids = NodeReader.sequence(arena, rows[0]) - sequenceId;
+      expected = ids >= 0 && ids < Layout.ELEMENTS_MAX ? (int) ids + 2 : 0;
     }
     at = firstBelow(sequenceId) - 1;
     return take();
@@ -124,8 +193,23 @@ final class MemtableRows implements RowSource {
   }
 
   private boolean take() {
-    element = at >= 0 && has(at) ? rows[at] : 0;
-    return element != 0;
+    return standOn(at >= 0 && has(at) ? rows[at] : 0);
+  }
+
+  /** Makes a row the present one; false if it is 0. */
+  private boolean standOn(int row) {
+    element = row;
+    if (row == 0) {
+      return false;
+    }
+    // The fixed part of an element lies within one slab.
+    MemorySegment memory = arena.memory();
+    long offset = arena.offset(SlabArena.address(row));
+    rowId = memory.get(ValueLayout.JAVA_LONG_UNALIGNED, offset + Layout.SEQUENCE);
+    rowMillis = memory.get(ValueLayout.JAVA_LONG_UNALIGNED, offset + Layout.MILLIS);
+    rowMeta = memory.get(ValueLayout.JAVA_INT_UNALIGNED, offset + Layout.META);
+    rowValueSize = memory.get(ValueLayout.JAVA_INT_UNALIGNED, offset + Layout.VALUE_LENGTH);
+    return true;
   }
 
   @Override
@@ -143,28 +227,23 @@ final class MemtableRows implements RowSource {
       at++;
       return take();
     }
-    if (!isOrdered()) {
+    if (!isOrdered) {
       return settleBackward(RowIndex.seekLT(arena, index, sequenceId()));
     }
-    do {
-      element = NodeReader.previous(arena, element);
-    } while (element != 0 && !NodeReader.isRow(arena, element));
-    return element != 0;
-  }
-
-  /**
-   * The flag is set before the first row that breaks the order is linked, so while it is unset
-   * every element below the limit is in order.
-   */
-  private boolean isOrdered() {
-    return !NodeReader.hasFlag(arena, node, Layout.FLAG_UNORDERED);
+    int before = NodeReader.previous(arena, element);
+    for (; before != 0; before = NodeReader.previous(arena, before)) {
+      fetch(before, element);
+      if (NodeReader.isRow(arena, before)) {
+        break;
+      }
+    }
+    return standOn(before);
   }
 
   private boolean settleForward(int from) {
     entry = from;
     while (entry != 0) {
-      element = visibleVersion(entry);
-      if (element != 0) {
+      if (standOn(visibleVersion(entry))) {
         return true;
       }
       entry = RowIndex.next(arena, entry);
@@ -176,8 +255,7 @@ final class MemtableRows implements RowSource {
   private boolean settleBackward(int from) {
     entry = from;
     while (entry != 0) {
-      element = visibleVersion(entry);
-      if (element != 0) {
+      if (standOn(visibleVersion(entry))) {
         return true;
       }
       entry = RowIndex.seekLT(arena, index, RowIndex.sequence(arena, entry));
@@ -190,9 +268,15 @@ final class MemtableRows implements RowSource {
   private int visibleVersion(int from) {
     int version = RowIndex.element(arena, from);
     while (version != 0 && !NodeReader.isBelow(version, limit)) {
-      version = arena.getInt(SlabArena.address(version) + Layout.OLDER);
+      version = older(version);
     }
     return version;
+  }
+
+  /** The version that an indexed row has replaced, 0 if none. An append is the first of its id. */
+  private int older(int row) {
+    boolean isAppend = RowType.type(metaOf(row)) == RowType.APPEND;
+    return isAppend ? 0 : arena.getInt(SlabArena.address(row) + Layout.OLDER);
   }
 
   @Override
@@ -234,10 +318,7 @@ final class MemtableRows implements RowSource {
     int version = element;
     while (version != 0 && !isAppendOf(version, id)) {
       // Without an index, versions of an id are found among the few elements of the node.
-      version =
-          index == 0
-              ? NodeReader.previous(arena, version)
-              : arena.getInt(SlabArena.address(version) + Layout.OLDER);
+      version = index == 0 ? NodeReader.previous(arena, version) : older(version);
     }
     return version != 0;
   }
@@ -256,17 +337,17 @@ final class MemtableRows implements RowSource {
 
   @Override
   public long sequenceId() {
-    return NodeReader.sequence(arena, element);
+    return rowId;
   }
 
   @Override
   public long timestampMillis() {
-    return arena.getLong(SlabArena.address(element) + Layout.MILLIS);
+    return rowMillis;
   }
 
   @Override
   public int meta() {
-    return metaOf(element);
+    return rowMeta & Layout.ROW_META;
   }
 
   private int metaOf(int row) {
@@ -275,15 +356,14 @@ final class MemtableRows implements RowSource {
 
   @Override
   public int valueSize() {
-    return arena.getInt(SlabArena.address(element) + Layout.VALUE_LENGTH);
+    return rowValueSize;
   }
 
   @Override
   public void copyValue(byte[] dst, int offset) {
-    long address = SlabArena.address(element);
-    boolean inline = (arena.getInt(address + Layout.META) & Layout.INLINE_HEAD) != 0;
+    boolean inline = (rowMeta & Layout.INLINE_HEAD) != 0;
     int header = inline ? Layout.HEAD_ELEMENT_BYTES : Layout.ELEMENT_BYTES;
-    arena.copyOut(address + header, dst, offset, valueSize());
+    arena.copyOut(SlabArena.address(element) + header, dst, offset, rowValueSize);
   }
 
   @Override

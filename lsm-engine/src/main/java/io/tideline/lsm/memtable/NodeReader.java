@@ -43,6 +43,37 @@ final class NodeReader {
   }
 
   /**
+   * Has the processor fetch {@code count} elements before one, in a chain of appends and marks.
+   * Jumps cut the chain into parts that are followed side by side, so that twenty links take about
+   * eight waits for memory. The values are then fetched together.
+   *
+   * @return a number to keep, or the reads are optimised away
+   */
+  static int touchBefore(SlabArena arena, int element, int count) {
+    int parts = 1 + Math.ceilDiv(count, Layout.JUMP_ELEMENTS);
+    int[] places = new int[parts];
+    places[0] = element;
+    for (int i = 1; i < parts && places[i - 1] != 0; i++) {
+      places[i] = arena.getInt(SlabArena.address(places[i - 1]) + Layout.JUMP);
+    }
+    for (int step = 0; step < Layout.JUMP_ELEMENTS; step++) {
+      for (int i = 0; i < parts; i++) {
+        places[i] = places[i] == 0 ? 0 : previous(arena, places[i]);
+      }
+    }
+    int sum = 0;
+    for (int place : places) {
+      sum += place;
+    }
+    int at = previous(arena, element);
+    for (int i = 0; i < count && at != 0; i++) {
+      sum += touch(arena, at);
+      at = previous(arena, at);
+    }
+    return sum;
+  }
+
+  /**
    * Called at each position of a pass over the nodes in {@code [from, to)}. Now and then it has the
    * processor fetch the first bytes of the next keys side by side.
    *

@@ -62,6 +62,9 @@ public interface RowSource extends AutoCloseable {
 
   void copyValue(byte[] dst, int offset);
 
+  /** A hint that about so many rows will be read downwards from the next {@link #seekLT} on. */
+  default void expectBackward(int rows) {}
+
   @Override
   void close();
 }

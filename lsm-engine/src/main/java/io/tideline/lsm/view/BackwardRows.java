@@ -21,6 +21,7 @@ final class BackwardRows extends LayerRows {
 
   private boolean started;
   private boolean allOpen;
+  private int expectedRows;
 
   /**
    * Parallel to {@link #open}: the id below which all rows of the source are known to be expired
@@ -30,6 +31,11 @@ final class BackwardRows extends LayerRows {
 
   BackwardRows(Version version, Layers layers, long low, long high, long expireBeforeMillis) {
     super(version, layers, low, high, expireBeforeMillis);
+  }
+
+  @Override
+  public void expect(int rows) {
+    expectedRows = rows;
   }
 
   @Override
@@ -86,6 +92,7 @@ final class BackwardRows extends LayerRows {
       }
       open.add(source);
       floors.add(null);
+      source.expectBackward(expectedRows);
       source.seekLT(bound);
     }
   }

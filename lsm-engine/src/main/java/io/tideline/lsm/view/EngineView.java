@@ -8,6 +8,7 @@ import io.tideline.lsm.RangeHash;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.RowCursor;
+import io.tideline.lsm.TimelineBounds;
 import io.tideline.lsm.TimelineCursor;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.memtable.Memtable;
@@ -116,12 +117,15 @@ public final class EngineView implements ReadView {
    */
   public TimelineHead fullHead(byte[] timeline) throws IOException {
     long hash = HeadCache.hash(timeline, shared.hashSeed);
-    Memtable active = version.active();
-    TimelineHead whole = active.wholeHead(hash, timeline, limit);
+    TimelineHead whole = version.active().wholeHead(hash, timeline, limit);
     if (whole != null) {
       return whole;
     }
-    TimelineHead older = frozen(timeline, hash).head;
+    return withActive(frozen(timeline, hash).head, timeline, hash);
+  }
+
+  private TimelineHead withActive(TimelineHead older, byte[] timeline, long hash) {
+    Memtable active = version.active();
     active.noteOlder(hash, timeline, older);
     return Heads.merge(active.head(hash, timeline, limit), older);
   }
@@ -136,22 +140,29 @@ public final class EngineView implements ReadView {
 
   @Override
   public Optional<Long> firstRetainedSequenceId(byte[] timeline) throws IOException {
+    return bounds(timeline).map(TimelineBounds::firstRetainedSequenceId);
+  }
+
+  @Override
+  public Optional<TimelineBounds> bounds(byte[] timeline) throws IOException {
     checkOpen();
     long hash = HeadCache.hash(timeline, shared.hashSeed);
+    TimelineHead whole = version.active().wholeHead(hash, timeline, limit);
     HeadCache.Entry frozen = frozen(timeline, hash);
-    TimelineHead head = Heads.merge(version.active().head(hash, timeline, limit), frozen.head);
+    TimelineHead head = whole != null ? whole : withActive(frozen.head, timeline, hash);
     if (!Heads.hasRows(head)) {
       return Optional.empty();
     }
-    if (version.active().hasEdits(hash, timeline)) {
-      return Optional.of(firstRow(timeline, head).sequenceId());
+    // A whole head is of a timeline that has only appends in the memtable.
+    if (whole == null && version.active().hasEdits(hash, timeline)) {
+      return Optional.of(new TimelineBounds(head, firstRow(timeline, head).sequenceId()));
     }
     FirstRow first = frozen.first;
     if (first == null || !first.holdsFor(head, state.expireBeforeMillis())) {
       first = firstRow(timeline, head);
       shared.heads.remember(frozen, first);
     }
-    return Optional.of(first.sequenceId());
+    return Optional.of(new TimelineBounds(head, first.sequenceId()));
   }
 
   private FirstRow firstRow(byte[] timeline, TimelineHead head) throws IOException {

@@ -127,6 +127,44 @@ class MemtableTest {
     assertThat(memtable.rows(HASH, InternalKey.TIMELINES, T, 1)).isNull();
   }
 
+  /** Beyond the count of elements that a node keeps, too. A jump is no older version of a row. */
+  @Test
+  void longChainsOfAppendsAndMarksAreWalkedAtEveryLimit() throws Exception {
+    SplittableRandom random = new SplittableRandom(Seeds.seedOr(4));
+    List<Integer> limits = new ArrayList<>();
+    List<Long> ids = new ArrayList<>();
+    for (long id = 1; id <= Layout.ELEMENTS_MAX + 20; id++) {
+      apply(batch().append(T, id, id, 0, new byte[] {(byte) id}));
+      if (random.nextInt(5) == 0) {
+        apply(batch().trim(T, 0));
+      }
+      limits.add(memtable.limit());
+      ids.add(id);
+      assertWalks(memtable.limit(), ids);
+    }
+    for (int i = 0; i < limits.size(); i += 7) {
+      assertWalks(limits.get(i), ids.subList(0, i + 1));
+    }
+  }
+
+  private void assertWalks(int limit, List<Long> ids) throws Exception {
+    List<Long> found = new ArrayList<>();
+    try (RowSource rows = rows(limit)) {
+      rows.expectBackward(ids.size() % 2 == 0 ? 21 : Integer.MAX_VALUE);
+      for (boolean more = rows.seekLT(Long.MAX_VALUE); more; more = rows.prev()) {
+        found.add(rows.sequenceId());
+      }
+      assertThat(found).isEqualTo(ids.reversed());
+    }
+    found.clear();
+    try (RowSource rows = rows(limit)) {
+      for (boolean more = rows.seekGE(1); more; more = rows.next()) {
+        found.add(rows.sequenceId());
+      }
+      assertThat(found).isEqualTo(ids);
+    }
+  }
+
   @Test
   void expiredRowsOfAHotTimelineAreSkippedInOneStep() throws Exception {
     for (int id = 1; id <= 5_000; id++) {

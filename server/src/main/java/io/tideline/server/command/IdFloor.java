@@ -7,6 +7,7 @@ import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.RowCursor;
+import io.tideline.lsm.TimelineBounds;
 import io.tideline.lsm.TimelineCursor;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.WriteBatch;
@@ -206,6 +207,11 @@ public record IdFloor(long timeMillis, long throughSequenceId, long indexOffset)
     @Override
     public Optional<Long> firstRetainedSequenceId(byte[] timeline) throws IOException {
       return view.firstRetainedSequenceId(timeline);
+    }
+
+    @Override
+    public Optional<TimelineBounds> bounds(byte[] timeline) throws IOException {
+      return view.bounds(timeline);
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.RowCursor;
+import io.tideline.lsm.TimelineBounds;
 import io.tideline.lsm.TimelineCursor;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.server.command.RecordTables;
@@ -72,6 +73,12 @@ final class SampledView implements ReadView {
   }
 
   @Override
+  public Optional<TimelineBounds> bounds(byte[] timeline) throws IOException {
+    lookedAt(timeline);
+    return view.bounds(timeline);
+  }
+
+  @Override
   public RowCursor scan(byte[] timeline, long low, long high, Direction direction)
       throws IOException {
     lookedAt(timeline);
@@ -123,6 +130,11 @@ final class SampledView implements ReadView {
 
     SampledRows(RowCursor rows) {
       this.rows = rows;
+    }
+
+    @Override
+    public void expect(int count) {
+      rows.expect(count);
     }
 
     @Override

@@ -80,6 +80,8 @@ public final class PageReader {
     boolean ended = true;
     if (page.low() < page.high() && facts.exists() && page.low() <= facts.lastSequenceId()) {
       try (RowCursor rows = view.scan(timeline, page.low(), page.high(), page.direction())) {
+        // The row after the page tells whether there is more.
+        rows.expect(page.entriesMax() + 1);
         ended = readRows(rows, decoder, pace);
       }
     }
@@ -98,14 +100,15 @@ public final class PageReader {
   private boolean readRows(RowCursor rows, RowDecoder decoder, Pace pace)
       throws IOException, InterruptedException {
     while (rows.next()) {
-      if (!hasRoomFor(rows)) {
+      int entrySize = ReplyBuffer.entrySize(rows);
+      if (!hasRoomFor(entrySize)) {
         return false;
       }
       lookedAtRows++;
       lookedAtBytes += rows.valueSize();
       lastLookedAt = rows.sequenceId();
       if (isVerbatim) {
-        copy(rows);
+        copy(rows, entrySize);
       } else {
         select(decoder.decode(rows, pace), pace);
       }
@@ -113,7 +116,7 @@ public final class PageReader {
     return true;
   }
 
-  private boolean hasRoomFor(RowCursor rows) {
+  private boolean hasRoomFor(int entrySize) {
     if (lookedAtRows == 0 && page.atLeastOne()) {
       return true;
     }
@@ -125,18 +128,17 @@ public final class PageReader {
     if (entries >= page.entriesMax()) {
       return false;
     }
-    return (entries == 0 && page.atLeastOne())
-        || entryBytes + ReplyBuffer.entrySize(rows) <= page.bytesMax();
+    return (entries == 0 && page.atLeastOne()) || entryBytes + entrySize <= page.bytesMax();
   }
 
-  private void copy(RowCursor rows) {
+  private void copy(RowCursor rows, int entrySize) {
     if (entries % ENTRIES_BETWEEN_LOOKS == 0) {
       context.refuseIfOver();
     }
     if (entries == 0) {
       expectMoreLike(rows);
     }
-    entryBytes += ReplyBuffer.entrySize(rows);
+    entryBytes += entrySize;
     reply.entry(entryField, rows);
     entries++;
   }

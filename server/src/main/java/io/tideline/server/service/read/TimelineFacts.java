@@ -3,6 +3,7 @@ package io.tideline.server.service.read;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
+import io.tideline.lsm.TimelineBounds;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.SequenceMode;
@@ -58,17 +59,17 @@ public record TimelineFacts(
   public static TimelineFacts read(ReadView view, byte[] timeline, StoreDescriptor store)
       throws IOException {
     SequenceMode mode = store.options().getSequenceMode();
-    Optional<TimelineHead> found = view.head(timeline);
+    Optional<TimelineBounds> found = view.bounds(timeline);
     if (found.isEmpty()) {
       return new TimelineFacts(
           mode, 0, 1, TimelineHead.NOTHING_TRIMMED, 0, false, null, view, timeline);
     }
-    TimelineHead head = found.get();
+    TimelineHead head = found.get().head();
     long expireBefore = view.state().expireBeforeMillis();
     return new TimelineFacts(
         mode,
         head.lastSequenceId(),
-        view.firstRetainedSequenceId(timeline).orElse(head.lastSequenceId() + 1),
+        found.get().firstRetainedSequenceId(),
         head.trimmedThrough(),
         expireBefore,
         expireBefore > store.oldestEntryTimeMillis(),

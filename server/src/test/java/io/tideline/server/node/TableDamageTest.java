@@ -142,6 +142,8 @@ final class TableDamageTest {
       assertThat(synced.getResults(0).getError().getDetail().getReason())
           .isEqualTo(ErrorReason.ERROR_REASON_CORRUPTION);
       assertThat(synced.getResults(1).getEntriesCount()).isEqualTo(1);
+      SyncResponse alone = node.timelines().sync(both.clone().removePositions(1).build());
+      assertThat(alone.getResultsList()).containsExactly(synced.getResults(0));
       assertThat(node.scanned("im", "a")).isEqualTo(1);
       Iterator<TailResponse> tail =
           node.timelines()

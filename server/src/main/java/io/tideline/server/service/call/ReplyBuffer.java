@@ -44,7 +44,12 @@ public final class ReplyBuffer {
 
   /** Bytes that it takes at most as a message within another. */
   public int nestedSizeMax() {
-    return FIELD_HEADER_BYTES_MAX + size;
+    return fieldSizeMax(size);
+  }
+
+  /** Bytes that a field takes at most whose content has so many. */
+  public static int fieldSizeMax(int contentBytes) {
+    return FIELD_HEADER_BYTES_MAX + contentBytes;
   }
 
   /** Makes room for bytes that are to come, in one step. */
@@ -89,7 +94,16 @@ public final class ReplyBuffer {
 
   /** Adds what another buffer holds as the message in field {@code number}. */
   public void nested(int number, ReplyBuffer message) {
-    header(number, message.size, message.size);
+    nested(number, message, 0);
+  }
+
+  /**
+   * The same for a message that goes on.
+   *
+   * @param restBytes of its further fields, which the caller adds next
+   */
+  public void nested(int number, ReplyBuffer message, int restBytes) {
+    header(number, message.size + restBytes, message.size + restBytes);
     System.arraycopy(message.bytes, 0, bytes, size, message.size);
     size += message.size;
   }

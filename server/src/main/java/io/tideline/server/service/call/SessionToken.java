@@ -3,7 +3,10 @@ package io.tideline.server.service.call;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_TOKEN;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
 import io.tideline.server.replica.Freshness;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FailureException;
@@ -31,17 +34,36 @@ public record SessionToken(SortedMap<Long, Long> seen, boolean incomplete) {
   /** Some joined ones of {@link #PARTITIONS_MAX}, which are 20 bytes each at most. */
   static final int BYTES_MAX = 64 << 10;
 
+  /** Of the packed field of pairs. */
+  private static final byte SEEN_TAG =
+      io.tideline.proto.v1.SessionToken.SEEN_FIELD_NUMBER << 3
+          | WireFormat.WIRETYPE_LENGTH_DELIMITED;
+
   public SessionToken {
     seen = Collections.unmodifiableSortedMap(seen);
   }
 
-  /** The encoded token of one partition. */
+  /** The encoded token of one partition. By hand, for nearly every reply has one. */
   public static ByteString of(long partitionId, long appliedIndex) {
-    return io.tideline.proto.v1.SessionToken.newBuilder()
-        .addSeen(partitionId)
-        .addSeen(appliedIndex)
-        .build()
-        .toByteString();
+    int pairBytes =
+        CodedOutputStream.computeUInt64SizeNoTag(partitionId)
+            + CodedOutputStream.computeUInt64SizeNoTag(appliedIndex);
+    byte[] token = new byte[2 + pairBytes];
+    token[0] = SEEN_TAG;
+    token[1] = (byte) pairBytes;
+    putVarint(token, putVarint(token, 2, partitionId), appliedIndex);
+    return UnsafeByteOperations.unsafeWrap(token);
+  }
+
+  /** Returns where it ends. */
+  private static int putVarint(byte[] bytes, int from, long value) {
+    int at = from;
+    long rest = value;
+    for (; (rest & ~0x7FL) != 0; rest >>>= 7) {
+      bytes[at++] = (byte) (rest | 0x80);
+    }
+    bytes[at] = (byte) rest;
+    return at + 1;
   }
 
   public ByteString encode() {

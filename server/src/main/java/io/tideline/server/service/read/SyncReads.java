@@ -2,13 +2,10 @@ package io.tideline.server.service.read;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
 
-import io.tideline.lsm.Direction;
-import io.tideline.lsm.ReadView;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
-import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.SyncPosition;
 import io.tideline.proto.v1.SyncRequest;
@@ -41,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  * <p>First the heads of all timelines are read, which answers those without news. Those with news
  * are then read freshest first until the budget of entries and bytes is used up; the rest say MORE
  * without entries. The freshest timeline always gets an entry, so that a caller that reads on ends.
+ * A Sync of one timeline that is here is a {@link SingleSync}.
  */
 public final class SyncReads {
 
@@ -102,6 +100,9 @@ public final class SyncReads {
       SyncRequest request, StoreDescriptor store, CoverageCut cut, CallContext context)
       throws Exception {
     List<byte[]> keys = encode(POSITIONS, request.getPositionsList(), store);
+    if (keys.size() == 1 && forwarding.hasReplica(store.partitionOf(keys.getFirst()))) {
+      return new SingleSync(request, store, keys.getFirst(), context).answer(stores, cut);
+    }
     try (ManyTimelines many =
         ManyTimelines.open(stores, forwarding, store, keys, request.getRead(), context)) {
       return new Run(request, many, new SyncElsewhere(forwarding, request, context), context)
@@ -159,26 +160,27 @@ public final class SyncReads {
             - (long) Limits.RESULT_BYTES * request.getPositionsCount());
   }
 
-  /** One call: the budget and the results by place. */
+  static SyncResult failedResult(SyncPosition position, Failure failure) {
+    return SyncResult.newBuilder()
+        .setTimeline(position.getTimeline())
+        .setCoverage(Coverage.newBuilder().setStatus(CoverageStatus.COVERAGE_STATUS_ERROR).build())
+        .setError(ErrorMapper.toItemError(failure))
+        .build();
+  }
+
+  /** One call: the results by place. */
   private static final class Run {
     private final SyncRequest request;
     private final ManyTimelines many;
     private final SyncElsewhere elsewhere;
     private final CallContext context;
     private final @Nullable TimelineFacts[] facts;
-    private final @Nullable ReadView[] views;
     private final @Nullable ReplyBuffer[] results;
 
     /** Of the results that were read here: they have only their entries so far. */
     private final @Nullable Coverage[] coverages;
 
-    /** For all timelines: their rows are parsed one after the other. */
-    private final RowDecoder decoder;
-
-    private final int perTimeline;
-    private int entriesLeft;
-    private long bytesLeft;
-    private boolean any;
+    private final SyncPages pages;
 
     Run(SyncRequest request, ManyTimelines many, SyncElsewhere elsewhere, CallContext context) {
       this.context = context;
@@ -187,25 +189,17 @@ public final class SyncReads {
       this.many = many;
       int count = request.getPositionsCount();
       this.facts = new TimelineFacts[count];
-      this.views = new ReadView[count];
       this.results = new ReplyBuffer[count];
       this.coverages = new Coverage[count];
-      this.decoder = new RowDecoder(context);
-      this.perTimeline = entriesPerTimeline(request);
-      this.entriesLeft = entriesMax(request);
-      this.bytesLeft = Math.min(context.entryBytesMax(), bytesMax(request));
-      // Another node has an entry already, or will ask for the first one again.
-      this.any = context.entryBytesMax() != PeerCalls.NO_LIMIT;
+      this.pages = new SyncPages(request, context);
     }
 
     Answer run(CoverageCut cut) throws InterruptedException {
       // First, while no view is open: another node may take long to answer.
-      elsewhere.ask(many, (int) bytesLeft);
+      elsewhere.ask(many, (int) pages.bytesLeft());
       many.forEachTimeline(
-          (view, place, _) -> {
-            facts[place] = TimelineFacts.read(view, many.key(place), many.store());
-            views[place] = view;
-          });
+          (view, place, _) ->
+              facts[place] = TimelineFacts.read(view, many.key(place), many.store()));
       try (Pace pace = new Pace(context)) {
         takeFreshestFirst(pace);
       }
@@ -231,7 +225,7 @@ public final class SyncReads {
 
     /** All or none. */
     private boolean cutCoverages(CoverageCut cut) {
-      if (any) {
+      if (pages.hasAny()) {
         return false;
       }
       Coverage[] told = new Coverage[coverages.length];
@@ -271,21 +265,11 @@ public final class SyncReads {
 
     private void read(int place, Pace pace) throws IOException, InterruptedException {
       TimelineFacts known = facts[place];
-      ReadView view = views[place];
-      if (known == null || view == null) {
+      if (known == null) {
         throw new IllegalStateException("timeline " + place + " was neither read nor failed");
       }
-      SyncPosition position = request.getPositions(place);
       ReplyBuffer result = new ReplyBuffer(context);
-      Coverage coverage;
-      long from = afterOf(position, known.mode()) + 1;
-      boolean hasNews = known.exists() && from <= known.lastSequenceId();
-      if (hasNews && any && (entriesLeft <= 0 || bytesLeft <= 0)) {
-        coverage = leftOut(known, from);
-      } else {
-        coverage = readPage(view, place, known, from, result, pace);
-      }
-      coverages[place] = coverage;
+      coverages[place] = pages.read(request.getPositions(place), known, result, pace);
       results[place] = result;
     }
 
@@ -293,15 +277,15 @@ public final class SyncReads {
       SyncElsewhere.Answer known = answer;
       boolean isLeftOut =
           answer.result().getEntriesCount() == 0 && answer.result().getCoverage().getHasMore();
-      if (isLeftOut && (!any || (entriesLeft > 0 && bytesLeft > 0))) {
+      if (isLeftOut && pages.hasRoom()) {
         // No turn is kept while another node is waited for.
         pace.close();
         known =
             elsewhere.askAgain(
                 many,
                 place,
-                (int) Math.max(1, bytesLeft),
-                any ? (int) bytesLeft : PeerCalls.NO_LIMIT);
+                (int) Math.max(1, pages.bytesLeft()),
+                pages.hasAny() ? (int) pages.bytesLeft() : PeerCalls.NO_LIMIT);
       }
       if (known != null) {
         take(place, known.result());
@@ -310,58 +294,12 @@ public final class SyncReads {
 
     /** As much of what another node has answered as the budget allows. */
     private void take(int place, SyncResult answered) {
-      int count = 0;
-      for (Entry entry : answered.getEntriesList()) {
-        int size = entry.getSerializedSize();
-        if (any && (entriesLeft <= 0 || size > bytesLeft)) {
-          break;
-        }
-        count++;
-        entriesLeft--;
-        bytesLeft -= size;
-        any = true;
-      }
+      int count = pages.take(answered);
       ReplyBuffer result = new ReplyBuffer(context);
       long from =
           afterOf(request.getPositions(place), many.store().options().getSequenceMode()) + 1;
       result.append(SyncElsewhere.firstEntries(answered, count, from));
       results[place] = result;
-    }
-
-    private Coverage readPage(
-        ReadView view, int place, TimelineFacts known, long from, ReplyBuffer result, Pace pace)
-        throws IOException, InterruptedException {
-      PageRequest page =
-          new PageRequest(
-              Direction.FORWARD,
-              from,
-              Limits.SEQUENCE_ID_ABOVE_ALL,
-              true,
-              Math.max(1, Math.min(perTimeline, entriesLeft)),
-              (int) Math.max(1, bytesLeft),
-              !any,
-              null,
-              request.getProjection());
-      PageReader reader =
-          new PageReader(page, known, result, SyncResult.ENTRIES_FIELD_NUMBER, context);
-      Coverage coverage = reader.read(view, many.key(place), decoder, pace);
-      entriesLeft -= reader.entries();
-      bytesLeft -= reader.entryBytes();
-      any |= reader.entries() > 0;
-      return coverage;
-    }
-
-    /**
-     * Of what there is no room for. What is gone is told with the first entries: to find it out may
-     * take as long as to read them.
-     */
-    private static Coverage leftOut(TimelineFacts known, long from) throws IOException {
-      if (!known.isEmpty()) {
-        return PageReader.of(known, CoverageStatus.COVERAGE_STATUS_MORE, from, true);
-      }
-      boolean trimmed = known.hasGone(from, Limits.SEQUENCE_ID_ABOVE_ALL);
-      return PageReader.of(
-          known, PageReader.status(trimmed, false), known.lastSequenceId() + 1, false);
     }
 
     private Reply compose() {
@@ -397,12 +335,7 @@ public final class SyncReads {
       if (failure == null) {
         throw new IllegalStateException("timeline " + place + " has neither result nor failure");
       }
-      return SyncResult.newBuilder()
-          .setTimeline(request.getPositions(place).getTimeline())
-          .setCoverage(
-              Coverage.newBuilder().setStatus(CoverageStatus.COVERAGE_STATUS_ERROR).build())
-          .setError(ErrorMapper.toItemError(failure))
-          .build();
+      return failedResult(request.getPositions(place), failure);
     }
   }
 }

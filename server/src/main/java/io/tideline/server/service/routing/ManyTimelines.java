@@ -103,11 +103,11 @@ public final class ManyTimelines implements AutoCloseable {
 
   /** Refuses identifiers that, repeated in the reply, would leave no room for anything else. */
   public static void requireRoom(FieldPath path, List<byte[]> keys) {
-    Check.bytes(
-        path,
-        keys.stream().mapToLong(key -> key.length).sum(),
-        Limits.TIMELINES_BYTES_MAX,
-        "name fewer timelines at once");
+    long bytes = 0;
+    for (byte[] key : keys) {
+      bytes += key.length;
+    }
+    Check.bytes(path, bytes, Limits.TIMELINES_BYTES_MAX, "name fewer timelines at once");
   }
 
   public static ManyTimelines open(
@@ -256,11 +256,16 @@ public final class ManyTimelines implements AutoCloseable {
    */
   public void requireAnyRead() {
     for (Failure failure : failures) {
-      if (failure == null || ErrorMapper.code(failure.reason()) != Status.Code.UNAVAILABLE) {
+      if (failure == null || !passes(failure)) {
         return;
       }
     }
     throw Objects.requireNonNull(failures[0]).toException();
+  }
+
+  /** Whether a timeline could not be read for a reason that passes. */
+  public static boolean passes(Failure failure) {
+    return ErrorMapper.code(failure.reason()) == Status.Code.UNAVAILABLE;
   }
 
   /** What the session has seen after this read. */

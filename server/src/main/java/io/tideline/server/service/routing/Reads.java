@@ -22,12 +22,22 @@ public final class Reads {
 
   private static final FieldPath SESSION_TOKEN = FieldPath.of("read").field("session_token");
 
+  private static final long NO_PARTITION = -1;
+
   private final ReadOptions options;
   private final CallContext context;
   private final SessionToken given;
 
   // Guarded by this.
   private SessionToken seen;
+
+  /**
+   * The partition of the first view and its index, which {@link #seen} leaves out: most calls see
+   * nothing else, and their token needs no map. Guarded by this.
+   */
+  private long firstPartitionId = NO_PARTITION;
+
+  private long firstIndex;
 
   /** For validated options. */
   public Reads(ReadOptions options, CallContext context) {
@@ -86,7 +96,12 @@ public final class Reads {
 
   /** What the session has seen after this call, for the reply. */
   public synchronized ByteString token() {
-    return seen.encode();
+    if (firstPartitionId == NO_PARTITION) {
+      return seen.encode();
+    }
+    return seen.seen().isEmpty() && !seen.incomplete()
+        ? SessionToken.of(firstPartitionId, firstIndex)
+        : seen.and(firstPartitionId, firstIndex).encode();
   }
 
   private Freshness freshness(Partition partition) {
@@ -102,7 +117,12 @@ public final class Reads {
   }
 
   private synchronized void note(long partitionId, long appliedIndex) {
-    seen = seen.and(partitionId, appliedIndex);
+    if (firstPartitionId == NO_PARTITION) {
+      firstPartitionId = partitionId;
+      firstIndex = appliedIndex;
+    } else {
+      seen = seen.and(partitionId, appliedIndex);
+    }
   }
 
   /** A view that arrives after its reader gave up, or that was refused, must not be held. */

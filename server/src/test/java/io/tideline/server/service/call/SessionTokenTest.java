@@ -34,6 +34,17 @@ final class SessionTokenTest {
   }
 
   @Test
+  void theTokenOfOnePartitionHasTheBytesOfProtobuf() {
+    long[] numbers = {0, 1, 127, 128, 16_383, 16_384, 1L << 40, Long.MAX_VALUE};
+    for (long partitionId : numbers) {
+      for (long index : numbers) {
+        assertThat(SessionToken.of(partitionId, index))
+            .isEqualTo(SessionToken.NONE.and(partitionId, index).encode());
+      }
+    }
+  }
+
+  @Test
   void aTokenGoesForwardOnly() {
     SessionToken token = SessionToken.NONE.and(3, 30);
     assertThat(token.and(3, 20)).isEqualTo(token);

@@ -34,8 +34,11 @@ public final class Secrets {
   private static final AtomicReferenceArray<@Nullable Cached> CACHE =
       new AtomicReferenceArray<>(2 << SET_BITS);
 
-  /** Nearly every cached secret outlasts the arrival of so many others. */
-  static final int MISSES_SURVIVED = CACHE.length() / 4;
+  /**
+   * Nearly every cached secret outlasts the arrival of so many others. With more, more timelines
+   * count as busy whose secrets were never cached.
+   */
+  static final int MISSES_SURVIVED = CACHE.length() / 16;
 
   private static final AtomicLong MISSES = new AtomicLong();
 

@@ -14,6 +14,7 @@ import io.tideline.proto.v1.Value;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.records.MetaListing;
 import io.tideline.server.service.routing.Listing;
 import io.tideline.server.service.validate.Identifiers;

@@ -18,6 +18,7 @@ import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.RowDecoder;
+import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.read.TimelineReads;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

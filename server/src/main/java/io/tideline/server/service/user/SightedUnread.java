@@ -8,6 +8,7 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.Unread;
 import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.records.UnreadTally;
 
 /**

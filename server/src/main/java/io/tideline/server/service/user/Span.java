@@ -4,6 +4,7 @@ import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.server.service.read.PageReader;
 import io.tideline.server.service.read.Saturated;
+import io.tideline.server.service.read.Sight;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -22,6 +22,7 @@ import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.UserErrors;
+import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.read.TimelineReads;
 import io.tideline.server.service.records.CursorCalls;
 import io.tideline.server.service.validate.CursorValidator;

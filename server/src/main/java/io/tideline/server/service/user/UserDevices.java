@@ -19,6 +19,7 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
+import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.records.CursorCalls;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -22,6 +22,7 @@ import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.rpc.ServiceTable;
 import io.tideline.server.service.validate.Identifiers;

@@ -32,6 +32,7 @@ import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.UserErrors;
 import io.tideline.server.service.read.ManyTimelineReads;
 import io.tideline.server.service.read.PageReader;
+import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.read.TimelineListing;
 import io.tideline.server.service.read.TimelineReads;
 import io.tideline.server.service.validate.Identifiers;

@@ -6,6 +6,7 @@ import com.google.protobuf.Message;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.ObjectSize;
+import io.tideline.server.service.read.Sight;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -21,6 +21,7 @@ import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.UserErrors;
+import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.read.SyncReads;
 import io.tideline.server.service.read.TimelineReads;
 import io.tideline.server.service.tail.TailStream;

@@ -1,4 +1,4 @@
-package io.tideline.server.service.user;
+package io.tideline.server.service.read;
 
 import com.google.common.math.LongMath;
 import com.google.common.primitives.Longs;
@@ -8,8 +8,6 @@ import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.service.error.Limits;
-import io.tideline.server.service.read.Saturated;
-import io.tideline.server.service.read.TimelineReads;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -30,13 +28,13 @@ import org.jspecify.annotations.Nullable;
  * @param isMember whether he still belongs to the timeline, so that its meta is his
  * @param isWhole whether nothing is hidden from him
  */
-record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
+public record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
 
   /** The largest id that an entry can have. */
-  static final long OPEN = Limits.SEQUENCE_ID_ABOVE_ALL - 1;
+  public static final long OPEN = Limits.SEQUENCE_ID_ABOVE_ALL - 1;
 
   /** Of his own timelines. */
-  static final Sight WHOLE =
+  public static final Sight WHOLE =
       new Sight(List.of(new Range(Limits.SEQUENCE_ID_BELOW_ALL, OPEN)), true, true);
 
   /**
@@ -47,13 +45,13 @@ record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
   private static final Pattern EARLIER = Pattern.compile("(-?[0-9]{1,19})-(-?[0-9]{1,19})");
 
   /** The ids {@code (after, through]}; there may be none. */
-  record Range(long after, long through) {
-    long start() {
+  public record Range(long after, long through) {
+    public long start() {
       return after + 1;
     }
 
     /** Exclusive. */
-    long end() {
+    public long end() {
       return through + 1;
     }
   }
@@ -63,7 +61,7 @@ record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
    *
    * @param mode of the store that it is about
    */
-  static Optional<Sight> of(Map<String, Value> fields, SequenceMode mode) {
+  public static Optional<Sight> of(Map<String, Value> fields, SequenceMode mode) {
     long lowest = TimelineReads.firstIdOf(mode) - 1;
     Value after = fields.getOrDefault("after", number(lowest));
     Value through = fields.getOrDefault("through", number(OPEN));
@@ -114,7 +112,7 @@ record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
     return List.copyOf(merged);
   }
 
-  static boolean areWhole(List<Sight> sights) {
+  public static boolean areWhole(List<Sight> sights) {
     for (Sight sight : sights) {
       if (!sight.isWhole()) {
         return false;
@@ -124,23 +122,23 @@ record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
   }
 
   /** No id above it is his. */
-  long top() {
+  public long top() {
     return ranges.getLast().through();
   }
 
-  boolean has(long id) {
+  public boolean has(long id) {
     Range range = atOrAfter(id);
     return range != null && id > range.after();
   }
 
   /** A CHANGE tells of its target, so both must be his. */
-  boolean shows(Entry entry) {
+  public boolean shows(Entry entry) {
     return has(entry.getSequenceId())
         && (entry.getKind() != EntryKind.ENTRY_KIND_CHANGE || has(entry.getTargetSequenceId()));
   }
 
   /** The first range that does not end before an id. */
-  @Nullable Range atOrAfter(long id) {
+  public @Nullable Range atOrAfter(long id) {
     for (Range range : ranges) {
       if (range.through() >= id) {
         return range;
@@ -150,7 +148,7 @@ record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
   }
 
   /** The last range that begins before an id. */
-  @Nullable Range before(long id) {
+  public @Nullable Range before(long id) {
     for (Range range : ranges.reversed()) {
       if (range.start() < id) {
         return range;
@@ -160,13 +158,13 @@ record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
   }
 
   /** The last id as he is told it: the real one if it is his, else the bound of a range. */
-  long last(long lastSequenceId) {
+  public long last(long lastSequenceId) {
     Range range = atOrAfter(lastSequenceId);
     return range == null ? top() : Math.max(lastSequenceId, range.after());
   }
 
   /** His first id at or after one; the id after his {@link #last} if there is none so far. */
-  long ceiling(long id, long lastSequenceId) {
+  public long ceiling(long id, long lastSequenceId) {
     long end = last(lastSequenceId) + 1;
     for (Range range : ranges) {
       long first = Math.max(id, range.start());
@@ -178,7 +176,7 @@ record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
   }
 
   /** How many ids in {@code (after, through]} are his. */
-  long count(long after, long through) {
+  public long count(long after, long through) {
     long count = 0;
     for (Range range : ranges) {
       long more =
@@ -193,7 +191,7 @@ record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
    *
    * @param from where the read began: ranges before it do not count
    */
-  Coverage.Builder cut(Coverage whole, long from) {
+  public Coverage.Builder cut(Coverage whole, long from) {
     Coverage.Builder cut = whole.toBuilder();
     if (whole.getTimelineExists()) {
       Range range = atOrAfter(from);
@@ -206,7 +204,7 @@ record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
   }
 
   /** The same with all of his ranges. */
-  Coverage.Builder cut(Coverage whole) {
+  public Coverage.Builder cut(Coverage whole) {
     return cut(whole, Limits.SEQUENCE_ID_BELOW_ALL);
   }
 }

@@ -90,7 +90,7 @@ class MixedVersionsIT {
               () ->
                   assertThat(client.admin().versions().nodes())
                       .extracting(ClusterVersions.Node::supported)
-                      .containsExactly("0.2", "0.3", "0.3"));
+                      .containsExactly("0.2", "0.4", "0.4"));
       assertThat(client.admin().versions().active()).isEqualTo("0.2");
       assertThatThrownBy(client.admin()::finalizeUpgrade)
           .hasMessageContaining("node-1 supports only version 0.2");
@@ -103,11 +103,11 @@ class MixedVersionsIT {
       var _ = old.awaitExit(PATIENCE);
       start(0);
       assertThat(client.admin().versions().active()).isEqualTo("0.2");
-      assertThat(client.admin().finalizeUpgrade()).isEqualTo("0.3");
+      assertThat(client.admin().finalizeUpgrade()).isEqualTo("0.4");
       Path identity = data(0).resolve("IDENTITY");
       await()
           .atMost(PATIENCE)
-          .until(() -> Files.readString(identity).startsWith("tideline-data 2"));
+          .until(() -> Files.readString(identity).startsWith("tideline-data 3"));
       nodes.remove(0).close();
 
       assertEarlierIsRefused();
@@ -164,7 +164,7 @@ class MixedVersionsIT {
     assertRefused(startEarlier(data(0), place(0)), "start the program that wrote it");
     assertThat(contentHashes(data(0))).isEqualTo(before);
 
-    String tooOld = "is too old: the cluster was finalized at version 0.3";
+    String tooOld = "is too old: the cluster was finalized at version 0.4";
     assertRefused(startEarlier(directory.resolve("empty"), place(0)), tooOld);
     List<String> joining =
         List.of(

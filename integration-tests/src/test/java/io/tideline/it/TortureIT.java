@@ -60,7 +60,7 @@ class TortureIT {
             "node-3 is upgraded",
             "finalize is refused",
             "node-1 is upgraded",
-            "cluster version 0.3 is active",
+            "cluster version 0.4 is active",
             "node-2 cannot go back any more",
             "the earlier client has passed");
   }

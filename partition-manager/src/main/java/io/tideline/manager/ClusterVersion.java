@@ -10,10 +10,12 @@ public enum ClusterVersion {
   /** What release 0.2.0 writes. It knows nothing of versions, so its number is that of no field. */
   V0_2(0, "0.2"),
 
-  V0_3(1, "0.3");
+  V0_3(1, "0.3"),
+
+  V0_4(2, "0.4");
 
   /** The newest that this program supports. */
-  public static final ClusterVersion NEWEST = V0_3;
+  public static final ClusterVersion NEWEST = V0_4;
 
   private final int number;
   private final String text;

@@ -135,10 +135,10 @@ final class DataDirectoryTest {
 
   @Test
   void dataOfAnotherFormatIsRefused() throws Exception {
-    Files.writeString(directory.resolve("IDENTITY"), "tideline-data 3\nwhatever\n");
+    Files.writeString(directory.resolve("IDENTITY"), "tideline-data 99\nwhatever\n");
     assertThatThrownBy(() -> open(directory, "node-1", Optional.empty()))
         .isInstanceOf(StartException.class)
-        .hasMessageContaining("format version 3")
+        .hasMessageContaining("format version 99")
         .hasMessageContaining("start the program that wrote it, or set node.data_directory");
   }
 

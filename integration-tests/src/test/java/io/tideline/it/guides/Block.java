@@ -14,9 +14,10 @@ import java.util.stream.Collectors;
  * it is on other pages.
  *
  * @param marks words after the language, which readers do not see. In a guide: {@code setup} for
- *     Maven and {@code export} in a checkout; {@code serves} for a command that stays running;
- *     {@code long} for those that {@link Choice} may leave out; {@code on=1,2} for the machines.
- *     Anywhere: {@code by=NameTest}
+ *     Maven, npm and {@code export} in a checkout; {@code crashes} for commands during which the
+ *     node is killed and started again; {@code serves} for a command that stays running; {@code
+ *     long} for those that {@link Choice} may leave out; {@code on=1,2} for the machines. Anywhere:
+ *     {@code by=NameTest}
  * @param file empty unless it is one
  */
 public record Block(String language, List<String> marks, String file, String text) {

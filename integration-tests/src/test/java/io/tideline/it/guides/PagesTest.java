@@ -50,7 +50,8 @@ class PagesTest {
   /** Of the launcher's script. */
   private static final Set<String> OPTIONS_OF_OTHERS = Set.of("--make-cache");
 
-  private static final Pattern GUIDE_MARK = Pattern.compile("|setup|serves|long|on=[\\d,]+");
+  private static final Pattern GUIDE_MARK =
+      Pattern.compile("|setup|serves|crashes|long|on=[\\d,]+");
 
   /** Other blocks would be written into a file that nothing reads. */
   private static final Set<String> GUIDE_FILES =
@@ -153,7 +154,7 @@ class PagesTest {
           .hasSize(1);
     } else if (block.marks().contains("setup")) {
       for (Command command : Command.of(block)) {
-        assertThat(command.program()).as(which).isIn("mvn", "export");
+        assertThat(command.program()).as(which).isIn("mvn", "npm", "export");
         if (command.program().equals("mvn")) {
           Checkout.check(Sizes.smaller(command));
         }

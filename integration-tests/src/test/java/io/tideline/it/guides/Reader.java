@@ -8,6 +8,7 @@ import io.tideline.it.guides.Tally.Fate;
 import io.tideline.it.guides.Tally.Outcome;
 import io.tideline.it.harness.ChildProcess;
 import io.tideline.it.harness.Launcher;
+import io.tideline.it.harness.TypeScriptPackage;
 import io.tideline.server.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -54,6 +55,9 @@ final class Reader implements AutoCloseable {
 
   /** What the last commands have printed so far. */
   private Supplier<String> output = () -> "";
+
+  /** The command of the node that serves. */
+  private String node = "";
 
   private boolean lastServes;
   private boolean lastWasRun = true;
@@ -172,7 +176,10 @@ final class Reader implements AutoCloseable {
       if (lastServes) {
         serve(block.text(), machine);
       } else {
-        String printed = run(block.text(), machine);
+        String printed =
+            block.marks().contains("crashes")
+                ? runThroughCrash(block.text(), machine)
+                : run(block.text(), machine);
         output = () -> printed;
         block
             .text()
@@ -188,9 +195,13 @@ final class Reader implements AutoCloseable {
   private Outcome setUp(Page page, Block block) throws IOException {
     Shell shell = new Shell(directory, environment);
     Outcome outcome = Outcome.RUN;
+    Path checkout = CHECKOUT;
     for (Command command : Command.of(block)) {
       if (command.begins("export")) {
-        shell.keep(command.line(), CHECKOUT, Map.of());
+        shell.keep(command.line(), checkout, Map.of());
+      } else if (command.begins("npm")) {
+        assertThat(command.toString()).isIn(TypeScriptPackage.COMMANDS);
+        checkout = TypeScriptPackage.checkout();
       } else if (!Choice.has(page.name(), command.toString())) {
         outcome = Outcome.TAKES_LONG;
       } else if (!BUILT.contains(command.toString())) {
@@ -214,6 +225,7 @@ final class Reader implements AutoCloseable {
     serving.put(program, process);
     output = process::output;
     if (command.startsWith("tideline dev")) {
+      node = command;
       environment.put("TIDELINE_ENDPOINT", "localhost:" + ports.get("7420"));
       process.awaitOutput("Ctrl-C stops it", COMMANDS_MAX);
     }
@@ -226,9 +238,30 @@ final class Reader implements AutoCloseable {
 
   private String run(String script, Path machine) {
     try (ChildProcess shell = start(script, machine)) {
-      assertThat(shell.awaitExit(COMMANDS_MAX)).as("%s%n%s", script, shell.output()).isZero();
-      return shell.output();
+      return outputOf(shell);
     }
+  }
+
+  /** Once the script has printed a line, the node is ended by {@code kill -9} and started again. */
+  private String runThroughCrash(String script, Path machine) {
+    try (ChildProcess shell = start(script, machine)) {
+      try {
+        shell.awaitOutput("\n", COMMANDS_MAX);
+        ChildProcess crashing = serving.remove("tideline");
+        Shell.offspring(crashing).forEach(ProcessHandle::destroyForcibly);
+        crashing.kill9();
+        assertThat(shell.isAlive()).as("runs during the crash:%n%s", shell.output()).isTrue();
+        serve(node, machine);
+        return outputOf(shell);
+      } finally {
+        Shell.offspring(shell).forEach(ProcessHandle::destroyForcibly);
+      }
+    }
+  }
+
+  private static String outputOf(ChildProcess shell) {
+    assertThat(shell.awaitExit(COMMANDS_MAX)).as("%s%n%s", shell.name(), shell.output()).isZero();
+    return shell.output();
   }
 
   private ChildProcess start(String script, Path machine) {

@@ -1,0 +1,112 @@
+package io.tideline.it.harness;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+
+/**
+ * The TypeScript client, built and packed in a copy of its sources, because npm writes beside them.
+ * The test JVMs share the copy, which is built again when a source has changed.
+ */
+public final class TypeScriptPackage {
+
+  /** What packs it, at the top of a checkout. */
+  public static final List<String> COMMANDS =
+      List.of("npm ci --prefix client/typescript", "npm pack ./client/typescript");
+
+  private static final int NODE_JS_VERSION_MIN = 20;
+  private static final Path CHECKOUT = Path.of("..").toAbsolutePath().normalize();
+  private static final Path COPY = CHECKOUT.resolve("integration-tests/target/typescript");
+  private static final String PACKAGE = "client/typescript";
+  private static final List<String> SOURCES = List.of(PACKAGE, "proto/src/main/proto");
+  private static final Set<String> NO_SOURCES = Set.of("node_modules", "build", "dist", "gen");
+
+  private TypeScriptPackage() {}
+
+  /** The top of the copy, which has the packed archive. Skips the test without Node.js. */
+  public static synchronized Path checkout() {
+    try {
+      Files.createDirectories(COPY);
+      try (FileChannel lock = FileChannel.open(Path.of(COPY + ".lock"), CREATE, WRITE);
+          var _ = lock.lock()) {
+        buildIfChanged();
+      }
+      return COPY;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** The directory of the compiled tests. */
+  public static Path tests() {
+    return checkout().resolve(PACKAGE).resolve("build");
+  }
+
+  /** The command of its driver for the table of behaviours. */
+  public static List<String> driver() {
+    return List.of("node", tests().resolve("driver.js").toString());
+  }
+
+  private static void buildIfChanged() throws IOException {
+    List<Path> sources =
+        SOURCES.stream().map(CHECKOUT::resolve).flatMap(TypeScriptPackage::sources).toList();
+    String checksum = checksum(sources);
+    Path stamp = COPY.resolve("built");
+    if (Files.exists(stamp) && Files.readString(stamp).equals(checksum)) {
+      return;
+    }
+    Nodes.deleteTree(COPY);
+    for (Path source : sources) {
+      Path copy = COPY.resolve(CHECKOUT.relativize(source));
+      Files.createDirectories(copy.getParent());
+      Files.copy(source, copy);
+    }
+    Programs programs = new Programs(COPY);
+    programs.requireNodeJs(NODE_JS_VERSION_MIN);
+    COMMANDS.forEach(command -> run(programs, command));
+    run(programs, "npm run build:tests --prefix " + PACKAGE);
+    Files.writeString(stamp, checksum);
+  }
+
+  private static void run(Programs programs, String command) {
+    Programs.Ran ran = programs.run(command, Map.of());
+    assertThat(ran.exit()).as("$ %s%n%s", command, ran.output()).isZero();
+  }
+
+  private static Stream<Path> sources(Path path) {
+    if (!Files.isDirectory(path)) {
+      return Stream.of(path);
+    }
+    try (Stream<Path> children = Files.list(path)) {
+      return children
+          .filter(child -> !NO_SOURCES.contains(child.getFileName().toString()))
+          .sorted()
+          .toList()
+          .stream()
+          .flatMap(TypeScriptPackage::sources);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static String checksum(List<Path> files) throws IOException {
+    CRC32C checksum = new CRC32C();
+    for (Path file : files) {
+      checksum.update(file.toString().getBytes(UTF_8));
+      checksum.update(Files.readAllBytes(file));
+    }
+    return Long.toHexString(checksum.getValue());
+  }
+}

@@ -628,6 +628,27 @@ public final class TidelineClient implements AutoCloseable {
   }
 
   /**
+   * Lists timelines by their last message, newest first, with unread counts and meta. Lazy, as
+   * {@link #timelines} is. A timeline that cannot be read comes with its error, at the end of every
+   * page. One that moves while pages are fetched can be missed or repeated.
+   *
+   * <p>Errors: TOO_MANY (a prefix or memberships of more than 100,000 timelines).
+   */
+  public Iterable<Conversation> conversations(ConversationListSpec spec) {
+    return () -> new PageIterator<>(new ConversationPages(core.caller(), settings, spec));
+  }
+
+  /** One page of {@link #conversations}, in one call. */
+  public ConversationPage conversationPage(ConversationListSpec spec) {
+    return Caller.await(conversationPageAsync(spec), false);
+  }
+
+  /** As {@link #conversationPage}, without waiting. */
+  public CompletableFuture<ConversationPage> conversationPageAsync(ConversationListSpec spec) {
+    return new ConversationPages(core.caller(), settings, spec).first();
+  }
+
+  /**
    * New entries of many timelines, each after its own position, freshest first within one budget.
    *
    * @return one result per position, in the order of the positions

@@ -139,6 +139,10 @@ class RetryMatrixTest {
         new Operation("Scan", WriteKind.READ, c -> c.scanPage(ScanSpec.of(TIMELINE))),
         new Operation("Heads", WriteKind.READ, c -> c.head(TIMELINE)),
         new Operation(
+            "ListConversations",
+            WriteKind.READ,
+            c -> c.conversationPage(ConversationListSpec.prefix("chat"))),
+        new Operation(
             "SearchMessages",
             WriteKind.READ,
             c -> c.search().messages(SearchSpec.of("chat", Query.all()))),

@@ -67,7 +67,7 @@ final class ArchitectureTest {
           .layer("admin")
           .layer("search")
           .layer("tail")
-          .layer("records")
+          .layer("records", "conversation")
           .layer("multiplex")
           .layer("write")
           .layer("read")

@@ -27,6 +27,8 @@ import io.tideline.proto.v1.HeadsResponse;
 import io.tideline.proto.v1.ItemError;
 import io.tideline.proto.v1.LatestRequest;
 import io.tideline.proto.v1.LatestResponse;
+import io.tideline.proto.v1.ListConversationsRequest;
+import io.tideline.proto.v1.ListConversationsResponse;
 import io.tideline.proto.v1.MultiplexRequest;
 import io.tideline.proto.v1.MultiplexResponse;
 import io.tideline.proto.v1.PutRequest;
@@ -215,6 +217,18 @@ final class FakeTimelineService extends TimelineServiceGrpc.TimelineServiceImplB
                               .setHead(services.store(request.getStore()).head(t))));
           return response.build();
         });
+  }
+
+  /** Lists nothing, unless a fault is scripted. */
+  @Override
+  public void listConversations(
+      ListConversationsRequest request, StreamObserver<ListConversationsResponse> out) {
+    services.serve(
+        "ListConversations",
+        request,
+        ListConversationsResponse.class,
+        out,
+        ListConversationsResponse::getDefaultInstance);
   }
 
   /** History, page by page, and then what the script of "Tail" says: nothing more, or an error. */

@@ -40,11 +40,13 @@ import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.InitialPartitions;
 import io.tideline.proto.v1.LatestRequest;
+import io.tideline.proto.v1.ListConversationsRequest;
 import io.tideline.proto.v1.ListCursorsRequest;
 import io.tideline.proto.v1.ListMetaRequest;
 import io.tideline.proto.v1.ListPartitionsRequest;
 import io.tideline.proto.v1.ListTimelinesRequest;
 import io.tideline.proto.v1.LoadTimelinesRequest;
+import io.tideline.proto.v1.NamedTimelines;
 import io.tideline.proto.v1.Policy;
 import io.tideline.proto.v1.Projection;
 import io.tideline.proto.v1.PutMetaRequest;
@@ -276,6 +278,15 @@ final class LargestRequests {
             entry(
                 "TimelineService/Heads",
                 HeadsRequest.newBuilder().setStore(DENSE).addAllTimelines(longNames).build()),
+            entry(
+                "TimelineService/ListConversations",
+                ListConversationsRequest.newBuilder()
+                    .setStore(DENSE)
+                    .setNamed(NamedTimelines.newBuilder().addAllTimelines(large))
+                    .setReader("r".repeat(128))
+                    .setUnreadFilter(filter())
+                    .setLimit(1_000)
+                    .build()),
             entry(
                 "TimelineService/Sync",
                 SyncRequest.newBuilder()

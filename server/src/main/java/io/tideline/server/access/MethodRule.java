@@ -43,6 +43,7 @@ public final class MethodRule {
           "TimelineService/Latest",
           "TimelineService/Heads",
           "TimelineService/ListTimelines",
+          "TimelineService/ListConversations",
           "TimelineService/Sync",
           "TimelineService/Tail",
           "MetaService/GetMeta",

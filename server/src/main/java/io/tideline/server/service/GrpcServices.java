@@ -2,6 +2,7 @@ package io.tideline.server.service;
 
 import io.grpc.ServerServiceDefinition;
 import io.tideline.proto.internal.v1.NodeAccessServiceGrpc;
+import io.tideline.proto.internal.v1.NodeConversationServiceGrpc;
 import io.tideline.proto.internal.v1.NodeErasureServiceGrpc;
 import io.tideline.proto.internal.v1.PartitionSearchServiceGrpc;
 import io.tideline.proto.internal.v1.SeedServiceGrpc;
@@ -55,6 +56,8 @@ import io.tideline.server.service.admin.RestoredIndexes;
 import io.tideline.server.service.admin.SplitCalls;
 import io.tideline.server.service.admin.StoreCalls;
 import io.tideline.server.service.admin.UpgradeCalls;
+import io.tideline.server.service.conversation.ConversationCalls;
+import io.tideline.server.service.conversation.Summaries;
 import io.tideline.server.service.multiplex.Multiplexer;
 import io.tideline.server.service.read.BatchReads;
 import io.tideline.server.service.read.ManyTimelineReads;
@@ -84,6 +87,7 @@ import io.tideline.server.service.tail.TailedReplicas;
 import io.tideline.server.service.tail.TailedStores;
 import io.tideline.server.service.tail.Tails;
 import io.tideline.server.service.user.Memberships;
+import io.tideline.server.service.user.UserConversations;
 import io.tideline.server.service.user.UserCursors;
 import io.tideline.server.service.user.UserGate;
 import io.tideline.server.service.user.UserMeta;
@@ -325,6 +329,11 @@ public final class GrpcServices {
             new ServiceTable(HistoryServiceGrpc.getServiceDescriptor(), runner, true)
                 .on(HistoryServiceGrpc.getLoadTimelinesMethod(), history::load)
                 .build(),
+            new ServiceTable(NodeConversationServiceGrpc.getServiceDescriptor(), runner, true)
+                .on(
+                    NodeConversationServiceGrpc.getSummarizeMethod(),
+                    new Summaries(stores, forwarding)::summarize)
+                .build(),
             new ServiceTable(NodeErasureServiceGrpc.getServiceDescriptor(), runner, false)
                 .on(NodeErasureServiceGrpc.getClearFilesMethod(), erasures::clearFiles)
                 .build(),
@@ -398,6 +407,8 @@ public final class GrpcServices {
     ManyTimelineReads many = new ManyTimelineReads(stores, forwarding, validator);
     TimelineListing listing = new TimelineListing(stores, forwarding, validator);
     UserReads users = new UserReads(gate, validator, reads, many, listing);
+    ConversationCalls conversations =
+        new ConversationCalls(stores, forwarding, new Summaries(stores, forwarding));
     UserSyncs userSyncs = new UserSyncs(gate, validator, sync, reads);
     UserTails userTails = new UserTails(validator, userSyncs, tails);
     return new ServiceTable(TimelineServiceGrpc.getServiceDescriptor(), runner, true)
@@ -421,6 +432,10 @@ public final class GrpcServices {
         .onRead(TimelineServiceGrpc.getLatestMethod(), many::latest, users::latest)
         .onRead(TimelineServiceGrpc.getHeadsMethod(), many::heads, users::heads)
         .on(TimelineServiceGrpc.getListTimelinesMethod(), listing::list, users::list)
+        .on(
+            TimelineServiceGrpc.getListConversationsMethod(),
+            conversations::list,
+            new UserConversations(gate, conversations)::list)
         .onRead(TimelineServiceGrpc.getSyncMethod(), sync::sync, userSyncs::sync)
         .onStream(TimelineServiceGrpc.getTailMethod(), tails::open, userTails::open)
         .on(TimelineServiceGrpc.getBatchReadMethod(), batchReads::read)

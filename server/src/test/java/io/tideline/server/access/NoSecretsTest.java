@@ -91,6 +91,7 @@ final class NoSecretsTest {
       Latest {$S,"timelines":[$I]}
       Heads {$S,"timelines":[$I]}
       ListTimelines {$S}
+      ListConversations {$S,"prefix":{},"messageFilter":$C,"meta":{}}
       Sync {$S,"positions":[{$T}]}
       BatchRead {$S,"reads":[{"scan":{$S,$T}},{"sync":{$S,"positions":[{$T}]}}]}
       Tail {$S,"positions":[{$T}]}

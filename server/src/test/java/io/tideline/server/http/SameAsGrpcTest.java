@@ -84,6 +84,7 @@ final class SameAsGrpcTest {
       Latest {$S,"timelines":[$I]}
       Heads {$S,"timelines":[$I]}
       ListTimelines {$S}
+      ListConversations {$S,"named":{"timelines":[$I]},"reader":"ana","meta":{}}
       Sync {$S,"positions":[{$T,"afterSequenceId":1}]}
       BatchRead {$S,"reads":[{"scan":{$S,$T}},{"sync":{$S,"positions":[{$T}]}}]}
       Tail {$S,"positions":[{$T}]}

@@ -217,12 +217,17 @@ public final class CallContext {
     return partUntil(Deadline.after(Math.min(millisMax, millisLeft()), TimeUnit.MILLISECONDS));
   }
 
+  /** Begins a part that has all of the call's time. In a thread that has the call's context. */
+  public Part part() {
+    return partUntil(callerDeadline);
+  }
+
   /**
    * Begins a part that has all of the call's time, but is refused as TOO_LARGE once it has taken or
    * looked at {@link #AT_ONCE_BYTES_MAX}. In a thread that has the call's context.
    */
   public Part smallPart() {
-    Part part = partUntil(callerDeadline);
+    Part part = part();
     part.context().staySmall();
     return part;
   }

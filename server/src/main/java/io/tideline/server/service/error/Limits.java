@@ -146,6 +146,26 @@ public final class Limits {
   /** Bytes of rows one page with a filter may look at; same reason. */
   public static final long FILTERED_BYTES_MAX = 64L << 20;
 
+  // --- Conversation lists ---
+
+  /** Timelines that a prefix or memberships select: every page looks at all of them. */
+  public static final int CONVERSATIONS_SELECTED_MAX = 100_000;
+
+  /** Rows looked at in one timeline: a message is found behind the reactions of a large group. */
+  public static final int CONVERSATION_ROWS_MAX = 10_000;
+
+  /** Bytes of them that filters look at: a hundred long messages for each of two filters. */
+  public static final long CONVERSATION_FILTERED_BYTES_MAX = 16L << 20;
+
+  /** Bytes of one conversation: the largest message fits, and the reply has room for errors. */
+  public static final int CONVERSATION_BYTES_MAX = MESSAGE_BYTES_CEILING + (256 << 10);
+
+  /** A badge has three digits at most. */
+  public static final int UNREAD_MAX = 1_000;
+
+  /** Enough for "99+". */
+  public static final int UNREAD_DEFAULT = 100;
+
   // --- Filters and projections ---
 
   /** Levels of a filter: evaluation is recursive. */

@@ -212,7 +212,8 @@ public final class PageReader {
   }
 
   /** A coverage message. */
-  static Coverage of(TimelineFacts facts, CoverageStatus status, long next, boolean hasMore) {
+  public static Coverage of(
+      TimelineFacts facts, CoverageStatus status, long next, boolean hasMore) {
     return Coverage.newBuilder()
         .setStatus(status)
         .setLastSequenceId(facts.lastSequenceId())

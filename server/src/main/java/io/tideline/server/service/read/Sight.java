@@ -33,6 +33,9 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
   /** The largest id that an entry can have. */
   public static final long OPEN = Limits.SEQUENCE_ID_ABOVE_ALL - 1;
 
+  /** The fields of a membership record that count. */
+  public static final List<String> FIELDS = List.of("after", "through", "earlier");
+
   /** Of his own timelines. */
   public static final Sight WHOLE =
       new Sight(List.of(new Range(Limits.SEQUENCE_ID_BELOW_ALL, OPEN)), true, true);
@@ -84,7 +87,7 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
       }
       ranges.add(range(from, to, lowest));
     }
-    List<Range> merged = merged(ranges);
+    List<Range> merged = ranges.size() == 1 ? List.of(ranges.getFirst()) : merged(ranges);
     boolean isMember = !fields.containsKey("through");
     return Optional.of(
         new Sight(merged, isMember, isMember && merged.equals(List.of(new Range(lowest, OPEN)))));

@@ -109,12 +109,12 @@ public record TimelineFacts(
   }
 
   /** Whether anything is readable. */
-  boolean isEmpty() {
+  public boolean isEmpty() {
     return firstRetained > lastSequenceId;
   }
 
   /** Whether some entry with an id in {@code [from, to)} is gone. */
-  boolean hasGone(long from, long to) throws IOException {
+  public boolean hasGone(long from, long to) throws IOException {
     if (head == null) {
       return false;
     }

@@ -108,5 +108,10 @@ public final class TimelineListing {
     public TimelineId timelineOf(TimelineHead item) {
       return item.getTimeline();
     }
+
+    @Override
+    public int sizeOf(TimelineHead item) {
+      return item.getSerializedSize();
+    }
   }
 }

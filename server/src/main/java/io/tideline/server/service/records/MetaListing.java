@@ -123,5 +123,10 @@ public final class MetaListing {
     public TimelineId timelineOf(Meta item) {
       return item.getTimeline();
     }
+
+    @Override
+    public int sizeOf(Meta item) {
+      return item.getSerializedSize();
+    }
   }
 }

@@ -4,7 +4,6 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_TOKEN;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVERTED_RANGE;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
 import io.tideline.lsm.ReadView;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
@@ -33,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Lifetime: one call.
  */
-public final class Listing<T extends MessageLite> {
+public final class Listing<T> {
 
   private static final byte TOKEN_VERSION = 1;
   private static final FieldPath PAGE_TOKEN = FieldPath.of("page_token");
@@ -67,7 +66,7 @@ public final class Listing<T extends MessageLite> {
   }
 
   /** What is listed. */
-  public interface Source<T extends MessageLite> {
+  public interface Source<T> {
     /** Adds what a partition has in {@code [start, end)} until the listing is full. */
     void read(ReadView view, byte @Nullable [] start, byte @Nullable [] end, Listing<T> listing)
         throws Exception;
@@ -76,6 +75,9 @@ public final class Listing<T extends MessageLite> {
     Page<T> ask(PartitionDescriptor partition, ByteString pageToken, int limit) throws Exception;
 
     TimelineId timelineOf(T item);
+
+    /** Bytes that an item takes of a page. */
+    int sizeOf(T item);
   }
 
   /**
@@ -151,7 +153,7 @@ public final class Listing<T extends MessageLite> {
 
   /** Adds an item, or notes that it does not fit. */
   public void add(byte[] key, T item) {
-    int size = item.getSerializedSize();
+    int size = source.sizeOf(item);
     if (isComplete() || (!items.isEmpty() && bytes + size > Limits.PAGE_BYTES_DEFAULT)) {
       nextKey = key;
     } else {

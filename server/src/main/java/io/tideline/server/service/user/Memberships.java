@@ -49,7 +49,7 @@ public final class Memberships {
   private static final int LISTED_PER_WANTED = 4;
 
   private static final Projection FIELDS =
-      Projection.newBuilder().addAllFieldNames(List.of("after", "through", "earlier")).build();
+      Projection.newBuilder().addAllFieldNames(Sight.FIELDS).build();
 
   /**
    * What a record allowed.

@@ -57,7 +57,7 @@ public final class UserCursors {
     return reader.equals(sub) || reader.startsWith(sub + "/");
   }
 
-  private static void requireHis(FieldPath path, String reader, String store, CallContext context) {
+  static void requireHis(FieldPath path, String reader, String store, CallContext context) {
     if (!isHis(reader, context)) {
       UserPermit permit = context.userPermit();
       throw permit.deny(

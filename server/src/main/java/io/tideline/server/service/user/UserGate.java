@@ -12,6 +12,7 @@ import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.PolicyRule;
 import io.tideline.proto.v1.TimelineId;
+import io.tideline.proto.v1.UserMemberships;
 import io.tideline.proto.v1.UserTimelines;
 import io.tideline.server.access.AccessRefusal;
 import io.tideline.server.access.UserPermit;
@@ -141,6 +142,29 @@ public final class UserGate {
         sights -> read.with(prefix, requireMember(sights.getFirst(), store, context)));
   }
 
+  /**
+   * Lists the user's own membership records, if they are those that the policy names for a store.
+   * The read must be linearizable, and keep to what each record allows.
+   */
+  Reply listMemberships(String store, UserMemberships asked, CallContext context, PrefixRead read)
+      throws Exception {
+    UserPermit permit = context.userPermit();
+    PolicyRule rule = permit.ruleOn(store);
+    if (!rule.getMembershipStore().equals(asked.getStore())
+        || permit.ruleOn(asked.getStore()).getTimelines() != UserTimelines.USER_TIMELINES_OWN) {
+      throw permit.deny(
+          store,
+          "a membership store",
+          "memberships.store must be the policy's membership_store of this store, and have a rule"
+              + " for the user's own timelines");
+    }
+    var _ = membershipStore(rule, store(store, context), permit);
+    long beginMillis = clock.millis();
+    Reply reply = list(asked.getStore(), asked.getPrefixList(), context, read);
+    requireBelieved(beginMillis);
+    return reply;
+  }
+
   /** What a timeline says of itself is as of now, so it is not for those who have left it. */
   static Sight requireMember(Sight sight, String store, CallContext context) {
     if (!sight.isMember()) {
@@ -187,14 +211,19 @@ public final class UserGate {
       oldestMillis = Math.min(oldestMillis, known.timeMillis());
     }
     Reply reply = read.with(sights);
-    if (clock.millis() - oldestMillis > Memberships.BELIEVED_MILLIS) {
+    requireBelieved(oldestMillis);
+    return reply;
+  }
+
+  /** Refuses an answer by records that were read too long ago. */
+  private void requireBelieved(long readMillis) {
+    if (clock.millis() - readMillis > Memberships.BELIEVED_MILLIS) {
       throw Failure.of(
               ERROR_REASON_PARTITION_UNAVAILABLE,
               "the call took so long that the user's memberships may have changed; retry")
           .withRetryAfterMillis(RETRY_AFTER_MILLIS)
           .toException();
     }
-    return reply;
   }
 
   /** The one store that is looked up without the caller's right: the policy names it, not he. */

@@ -1,0 +1,213 @@
+package io.tideline.server.service.conversation;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IDENTIFIER_ARITY;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IDENTIFIER_TYPE;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.tideline.lsm.ReadView;
+import io.tideline.lsm.RecordCursor;
+import io.tideline.manager.PartitionDescriptor;
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.v1.IdentifierField;
+import io.tideline.proto.v1.ListMetaRequest;
+import io.tideline.proto.v1.ListMetaResponse;
+import io.tideline.proto.v1.Meta;
+import io.tideline.proto.v1.MetaServiceGrpc;
+import io.tideline.proto.v1.ReadOptions;
+import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.TimelineId;
+import io.tideline.proto.v1.UserMemberships;
+import io.tideline.server.command.MetaRecord;
+import io.tideline.server.command.RecordTables;
+import io.tideline.server.identifier.IdentifierCodec;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Pace;
+import io.tideline.server.service.error.Check;
+import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.error.Texts;
+import io.tideline.server.service.read.Sight;
+import io.tideline.server.service.routing.Forwarding;
+import io.tideline.server.service.routing.Listing;
+import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.validate.Identifiers;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The timelines for which a user has a membership record, each with the ids that it allows. */
+final class MembershipSelection implements Selection {
+
+  private static final FieldPath STORE = FieldPath.of("memberships").field("store");
+  private static final FieldPath PREFIX = FieldPath.of("memberships").field("prefix");
+  private static final FieldSelection RANGES = FieldSelection.of(Sight.FIELDS);
+
+  /** Heap of a record and its candidate, and the work to step to it, but for their bytes. */
+  private static final int RECORD_BYTES = 256;
+
+  /** A record with its encoded fields. */
+  private record Membership(byte[] key, ByteString fields) {}
+
+  private final Stores stores;
+  private final Forwarding forwarding;
+  private final StoreDescriptor records;
+  private final UserMemberships asked;
+  private final SequenceMode mode;
+  private final @Nullable FieldFilter filter;
+  private final @Nullable FieldSelection projection;
+
+  /** What a record's key has before that of its timeline. */
+  private final int userBytes;
+
+  /**
+   * @param store the listed one
+   * @param records the membership store
+   */
+  MembershipSelection(
+      Stores stores,
+      Forwarding forwarding,
+      StoreDescriptor store,
+      StoreDescriptor records,
+      UserMemberships asked) {
+    this.stores = stores;
+    this.forwarding = forwarding;
+    this.records = records;
+    this.asked = asked;
+    this.mode = store.options().getSequenceMode();
+    this.filter = asked.hasFilter() ? FieldFilter.of(asked.getFilter()) : null;
+    this.projection = asked.hasProjection() ? FieldSelection.of(asked.getProjection()) : null;
+    int userFields = userFields(records.schema(), store.schema());
+    var _ = Identifiers.encodePrefix(PREFIX, asked.getPrefixList(), records.schema());
+    if (asked.getPrefixCount() < userFields) {
+      throw Check.refuse(
+          ERROR_REASON_IDENTIFIER_ARITY,
+          PREFIX,
+          asked.getPrefixCount() + " fields",
+          "at least " + userFields + " fields",
+          "does not name a user; give the first " + userFields + " fields of " + records.name());
+    }
+    this.userBytes =
+        IdentifierCodec.encodePrefix(asked.getPrefixList().subList(0, userFields)).length;
+  }
+
+  /** How many leading fields of a record's identifier name the user. */
+  private static int userFields(List<IdentifierField> records, List<IdentifierField> store) {
+    int count = records.size() - store.size();
+    if (count < 1 || !types(records.subList(count, records.size())).equals(types(store))) {
+      throw Check.refuse(
+          count < 1 ? ERROR_REASON_IDENTIFIER_ARITY : ERROR_REASON_IDENTIFIER_TYPE,
+          STORE,
+          "(" + types(records) + ")",
+          "(a user, " + types(store) + ")",
+          "has the identifier (%s); it must be a user followed by the listed store's (%s)"
+              .formatted(types(records), types(store)));
+    }
+    return count;
+  }
+
+  private static String types(List<IdentifierField> schema) {
+    return schema.stream()
+        .map(field -> Texts.of(field.getType()))
+        .collect(Collectors.joining(", "));
+  }
+
+  @Override
+  public Part part(ByteString token, ReadOptions read, CallContext context) throws Exception {
+    Listing.Page<Membership> page = list(token, read, context);
+    List<Candidate> candidates = new ArrayList<>(page.items().size());
+    List<Candidate> malformed = new ArrayList<>();
+    FieldParser parser = new FieldParser(context);
+    try (Pace pace = new Pace(context)) {
+      for (Membership membership : page.items()) {
+        ByteString fields = membership.fields();
+        if (filter != null && !filter.matches(fields, parser, pace)) {
+          continue;
+        }
+        byte[] key = Arrays.copyOfRange(membership.key(), userBytes, membership.key().length);
+        Optional<Sight> sight = Sight.of(parser.parse(fields, RANGES, pace).getFieldsMap(), mode);
+        if (sight.isPresent()) {
+          candidates.add(new Candidate(key, null, sight.get(), project(fields)));
+        } else {
+          malformed.add(new Candidate(key, null, Sight.WHOLE, null));
+        }
+      }
+    }
+    return new Part(
+        candidates, malformed, page.items().size(), page.nextPageToken(), page.sessionToken());
+  }
+
+  /** A copy, so that the page does not keep the whole record. */
+  private @Nullable ByteString project(ByteString fields) throws IOException {
+    return projection == null
+        ? null
+        : UnsafeByteOperations.unsafeWrap(projection.select(fields).toByteArray());
+  }
+
+  private Listing.Page<Membership> list(ByteString token, ReadOptions read, CallContext context)
+      throws Exception {
+    Listing.Asked page =
+        new Listing.Asked(asked.getPrefixList(), null, null, Limits.PAGE_ENTRIES_MAX, token, read);
+    ListMetaRequest request =
+        ListMetaRequest.newBuilder()
+            .setStore(records.name())
+            .addAllPrefix(asked.getPrefixList())
+            .setRead(read)
+            .build();
+    return new Listing<>(records, page, new Records(request, forwarding, context), context)
+        .fill(stores, forwarding);
+  }
+
+  private record Records(ListMetaRequest request, Forwarding forwarding, CallContext context)
+      implements Listing.Source<Membership> {
+
+    @Override
+    public void read(
+        ReadView view, byte @Nullable [] start, byte @Nullable [] end, Listing<Membership> listing)
+        throws IOException, InterruptedException {
+      try (Pace pace = new Pace(context);
+          RecordCursor records = view.records(RecordTables.META, start, end)) {
+        while (!listing.isFull() && records.next()) {
+          byte[] key = records.key();
+          byte[] fields = MetaRecord.decode(records.value()).value();
+          pace.work(RECORD_BYTES + fields.length);
+          context.reserve(RECORD_BYTES + 2L * (key.length + fields.length));
+          listing.add(key, new Membership(key, UnsafeByteOperations.unsafeWrap(fields)));
+        }
+      }
+    }
+
+    @Override
+    public Listing.Page<Membership> ask(
+        PartitionDescriptor partition, ByteString pageToken, int limit) throws Exception {
+      ListMetaResponse there =
+          forwarding.read(
+              partition,
+              MetaServiceGrpc.getListMetaMethod(),
+              request.toBuilder().setPageToken(pageToken).setLimit(limit).build(),
+              ListMetaResponse.parser(),
+              context);
+      context.reserve(there.getSerializedSize());
+      List<Membership> memberships = new ArrayList<>(there.getMetasCount());
+      for (Meta meta : there.getMetasList()) {
+        byte[] key = IdentifierCodec.encode(meta.getTimeline().getFieldsList());
+        memberships.add(new Membership(key, meta.getFields().toByteString()));
+      }
+      return new Listing.Page<>(memberships, there.getNextPageToken(), there.getSessionToken());
+    }
+
+    @Override
+    public TimelineId timelineOf(Membership item) {
+      return Identifiers.decode(item.key());
+    }
+
+    @Override
+    public int sizeOf(Membership item) {
+      return item.key().length + item.fields().size();
+    }
+  }
+}

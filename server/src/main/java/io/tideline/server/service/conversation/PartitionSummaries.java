@@ -1,0 +1,209 @@
+package io.tideline.server.service.conversation;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
+import io.tideline.lsm.ReadView;
+import io.tideline.lsm.TimelineHead;
+import io.tideline.proto.internal.v1.TimelineSummary;
+import io.tideline.proto.v1.Conversation;
+import io.tideline.proto.v1.Coverage;
+import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.SequenceMode;
+import io.tideline.server.command.CursorRecord;
+import io.tideline.server.command.MetaRecord;
+import io.tideline.server.command.RecordTables;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Pace;
+import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.read.PageReader;
+import io.tideline.server.service.read.Sight;
+import io.tideline.server.service.read.TimelineFacts;
+import java.io.IOException;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Summarizes timelines from one view. Messages and meta stay in wire format.
+ *
+ * <p>Threading: confined to one thread. Lifetime: that of the view.
+ */
+final class PartitionSummaries {
+
+  private final Query query;
+  private final ReadView view;
+  private final CallContext context;
+  private final FieldParser parser;
+
+  PartitionSummaries(Query query, ReadView view, CallContext context) {
+    this.query = query;
+    this.view = view;
+    this.context = context;
+    this.parser = new FieldParser(context);
+  }
+
+  /**
+   * Only what gives the order.
+   *
+   * @param sinceMillis for a timeline that is older, any earlier time will do
+   */
+  TimelineSummary order(Candidate candidate, long sinceMillis, Pace pace)
+      throws IOException, InterruptedException {
+    // In a MANUAL store, an entry may be newer than the head says.
+    if (query.store().options().getSequenceMode() != SequenceMode.SEQUENCE_MODE_MANUAL) {
+      long newestMillis =
+          view.head(candidate.key())
+              .map(TimelineHead::lastAppendMillis)
+              .orElse(NewestMessages.NO_TIME);
+      if (newestMillis < sinceMillis) {
+        return TimelineSummary.newBuilder().setTimeMs(newestMillis).build();
+      }
+    }
+    NewestMessages messages = new NewestMessages(query, NewestMessages.ALL_READ, parser, pace);
+    messages.scan(view, candidate.key(), candidate.sight());
+    return TimelineSummary.newBuilder().setTimeMs(messages.timeMillis()).build();
+  }
+
+  /** With its content, unless that has more than {@code bytesMax}. */
+  TimelineSummary summarize(Candidate candidate, int bytesMax, Pace pace)
+      throws IOException, InterruptedException {
+    TimelineFacts facts = TimelineFacts.read(view, candidate.key(), query.store());
+    CursorRecord cursor = cursor(facts);
+    NewestMessages messages = new NewestMessages(query, readThrough(cursor), parser, pace);
+    if (!facts.isEmpty()) {
+      messages.scan(view, candidate.key(), candidate.sight());
+    }
+    Conversation counts =
+        Conversation.newBuilder()
+            .setUnreadCount(messages.unread())
+            .setUnreadCapped(messages.isUnreadCapped())
+            .setCursorSequenceId(cursor == null ? 0 : cursor.sequenceId())
+            .setCoverage(coverage(facts, messages, candidate.sight()))
+            .build();
+    NewestMessages.Row last = messages.last();
+    ByteString entry = last == null ? null : entry(last);
+    ByteString meta = candidate.sight().isMember() ? meta(candidate.key(), pace) : null;
+    int size =
+        counts.getSerializedSize()
+            + sizeOf(Conversation.LAST_MESSAGE_FIELD_NUMBER, entry)
+            + sizeOf(Conversation.META_FIELD_NUMBER, meta);
+    TimelineSummary.Builder summary =
+        TimelineSummary.newBuilder().setTimeMs(messages.timeMillis()).setSize(size);
+    if (size <= bytesMax) {
+      context.reserve(size);
+      byte[] content = new byte[size];
+      CodedOutputStream out = CodedOutputStream.newInstance(content);
+      write(Conversation.LAST_MESSAGE_FIELD_NUMBER, entry, out);
+      write(Conversation.META_FIELD_NUMBER, meta, out);
+      counts.writeTo(out);
+      summary.setContent(UnsafeByteOperations.unsafeWrap(content));
+    }
+    return summary.build();
+  }
+
+  private @Nullable CursorRecord cursor(TimelineFacts facts) throws IOException {
+    TimelineHead head = facts.head();
+    byte[] reader = query.reader();
+    if (head == null || reader == null) {
+      return null;
+    }
+    Optional<byte[]> stored =
+        view.record(RecordTables.CURSOR, CursorRecord.key(facts.timeline(), reader));
+    CursorRecord cursor = stored.isPresent() ? CursorRecord.decode(stored.get()) : null;
+    return cursor != null && cursor.epoch() == head.epoch() ? cursor : null;
+  }
+
+  private long readThrough(@Nullable CursorRecord cursor) {
+    if (cursor != null) {
+      return cursor.sequenceId();
+    }
+    return query.reader() == null ? NewestMessages.ALL_READ : Limits.SEQUENCE_ID_BELOW_ALL;
+  }
+
+  private static Coverage coverage(TimelineFacts facts, NewestMessages messages, Sight sight)
+      throws IOException {
+    boolean hasMore = messages.isCutShort();
+    boolean isTrimmed = !hasMore && hasGoneAfter(messages.mattersAfter(), facts, sight);
+    NewestMessages.Row last = messages.last();
+    long next;
+    if (hasMore) {
+      next = messages.nextSequenceId();
+    } else if (last != null) {
+      next = last.sequenceId() - 1;
+    } else {
+      next = sight.ceiling(facts.firstRetained(), facts.lastSequenceId()) - 1;
+    }
+    Coverage whole = PageReader.of(facts, PageReader.status(isTrimmed, hasMore), next, hasMore);
+    return sight.isWhole() ? whole : sight.cut(whole).build();
+  }
+
+  private static boolean hasGoneAfter(long sequenceId, TimelineFacts facts, Sight sight)
+      throws IOException {
+    for (Sight.Range range : sight.ranges()) {
+      long after = Math.max(sequenceId, range.after());
+      if (after < range.through() && facts.hasGone(after + 1, range.end())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** The row as an encoded {@link Entry} with the fields that were asked for. */
+  private ByteString entry(NewestMessages.Row row) throws IOException {
+    ByteString idAndTime =
+        Entry.newBuilder()
+            .setSequenceId(row.sequenceId())
+            .setAppendTimeMs(row.timeMillis())
+            .build()
+            .toByteString();
+    return idAndTime.concat(query.projection().isAll() ? row.value() : project(row.value()));
+  }
+
+  private ByteString project(ByteString value) throws IOException {
+    ByteString others = ByteString.EMPTY;
+    ByteString fields = ByteString.EMPTY;
+    CodedInputStream in = FieldSelection.aliasing(value);
+    for (int start = 0; !in.isAtEnd(); start = in.getTotalBytesRead()) {
+      int tag = in.readTag();
+      if (WireFormat.getTagFieldNumber(tag) == Entry.MESSAGE_FIELD_NUMBER) {
+        fields = query.projection().select(in.readBytes());
+      } else {
+        in.skipField(tag);
+        others = others.concat(value.substring(start, in.getTotalBytesRead()));
+      }
+    }
+    if (query.request().getProjection().getIdsOnly()) {
+      return others;
+    }
+    byte[] message = new byte[sizeOf(Entry.MESSAGE_FIELD_NUMBER, fields)];
+    write(Entry.MESSAGE_FIELD_NUMBER, fields, CodedOutputStream.newInstance(message));
+    return others.concat(UnsafeByteOperations.unsafeWrap(message));
+  }
+
+  private @Nullable ByteString meta(byte[] timeline, Pace pace)
+      throws IOException, InterruptedException {
+    FieldSelection fields = query.meta();
+    if (fields == null) {
+      return null;
+    }
+    Optional<byte[]> stored = view.record(RecordTables.META, timeline);
+    if (stored.isEmpty()) {
+      return null;
+    }
+    pace.work(stored.get().length);
+    return fields.select(UnsafeByteOperations.unsafeWrap(MetaRecord.decode(stored.get()).value()));
+  }
+
+  private static int sizeOf(int fieldNumber, @Nullable ByteString content) {
+    return content == null ? 0 : CodedOutputStream.computeBytesSize(fieldNumber, content);
+  }
+
+  private static void write(int fieldNumber, @Nullable ByteString content, CodedOutputStream out)
+      throws IOException {
+    if (content != null) {
+      out.writeBytes(fieldNumber, content);
+    }
+  }
+}

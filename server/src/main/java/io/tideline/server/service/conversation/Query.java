@@ -1,0 +1,36 @@
+package io.tideline.server.service.conversation;
+
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.v1.ListConversationsRequest;
+import io.tideline.server.service.error.Limits;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a valid request asks of each timeline, prepared once for all of them.
+ *
+ * @param reader null if nothing is counted
+ * @param meta null if it is not read
+ */
+record Query(
+    ListConversationsRequest request,
+    StoreDescriptor store,
+    byte @Nullable [] reader,
+    @Nullable FieldFilter messageFilter,
+    @Nullable FieldFilter unreadFilter,
+    int unreadLimit,
+    FieldSelection projection,
+    @Nullable FieldSelection meta) {
+
+  static Query of(ListConversationsRequest request, StoreDescriptor store) {
+    return new Query(
+        request,
+        store,
+        request.getReader().isEmpty() ? null : request.getReader().getBytes(StandardCharsets.UTF_8),
+        request.hasMessageFilter() ? FieldFilter.of(request.getMessageFilter()) : null,
+        request.hasUnreadFilter() ? FieldFilter.of(request.getUnreadFilter()) : null,
+        request.hasUnreadLimit() ? request.getUnreadLimit() : Limits.UNREAD_DEFAULT,
+        FieldSelection.of(request.getProjection()),
+        request.hasMeta() ? FieldSelection.of(request.getMeta()) : null);
+  }
+}

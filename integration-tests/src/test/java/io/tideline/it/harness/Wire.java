@@ -50,7 +50,8 @@ public final class Wire implements AutoCloseable {
   private static final Duration DEADLINE = Duration.ofSeconds(30);
   private static final int REPLY_BYTES_MAX = 16 << 20;
 
-  private static final MethodDescriptor.Marshaller<byte[]> BYTES =
+  /** Passes messages on as they are. */
+  public static final MethodDescriptor.Marshaller<byte[]> BYTES =
       new MethodDescriptor.Marshaller<>() {
         @Override
         public InputStream stream(byte[] value) {

@@ -112,6 +112,11 @@ public final class Message {
     return typed(name, Value.Geo.class, Value.Geo::value);
   }
 
+  /** The text of the field's JSON value. */
+  public Optional<String> getJson(String name) {
+    return typed(name, Value.Json.class, Value.Json::text);
+  }
+
   private <V, T> Optional<T> typed(String name, Class<V> kind, Function<V, T> content) {
     Value value = fields.get(name);
     return kind.isInstance(value) ? Optional.of(content.apply(kind.cast(value))) : Optional.empty();
@@ -182,6 +187,11 @@ public final class Message {
 
     public Builder put(String name, GeoPoint value) {
       return put(name, Value.of(value));
+    }
+
+    /** Puts a {@linkplain Value#json JSON value}, given as its text. */
+    public Builder putJson(String name, String text) {
+      return put(name, Value.json(text));
     }
 
     public Message build() {

@@ -30,6 +30,8 @@ final class WireValues {
       out.setStringListValue(StringList.newBuilder().addAllValues(v.values()));
     } else if (value instanceof Value.Geo v) {
       out.setGeoPointValue(toWire(v.value()));
+    } else if (value instanceof Value.Json v) {
+      out.setJsonValue(v.text());
     } else {
       throw new AssertionError("unknown kind of value " + value.getClass());
     }
@@ -59,7 +61,9 @@ final class WireValues {
   /** Null if it is unset, or of a kind of a newer server. */
   static @Nullable Value fromWire(io.tideline.proto.v1.Value value) {
     return switch (value.getKindCase()) {
-      case STRING_VALUE -> Value.of(value.getStringValue());
+      case STRING_VALUE ->
+          value.getIsJson() ? Value.json(value.getStringValue()) : Value.of(value.getStringValue());
+      case JSON_VALUE -> Value.json(value.getJsonValue());
       case INT64_VALUE -> Value.of(value.getInt64Value());
       case DOUBLE_VALUE -> Value.of(value.getDoubleValue());
       case BOOL_VALUE -> Value.of(value.getBoolValue());

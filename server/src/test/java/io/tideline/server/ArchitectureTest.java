@@ -58,7 +58,7 @@ final class ArchitectureTest {
           .layer("search")
           .layer("command", "log", "projection")
           .layer("identifier", "receipt")
-          .layer("clock", "failpoint", "text");
+          .layer("clock", "failpoint", "json", "text");
 
   private static final PackageOrder SERVICE =
       new PackageOrder(SERVER + ".service")

@@ -100,6 +100,17 @@ class SearchCommandsTest {
   }
 
   @Test
+  void pathsIntoJsonAreSearchedAndTheirMatchesShown() {
+    run("store create agent --id session --index call.name:keyword,call.args:text");
+    String call = "{\"name\":\"map\",\"args\":{\"q\":\"old harbour\",\"zoom\":1.50,\"page\":null}}";
+    run("timeline append agent a --json", "{\"call\":" + call + "}");
+
+    assertThat(run("search agent", "call.name:map harbour").out())
+        .contains("{\"call.args\":\"old «harbour»\"");
+    assertThat(run("timeline scan agent a -o json").out()).contains("{\"call\":" + call + "}");
+  }
+
+  @Test
   void onATerminalMatchesAreInColour() {
     assertThat(run(new TestSurroundings(true, Map.of()), ExitCode.OK, "search chat noon").out())
         .contains("Lunch at \u001b[1;31mnoon\u001b[0m?");

@@ -3,7 +3,8 @@ package io.tideline.client.search;
 /**
  * One field of an index.
  *
- * @param name as in the messages; 1 to 255 bytes, not beginning with "_"
+ * @param name as in the messages; 1 to 255 bytes, not beginning with "_". It may go on with dots
+ *     into a JSON value: "call.arguments.city"
  * @param type which values it takes
  * @param analyzer how a TEXT field is cut into words; DEFAULT for other types
  * @param suffixes whether a KEYWORD field can be searched by its end, which doubles its terms

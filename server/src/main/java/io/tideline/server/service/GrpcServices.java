@@ -1,6 +1,7 @@
 package io.tideline.server.service;
 
 import io.grpc.ServerServiceDefinition;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.NodeAccessServiceGrpc;
 import io.tideline.proto.internal.v1.NodeConversationServiceGrpc;
 import io.tideline.proto.internal.v1.NodeErasureServiceGrpc;
@@ -233,7 +234,10 @@ public final class GrpcServices {
     Stores stores = new Stores(catalog, router, localReplicas, members, protos);
     Forwarding.Peer peer = calls::call;
     Forwarding forwarding = new Forwarding(members, peer, monotonic);
-    MessageValidator messages = new MessageValidator(messageBytesMax);
+    MessageValidator messages =
+        new MessageValidator(
+            messageBytesMax,
+            () -> new VersionGate(catalog, stores).require(ClusterVersion.V0_4, "a JSON value"));
     TimelineValidator validator = new TimelineValidator(messages);
     SyncReads sync = new SyncReads(stores, forwarding, validator);
     NewsElsewhere newsElsewhere =

@@ -14,9 +14,9 @@ import java.util.regex.Pattern;
 
 /**
  * One field of a message as typed: {@code name=text}, or {@code name:type=value} with one of the
- * types string, int64, double, bool, bytes (hexadecimal), list (items separated by commas) and geo
- * (latitude and longitude separated by a comma). A name that itself has a colon or equals sign
- * needs {@code --json}.
+ * types string, int64, double, bool, bytes (hexadecimal), list (items separated by commas), geo
+ * (latitude and longitude separated by a comma) and json. A name that itself has a colon or equals
+ * sign needs {@code --json}.
  */
 public final class FieldText {
   private static final Pattern FIELD =
@@ -57,11 +57,12 @@ public final class FieldText {
             Value.of(HexFormat.of().parseHex(text.startsWith("0x") ? text.substring(2) : text));
         case "list" -> Value.of(text.isEmpty() ? List.of() : List.of(text.split(",", -1)));
         case "geo" -> Value.of(geo(text));
+        case "json" -> Value.json(text);
         default ->
             throw new IllegalArgumentException(
                 "there is no type '"
                     + type
-                    + "'; use string, int64, double, bool, bytes, list or geo");
+                    + "'; use string, int64, double, bool, bytes, list, geo or json");
       };
     } catch (IllegalArgumentException wrongForm) {
       throw new IllegalArgumentException(

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.search.IndexKind;
 import io.tideline.client.search.SearchSpec;
+import io.tideline.server.json.JsonPath;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.Output;
@@ -70,7 +71,7 @@ final class HitTable {
     }
     ObjectNode shown = Json.object();
     for (var field : row.path("highlights").properties()) {
-      if (row.path("fields").has(field.getKey())) {
+      if (new JsonPath(field.getKey()).fieldNames().stream().anyMatch(row.path("fields")::has)) {
         shown.put(field.getKey(), marked(field.getValue()));
       }
     }

@@ -1,19 +1,16 @@
 package io.tideline.tools.data;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.Message;
 import io.tideline.server.config.TypedPaths;
 import io.tideline.server.text.NotTextException;
 import io.tideline.server.text.TextInput;
 import io.tideline.tools.cli.ExitCode;
-import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -35,7 +32,7 @@ class MessageOptions {
       paramLabel = "NAME[:TYPE]=VALUE",
       description =
           "One field; repeat for more. Types: string (default), int64, double, bool, bytes (hex), list"
-              + " (a,b,c), geo (latitude,longitude).")
+              + " (a,b,c), geo (latitude,longitude), json.")
   private List<String> fields = new ArrayList<>();
 
   @Option(
@@ -43,7 +40,7 @@ class MessageOptions {
       paramLabel = "OBJECT",
       description =
           "All fields as one JSON object: strings, whole numbers (int64), other numbers (double),"
-              + " booleans, lists of strings, {\"base64\":…}, {\"latitude\":…,\"longitude\":…}. @FILE reads it from a file, and @- from standard input.")
+              + " booleans, lists of strings, {\"base64\":…}, {\"latitude\":…,\"longitude\":…}. Other objects and arrays are JSON values. @FILE reads it from a file, and @- from standard input.")
   private @Nullable String json;
 
   /** The message typed. */
@@ -62,17 +59,10 @@ class MessageOptions {
     try {
       return json == null
           ? FieldText.parse(fields)
-          : message(Json.parseObject(text(json, context)));
+          : ValueJson.readMessage(text(json, context), this::checkNull);
     } catch (IllegalArgumentException wrong) {
       throw new ParameterException(spec.commandLine(), wrong.getMessage(), wrong);
     }
-  }
-
-  private Message message(ObjectNode object) {
-    List<String> nulls =
-        object.propertyStream().filter(f -> f.getValue().isNull()).map(Map.Entry::getKey).toList();
-    nulls.forEach(this::checkNull);
-    return ValueJson.readMessage(object.remove(nulls));
   }
 
   /** Throws unless a field that is null may be left out. */

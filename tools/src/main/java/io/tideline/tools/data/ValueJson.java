@@ -4,15 +4,19 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.util.RawValue;
 import io.tideline.client.GeoPoint;
 import io.tideline.client.Message;
 import io.tideline.client.Value;
+import io.tideline.server.text.TextInput;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.TextWidth;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
 
 /**
  * Values and messages as JSON and back.
@@ -25,6 +29,7 @@ import java.util.Map;
  *   <tr><td>string list</td><td>an array of strings</td></tr>
  *   <tr><td>bytes</td><td>{@code {"base64":"…"}}</td></tr>
  *   <tr><td>geo point</td><td>{@code {"latitude":…,"longitude":…}}</td></tr>
+ *   <tr><td>JSON</td><td>any other object or array, or {@code {"json":"TEXT"}}</td></tr>
  * </table>
  */
 public final class ValueJson {
@@ -58,23 +63,59 @@ public final class ValueJson {
           json.objectNode()
               .put("latitude", geo.value().latitude())
               .put("longitude", geo.value().longitude());
+      case Value.Json(String text) ->
+          standsForItself(JsonTexts.tree(text))
+              ? json.rawValueNode(new RawValue(JsonTexts.compact(text)))
+              : quoted(text);
     };
   }
 
+  /** The form of a JSON value that keeps its text exactly. */
+  public static ObjectNode quoted(String text) {
+    return Json.object().put("json", text);
+  }
+
+  /** Whether it is not the form of any other value. */
+  private static boolean standsForItself(JsonNode node) {
+    return node.isArray()
+        ? !node.valueStream().allMatch(JsonNode::isTextual)
+        : node.isObject() && !hasOnly(node, "base64") && !hasOnly(node, "json") && !isPoint(node);
+  }
+
+  private static boolean hasOnly(JsonNode node, String string) {
+    return node.size() == 1 && node.path(string).isTextual();
+  }
+
+  private static boolean isPoint(JsonNode node) {
+    return node.size() == 2
+        && node.path("latitude").isNumber()
+        && node.path("longitude").isNumber();
+  }
+
   /**
-   * A message from a JSON object.
+   * A message from the text of a JSON object.
    *
-   * @throws IllegalArgumentException naming the field whose value has no form above
+   * @param leftOut told of each field that is null
+   * @throws IllegalArgumentException if it is no object, or naming the field whose value is wrong
    */
-  public static Message readMessage(ObjectNode object) {
+  public static Message readMessage(String text, Consumer<String> leftOut) {
+    ObjectNode object = Json.parseObject(text);
+    Map<String, String> texts = JsonTexts.members(TextInput.withoutByteOrderMark(text));
     Message.Builder message = Message.builder();
     for (Map.Entry<String, JsonNode> field : object.properties()) {
-      message.put(field.getKey(), read(field.getKey(), field.getValue()));
+      String name = field.getKey();
+      if (field.getValue().isNull()) {
+        leftOut.accept(name);
+      } else if (standsForItself(field.getValue())) {
+        message.putJson(name, Objects.requireNonNull(texts.get(name)));
+      } else {
+        message.put(name, read(name, field.getValue()));
+      }
     }
     return message.build();
   }
 
-  /** One value; {@code field} is for the error. */
+  /** One value, of JSON only the quoted form; {@code field} is for the error. */
   public static Value read(String field, JsonNode node) {
     return switch (node.getNodeType()) {
       case STRING -> Value.of(node.textValue());
@@ -109,7 +150,10 @@ public final class ValueJson {
   }
 
   private static Value object(String field, JsonNode node) {
-    if (node.size() == 1 && node.path("base64").isTextual()) {
+    if (hasOnly(node, "json")) {
+      return Value.json(node.path("json").textValue());
+    }
+    if (hasOnly(node, "base64")) {
       try {
         return Value.of(Base64.getDecoder().decode(node.path("base64").textValue()));
       } catch (IllegalArgumentException notBase64) {
@@ -117,7 +161,7 @@ public final class ValueJson {
             "field '" + field + "': not base64: " + notBase64.getMessage(), notBase64);
       }
     }
-    if (node.size() == 2 && node.path("latitude").isNumber() && node.path("longitude").isNumber()) {
+    if (isPoint(node)) {
       return Value.of(
           new GeoPoint(node.path("latitude").doubleValue(), node.path("longitude").doubleValue()));
     }
@@ -131,6 +175,6 @@ public final class ValueJson {
             + "': "
             + TextWidth.start(node.toString(), SHOWN_WIDTH_MAX)
             + " is not a value; use a string, number, true, false, a list of strings,"
-            + " {\"base64\":…} or {\"latitude\":…,\"longitude\":…}");
+            + " {\"base64\":…}, {\"json\":\"…\"} or {\"latitude\":…,\"longitude\":…}");
   }
 }

@@ -40,6 +40,9 @@ final class DumpValues {
     if (value instanceof Value.Int64(long number) && (number > EXACT_MAX || number < -EXACT_MAX)) {
       return Json.object().put("int64", Long.toString(number));
     }
+    if (value instanceof Value.Json(String text)) {
+      return ValueJson.quoted(text);
+    }
     return value instanceof Value.Float64(double number)
         ? Json.object().put("double", number)
         : ValueJson.write(value);

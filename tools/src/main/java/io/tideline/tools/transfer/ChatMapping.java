@@ -80,7 +80,8 @@ public final class ChatMapping {
 
   /**
    * The chat message that an entry holds, with further fields sorted by name. One without a text
-   * gets an empty one. JSON has no bytes and no geo points, so they become base64 and "LAT,LON".
+   * gets an empty one. JSON has no bytes and no geo points, so they become base64 and "LAT,LON". A
+   * JSON value becomes its text, which is how an import keeps nested fields.
    *
    * @param appendTime stands in for the time of a message that has none
    * @throws MalformedLineException if a log cannot have the entry; the reason names the field
@@ -108,7 +109,11 @@ public final class ChatMapping {
   /** Whether {@link #toChat} turns some of its values into strings. */
   static boolean losesTypes(Message message) {
     return message.fields().values().stream()
-        .anyMatch(value -> value instanceof Value.Bytes || value instanceof Value.Geo);
+        .anyMatch(
+            value ->
+                value instanceof Value.Bytes
+                    || value instanceof Value.Geo
+                    || value instanceof Value.Json);
   }
 
   private static void put(ObjectNode fields, String name, Value value) {
@@ -122,6 +127,7 @@ public final class ChatMapping {
         list.values().forEach(array::add);
       }
       case Value.Bytes bytes -> fields.put(name, Base64.getEncoder().encodeToString(bytes.value()));
+      case Value.Json json -> fields.put(name, json.text());
       case Value.Geo geo ->
           fields.put(name, geo.value().latitude() + "," + geo.value().longitude());
     }

@@ -64,7 +64,7 @@ final class ExportJob {
    * @param deletedEntries ids that are missing because their entries were deleted one by one; 0
    *     unless the store is DENSE, for the others leave ids unused
    * @param skipped entries that a chat log cannot hold
-   * @param converted messages whose bytes or geo points were written as strings
+   * @param converted messages whose bytes, geo points or JSON values were written as strings
    */
   record Summary(
       long conversations,
@@ -90,7 +90,8 @@ final class ExportJob {
         warnings.add("warning: entries left out, because a chat log cannot hold them: " + skipped);
       }
       if (converted.count() > 0) {
-        warnings.add("warning: messages with bytes or geo points written as strings: " + converted);
+        warnings.add(
+            "warning: messages with bytes, geo points or JSON written as strings: " + converted);
       }
       return warnings;
     }

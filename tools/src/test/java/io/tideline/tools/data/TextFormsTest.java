@@ -126,25 +126,30 @@ class TextFormsTest {
       strings = {
         "{\"t\":\"你好\",\"n\":-3,\"x\":2.5,\"b\":true,\"l\":[\"a\",\"b\"],\"e\":[]}",
         "{\"raw\":{\"base64\":\"AAECAw==\"},\"at\":{\"latitude\":48.2,\"longitude\":16.37}}",
-        "{\"big\":9223372036854775807,\"exp\":1.0E10}"
+        "{\"big\":9223372036854775807,\"exp\":1.0E10}",
+        "{\"a\":[1,null],\"b\":{\"c\":{\"d\":[0.10,1e2,-0,123456789012345678901234567890]}},\"e\":{}}",
+        "{\"a\":{\"json\":\"null\"},\"b\":{\"json\":\"[\\\"x\\\"]\"},\"c\":{\"json\":\" 1\"}}",
+        "{\"a\":{\"json\":\"{\\\"base64\\\":\\\"\\\"}\"},\"b\":{\"json\":1}}"
       })
   void jsonMessagesComeBackEqual(String json) {
-    Message message = ValueJson.readMessage(Json.parseObject(json));
+    Message message = ValueJson.readMessage(json, _ -> {});
 
     assertThat(Json.write(ValueJson.write(message))).isEqualTo(json);
   }
 
+  @Test
+  void jsonValuesAreTypedAsTheyAreAndShownOnOneLine() {
+    Message message = FieldText.parse(List.of("call:json={\n \"n\": 1.50,\n \"r\": null\n}"));
+
+    assertThat(message.getJson("call")).hasValue("{\n \"n\": 1.50,\n \"r\": null\n}");
+    assertThat(Json.write(ValueJson.write(message)))
+        .isEqualTo("{\"call\":{\"n\":1.50,\"r\":null}}");
+  }
+
   @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "{\"a\":null}",
-        "{\"a\":[1]}",
-        "{\"a\":{\"b\":1}}",
-        "{\"a\":9223372036854775808}",
-        "{\"a\":{\"base64\":\"?\"}}"
-      })
+  @ValueSource(strings = {"{\"a\":9223372036854775808}", "{\"a\":{\"base64\":\"?\"}}"})
   void jsonWithoutAFormAmongValuesIsRefusedNamingTheField(String json) {
-    assertThatThrownBy(() -> ValueJson.readMessage(Json.parseObject(json)))
+    assertThatThrownBy(() -> ValueJson.readMessage(json, _ -> {}))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("field 'a'");
   }

@@ -14,6 +14,7 @@ import io.tideline.client.Meta;
 import io.tideline.client.SkippedIds;
 import io.tideline.client.TimelineHead;
 import io.tideline.client.TimelineKey;
+import io.tideline.tools.cli.Json;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -98,6 +99,15 @@ class DumpFormatTest {
                     Message.of("title", "Empty"),
                     1,
                     second(9))));
+  }
+
+  @Test
+  void aJsonValueIsItsTextInQuotes() {
+    String fields = "{\"call\":{\"json\":\"{\\\"n\\\": 1.10}\"}}";
+    Message message = Message.builder().putJson("call", "{\"n\": 1.10}").build();
+
+    assertThat(Json.write(DumpValues.write(message))).isEqualTo(fields);
+    assertThat(DumpValues.readMessage(new JsonFields(Json.parseObject(fields)))).isEqualTo(message);
   }
 
   private static Instant second(int second) {

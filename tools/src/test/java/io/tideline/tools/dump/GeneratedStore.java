@@ -160,13 +160,15 @@ final class GeneratedStore {
   private Message message() {
     Message.Builder message = Message.builder().put("text", oneOf(WORDS) + " " + oneOf(WORDS));
     String field = oneOf(List.of("n", "int64", "double", "base64", "名\n"));
-    switch (random.nextInt(7)) {
+    switch (random.nextInt(8)) {
       case 0 -> message.put(field, (long) oneOf(LONGS));
       case 1 -> message.put(field, (double) oneOf(DOUBLES));
       case 2 -> message.put(field, random.nextBoolean());
       case 3 -> message.put(field, bytes(random.nextInt(4)));
       case 4 -> message.put(field, WORDS.subList(0, random.nextInt(3)));
       case 5 -> message.put(field, new GeoPoint(random.nextDouble(-90, 90), -180));
+      case 6 ->
+          message.putJson(field, oneOf(List.of("null", "[]", "{\n\"int64\": 1.10}", "\"a\"")));
       default -> message.put(field, "");
     }
     return message.build();

@@ -2,6 +2,7 @@ package io.tideline.server.search.index;
 
 import com.google.common.base.Utf8;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.ExtensionRegistryLite;
 import com.google.protobuf.WireFormat;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.GeoPoint;
@@ -11,6 +12,8 @@ import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexSchema;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.command.MetaRecord;
+import io.tideline.server.json.JsonPath;
+import io.tideline.server.json.JsonValues;
 import io.tideline.server.search.text.Analyzers;
 import io.tideline.server.search.text.Chain;
 import java.io.IOException;
@@ -18,9 +21,12 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
 import org.apache.lucene.analysis.Analyzer;
 import org.apache.lucene.analysis.miscellaneous.PerFieldAnalyzerWrapper;
 import org.apache.lucene.document.Field;
@@ -38,7 +44,8 @@ import org.apache.lucene.util.BytesRef;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the documents of one index from rows. Only declared fields are parsed.
+ * Makes the documents of one index from rows. Only the fields that its paths may lead into are
+ * parsed.
  *
  * <p>Threading: safe for many threads.
  */
@@ -52,7 +59,11 @@ public final class Documents {
   private static final int MAP_VALUE = tag(2);
 
   private final IndexKind kind;
-  private final Map<String, IndexField> declared = new HashMap<>();
+
+  /** In the order of stored fields, which decides whose list is the one too many. */
+  private final Map<String, IndexField> declared = new TreeMap<>();
+
+  private final Set<String> parsed = new HashSet<>();
   private final Runnable dirtyValue;
 
   /**
@@ -62,6 +73,7 @@ public final class Documents {
     this.kind = kind;
     this.dirtyValue = dirtyValue;
     schema.getFieldsList().forEach(field -> declared.put(field.getName(), field));
+    declared.keySet().forEach(name -> parsed.addAll(new JsonPath(name).fieldNames()));
   }
 
   private static int tag(int number) {
@@ -133,70 +145,87 @@ public final class Documents {
   }
 
   private void readMessage(CodedInputStream in, List<IndexableField> document) throws IOException {
+    Map<String, Value> fields = new HashMap<>();
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       if (tag == MESSAGE_FIELD) {
         int outer = in.pushLimit(in.readRawVarint32());
-        readField(in, document);
+        readField(in, fields);
         in.popLimit(outer);
       } else {
         in.skipField(tag);
       }
     }
-  }
-
-  /** The server has encoded it: the name comes before the value. */
-  private void readField(CodedInputStream in, List<IndexableField> document) throws IOException {
-    IndexField field = null;
-    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-      if (tag == MAP_KEY) {
-        field = declared.get(in.readString());
-      } else if (tag != MAP_VALUE || field == null) {
-        in.skipField(tag);
-      } else if (!add(
-          field,
-          in.readMessage(
-              Value.parser(), com.google.protobuf.ExtensionRegistryLite.getEmptyRegistry()),
-          document)) {
+    for (IndexField field : declared.values()) {
+      if (!add(field, Fields.valuesOf(field, fields, Fields.VALUES_MAX + 1), document)) {
         document.add(new KeywordField(Fields.DIRTY, field.getName(), Field.Store.NO));
         dirtyValue.run();
       }
     }
   }
 
-  /** Returns false, and adds nothing, if the value does not fit. */
-  private static boolean add(IndexField field, Value value, List<IndexableField> document) {
-    String name = field.getName();
-    switch (field.getType()) {
-      case INDEX_FIELD_TYPE_KEYWORD, INDEX_FIELD_TYPE_TEXT -> {
-        return addStrings(field, value, document);
-      }
-      case INDEX_FIELD_TYPE_GEO_POINT -> {
-        if (value.hasGeoPointValue()) {
-          GeoPoint point = value.getGeoPointValue();
-          document.add(new LatLonPoint(name, point.getLatitude(), point.getLongitude()));
-          document.add(new LatLonDocValuesField(name, point.getLatitude(), point.getLongitude()));
-        }
-        return value.hasGeoPointValue();
-      }
-      default -> {
-        OptionalLong number = Fields.number(field.getType(), value);
-        number.ifPresent(fits -> document.add(new LongField(name, fits, Field.Store.NO)));
-        return number.isPresent();
+  /** The server has encoded it: the name comes before the value. */
+  private void readField(CodedInputStream in, Map<String, Value> fields) throws IOException {
+    String name = "";
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+      if (tag == MAP_KEY) {
+        name = in.readString();
+      } else if (tag == MAP_VALUE && parsed.contains(name)) {
+        fields.put(name, in.readMessage(Value.parser(), ExtensionRegistryLite.getEmptyRegistry()));
+      } else {
+        in.skipField(tag);
       }
     }
   }
 
-  private static boolean addStrings(IndexField field, Value value, List<IndexableField> document) {
-    if (!value.hasStringValue() && !value.hasStringListValue()) {
+  /** Returns false, and adds nothing, unless all the values fit. */
+  private static boolean add(IndexField field, List<Value> values, List<IndexableField> document) {
+    if (values.size() > 1 && document.size() + values.size() > Fields.VALUES_MAX) {
       return false;
     }
-    List<String> strings =
-        value.hasStringValue()
-            ? List.of(value.getStringValue())
-            : value.getStringListValue().getValuesList();
+    return switch (field.getType()) {
+      case INDEX_FIELD_TYPE_KEYWORD, INDEX_FIELD_TYPE_TEXT -> addStrings(field, values, document);
+      case INDEX_FIELD_TYPE_GEO_POINT -> addPoints(field.getName(), values, document);
+      default -> addNumbers(field, values, document);
+    };
+  }
+
+  private static boolean addPoints(String name, List<Value> values, List<IndexableField> document) {
+    List<GeoPoint> points = values.stream().flatMap(value -> Fields.point(value).stream()).toList();
+    if (points.size() < values.size()) {
+      return false;
+    }
+    for (GeoPoint point : points) {
+      document.add(new LatLonPoint(name, point.getLatitude(), point.getLongitude()));
+      document.add(new LatLonDocValuesField(name, point.getLatitude(), point.getLongitude()));
+    }
+    return true;
+  }
+
+  private static boolean addNumbers(
+      IndexField field, List<Value> values, List<IndexableField> document) {
+    int before = document.size();
+    for (Value value : values) {
+      OptionalLong number = Fields.number(field.getType(), value);
+      if (number.isEmpty()) {
+        document.subList(before, document.size()).clear();
+        return false;
+      }
+      document.add(new LongField(field.getName(), number.getAsLong(), Field.Store.NO));
+    }
+    return true;
+  }
+
+  private static boolean addStrings(
+      IndexField field, List<Value> values, List<IndexableField> document) {
+    for (Value value : values) {
+      if (JsonValues.isJson(value) || !(value.hasStringValue() || value.hasStringListValue())) {
+        return false;
+      }
+    }
+    List<String> strings = Fields.strings(values);
     boolean isText = field.getType() == IndexFieldType.INDEX_FIELD_TYPE_TEXT;
-    int values = document.size() + (strings.size() * (field.getSuffixes() ? 2 : 1));
-    if ((strings.size() > 1 && values > Fields.VALUES_MAX) || (!isText && !areKeywords(strings))) {
+    int count = document.size() + (strings.size() * (field.getSuffixes() ? 2 : 1));
+    if ((strings.size() > 1 && count > Fields.VALUES_MAX) || (!isText && !areKeywords(strings))) {
       return false;
     }
     String name = field.getName();

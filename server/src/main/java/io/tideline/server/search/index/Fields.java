@@ -1,10 +1,15 @@
 package io.tideline.server.search.index;
 
+import io.tideline.proto.v1.GeoPoint;
+import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexFieldType;
 import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexSchema;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.Value;
+import io.tideline.server.json.JsonPath;
+import io.tideline.server.json.JsonPath.Reach;
+import io.tideline.server.json.JsonValues;
 import java.time.DateTimeException;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
@@ -14,7 +19,10 @@ import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.time.format.ResolverStyle;
 import java.time.temporal.TemporalAccessor;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.apache.lucene.search.Sort;
@@ -97,6 +105,49 @@ public final class Fields {
     IndexSchema schema =
         kind == IndexKind.INDEX_KIND_META ? options.getMetaIndex() : options.getMessageIndex();
     return schema.getFieldsCount() == 0 ? Optional.empty() : Optional.of(schema);
+  }
+
+  /** The first so many values that a message has for a field of an index, fitting or not. */
+  public static List<Value> valuesOf(IndexField field, Map<String, Value> message, int countMax) {
+    boolean isText = field.getType() == IndexFieldType.INDEX_FIELD_TYPE_TEXT;
+    return new JsonPath(field.getName())
+        .values(message, isText ? Reach.STRINGS : Reach.ELEMENTS, countMax);
+  }
+
+  /** Of strings and lists of strings; other values have none. */
+  public static List<String> strings(List<Value> values) {
+    List<String> strings = new ArrayList<>(values.size());
+    for (Value value : values) {
+      if (value.hasStringValue()) {
+        strings.add(value.getStringValue());
+      } else {
+        strings.addAll(value.getStringListValue().getValuesList());
+      }
+    }
+    return strings;
+  }
+
+  /** A geo point, or a JSON object with one latitude and one longitude on the earth. */
+  static Optional<GeoPoint> point(Value value) {
+    if (!JsonValues.isJson(value)) {
+      return value.hasGeoPointValue() ? Optional.of(value.getGeoPointValue()) : Optional.empty();
+    }
+    double latitude = member(value, "latitude");
+    double longitude = member(value, "longitude");
+    return Math.abs(latitude) <= 90 && Math.abs(longitude) <= 180
+        ? Optional.of(GeoPoint.newBuilder().setLatitude(latitude).setLongitude(longitude).build())
+        : Optional.empty();
+  }
+
+  /** NaN unless it is one number. */
+  private static double member(Value object, String name) {
+    List<Value> found =
+        new JsonPath("point." + name).values(Map.of("point", object), Reach.ELEMENTS, 2);
+    Value number = found.size() == 1 ? found.getFirst() : Value.getDefaultInstance();
+    if (number.hasInt64Value()) {
+      return (double) number.getInt64Value();
+    }
+    return number.hasDoubleValue() ? number.getDoubleValue() : Double.NaN;
   }
 
   /** A value as a field of this type keeps it; empty if it does not fit, or that is no number. */

@@ -44,11 +44,12 @@ final class Column {
   /** Moves on to a document; returns how many values it has. */
   int read(int document) throws IOException {
     if (!isText) {
-      if (!numbers.advanceExact(document)) {
-        return 0;
+      int count = numbers.advanceExact(document) ? numbers.docValueCount() : 0;
+      values = ArrayUtil.growNoCopy(values, count);
+      for (int i = 0; i < count; i++) {
+        values[i] = numbers.nextValue();
       }
-      values[0] = numbers.nextValue();
-      return 1;
+      return count;
     }
     int count = texts.advanceExact(document) ? texts.docValueCount() : 0;
     values = ArrayUtil.growNoCopy(values, count);
@@ -58,7 +59,7 @@ final class Column {
     return count;
   }
 
-  /** Of the document that was read. */
+  /** Of the document that was read, in rising order. */
   long value(int i) {
     return values[i];
   }

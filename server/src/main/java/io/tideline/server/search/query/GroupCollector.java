@@ -91,8 +91,14 @@ final class GroupCollector extends SimpleCollector
     LongUnaryOperator bucket = grouping.levels().get(level).bucket();
     probe.longs[2 * level] = hasValue ? 1 : 0;
     for (int i = 0; i < Math.max(1, levelCounts[level]); i++) {
-      probe.longs[2 * level + 1] = hasValue ? bucket.applyAsLong(levels[level].value(i)) : 0;
-      combine(level + 1);
+      long key = hasValue ? bucket.applyAsLong(levels[level].value(i)) : 0;
+      // Numbers of one bucket are neighbours, and their document counts once in it.
+      if (i == 0 || key != probe.longs[2 * level + 1]) {
+        probe.longs[2 * level + 1] = key;
+        combine(level + 1);
+      } else {
+        work();
+      }
     }
   }
 
@@ -116,13 +122,19 @@ final class GroupCollector extends SimpleCollector
     group.countDocument();
     work();
     for (int i = 0; i < figures.length; i++) {
-      if (grouping.figures().get(i).function() == MetricFunction.METRIC_FUNCTION_DISTINCT) {
+      MetricFunction function = grouping.figures().get(i).function();
+      if (function == MetricFunction.METRIC_FUNCTION_DISTINCT) {
         for (int value = 0; value < figureCounts[i]; value++) {
           group.addHash(i, figures[i].hash(figures[i].value(value)));
           work();
         }
       } else if (figureCounts[i] > 0) {
         group.add(i, figures[i].value(0));
+        int count = function == MetricFunction.METRIC_FUNCTION_COUNT ? 1 : figureCounts[i];
+        for (int value = 1; value < count; value++) {
+          group.add(i, figures[i].value(value));
+          work();
+        }
       }
     }
   }

@@ -3,7 +3,7 @@ package io.tideline.server.search.query;
 import io.tideline.proto.v1.Fragment;
 import io.tideline.proto.v1.Highlight;
 import io.tideline.proto.v1.IndexField;
-import io.tideline.proto.v1.Value;
+import io.tideline.server.search.index.Fields;
 import io.tideline.server.search.text.Analyzers;
 import io.tideline.server.search.text.Chain;
 import io.tideline.server.text.Graphemes;
@@ -55,11 +55,10 @@ final class Highlighter {
     List<Highlight> highlights = new ArrayList<>();
     for (Map.Entry<IndexField, Set<Query>> mark : marks.entrySet()) {
       String name = mark.getKey().getName();
-      Value value = message.getFieldsOrDefault(name, Value.getDefaultInstance());
       List<String> texts =
-          value.hasStringValue()
-              ? List.of(value.getStringValue())
-              : value.getStringListValue().getValuesList();
+          Fields.strings(
+              Fields.valuesOf(
+                  mark.getKey(), message.getFieldsMap(), TEXT_CHARS_MAX / FRAGMENT_CHARS));
       Highlight.Builder highlight = Highlight.newBuilder().setField(name);
       int room = TEXT_CHARS_MAX;
       for (int i = 0;

@@ -83,7 +83,7 @@ public final class HitOrder implements Comparator<List<SortValue>> {
         : LongField.newSortField(
             name,
             descending,
-            SortedNumericSelector.Type.MIN,
+            descending ? SortedNumericSelector.Type.MAX : SortedNumericSelector.Type.MIN,
             descending ? Long.MIN_VALUE : Long.MAX_VALUE);
   }
 

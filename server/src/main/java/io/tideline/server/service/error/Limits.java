@@ -56,6 +56,12 @@ public final class Limits {
   /** One length byte in future index and column formats. */
   public static final int FIELD_NAME_BYTES_MAX = 255;
 
+  /** Levels of a JSON value: twice what nested schemas need, and safe for parsers that recurse. */
+  public static final int JSON_DEPTH_MAX = 64;
+
+  /** Of a number in JSON: parsers need quadratic time for long ones, and many refuse more. */
+  public static final int JSON_NUMBER_CHARS_MAX = 1_000;
+
   /** Default limit of an encoded message: large enough for rich text, small enough to page. */
   public static final int MESSAGE_BYTES_DEFAULT = 1 << 20;
 

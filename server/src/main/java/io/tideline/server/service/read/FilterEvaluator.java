@@ -7,8 +7,13 @@ import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.FilterList;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.Value;
+import io.tideline.server.json.JsonPath;
+import io.tideline.server.json.JsonPath.Reach;
+import io.tideline.server.json.JsonValues;
 import io.tideline.server.service.call.Pace;
+import java.math.BigDecimal;
 import java.util.OptionalInt;
+import java.util.function.Predicate;
 
 /**
  * Decides whether the fields of a message or of meta meet a validated filter. A thousand conditions
@@ -32,7 +37,7 @@ public final class FilterEvaluator {
       case AND -> !any(filter.getAnd(), fields, false, pace);
       case OR -> any(filter.getOr(), fields, true, pace);
       case NOT -> !matches(filter.getNot(), fields, pace);
-      case EXISTS -> fields.containsFields(filter.getExists());
+      case EXISTS -> exists(filter.getExists(), fields, pace);
       case CONDITION_NOT_SET ->
           throw new IllegalArgumentException("a filter without a condition was not refused");
     };
@@ -49,23 +54,96 @@ public final class FilterEvaluator {
     return false;
   }
 
+  private static boolean exists(String name, Message fields, Pace pace)
+      throws InterruptedException {
+    return fields.containsFields(name) || anyInJson(name, fields, Reach.WHOLE, _ -> true, pace);
+  }
+
   private static boolean matches(Comparison comparison, Message fields, Pace pace)
       throws InterruptedException {
+    String name = comparison.getFieldName();
+    ComparisonOperator operator = comparison.getOperator();
     Value operand = comparison.getValue();
-    Value found = fields.getFieldsMap().get(comparison.getFieldName());
-    if (found == null) {
-      return false;
+    if (JsonValues.isJson(operand)) {
+      pace.work(length(operand));
+      String text = JsonValues.text(operand).strip();
+      boolean isEqual = operator == ComparisonOperator.COMPARISON_OPERATOR_EQUAL;
+      return (isEqual || operator == ComparisonOperator.COMPARISON_OPERATOR_NOT_EQUAL)
+          && anyInJson(
+              name,
+              fields,
+              Reach.WHOLE,
+              found -> JsonValues.text(found).equals(text) == isEqual,
+              pace);
     }
-    if (comparison.getOperator() == ComparisonOperator.COMPARISON_OPERATOR_CONTAINS) {
+    Value found = fields.getFieldsMap().get(name);
+    if (found != null && !JsonValues.isJson(found)) {
+      if (matchesPlain(found, operator, operand, pace)) {
+        return true;
+      }
+      if (name.indexOf('.') < 0) {
+        return false;
+      }
+    }
+    return anyInJson(
+        name, fields, Reach.ELEMENTS, element -> matchesElement(element, operator, operand), pace);
+  }
+
+  private static boolean anyInJson(
+      String name, Message fields, Reach reach, Predicate<Value> test, Pace pace)
+      throws InterruptedException {
+    JsonPath path = new JsonPath(name);
+    long chars = path.jsonChars(fields.getFieldsMap());
+    // Each dot costs a look-up, also in a message without JSON.
+    pace.work(chars + (long) CONDITION_BYTES * (path.fieldNames().size() - 1));
+    return chars > 0 && path.anyMatch(fields.getFieldsMap(), reach, test);
+  }
+
+  private static boolean matchesPlain(
+      Value found, ComparisonOperator operator, Value operand, Pace pace)
+      throws InterruptedException {
+    if (operator == ComparisonOperator.COMPARISON_OPERATOR_CONTAINS) {
       pace.work(length(found));
       return found.getKindCase() == Value.KindCase.STRING_LIST_VALUE
           && found.getStringListValue().getValuesList().contains(operand.getStringValue());
     }
     pace.work(Math.min(length(found), length(operand)));
+    return holds(found, operator, operand);
+  }
+
+  private static boolean matchesElement(Value element, ComparisonOperator operator, Value operand) {
+    if (JsonValues.isJson(element)) {
+      return false;
+    }
+    if (operator == ComparisonOperator.COMPARISON_OPERATOR_CONTAINS) {
+      return element.equals(operand);
+    }
+    // JSON has one kind of number. Neither an int64 nor a double holds all values of the other.
+    if (element.getKindCase() != operand.getKindCase() && isNumber(element) && isNumber(operand)) {
+      return holds(int64(exactly(element).compareTo(exactly(operand))), operator, int64(0));
+    }
+    return holds(element, operator, operand);
+  }
+
+  private static boolean isNumber(Value value) {
+    return value.hasInt64Value() || value.hasDoubleValue();
+  }
+
+  private static BigDecimal exactly(Value number) {
+    return number.hasInt64Value()
+        ? BigDecimal.valueOf(number.getInt64Value())
+        : new BigDecimal(number.getDoubleValue());
+  }
+
+  private static Value int64(long number) {
+    return Value.newBuilder().setInt64Value(number).build();
+  }
+
+  private static boolean holds(Value found, ComparisonOperator operator, Value operand) {
     if (found.getKindCase() != operand.getKindCase()) {
       return false;
     }
-    return switch (comparison.getOperator()) {
+    return switch (operator) {
       case COMPARISON_OPERATOR_EQUAL -> areEqual(found, operand);
       case COMPARISON_OPERATOR_NOT_EQUAL -> !areEqual(found, operand);
       case COMPARISON_OPERATOR_LESS -> order(found, operand).orElse(0) < 0;
@@ -95,7 +173,7 @@ public final class FilterEvaluator {
       case DOUBLE_VALUE -> OptionalInt.of(compareNumbers(a.getDoubleValue(), b.getDoubleValue()));
       case BOOL_VALUE -> OptionalInt.of(Boolean.compare(a.getBoolValue(), b.getBoolValue()));
       case BYTES_VALUE -> OptionalInt.of(compareBytes(a.getBytesValue(), b.getBytesValue()));
-      case STRING_LIST_VALUE, GEO_POINT_VALUE, KIND_NOT_SET -> OptionalInt.empty();
+      case STRING_LIST_VALUE, GEO_POINT_VALUE, JSON_VALUE, KIND_NOT_SET -> OptionalInt.empty();
     };
   }
 
@@ -127,6 +205,7 @@ public final class FilterEvaluator {
   private static long length(Value value) {
     return switch (value.getKindCase()) {
       case STRING_VALUE -> value.getStringValue().length();
+      case JSON_VALUE -> value.getJsonValue().length();
       case BYTES_VALUE -> value.getBytesValue().size();
       case STRING_LIST_VALUE -> (long) LISTED_BYTES * value.getStringListValue().getValuesCount();
       case INT64_VALUE, DOUBLE_VALUE, BOOL_VALUE, GEO_POINT_VALUE, KIND_NOT_SET -> 0;

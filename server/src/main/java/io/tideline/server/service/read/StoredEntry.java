@@ -9,6 +9,7 @@ import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.Message;
+import io.tideline.server.json.JsonValues;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -49,8 +50,14 @@ public final class StoredEntry {
             .build());
   }
 
-  /** The same bytes for the same content, whatever the order of its fields. */
-  public static byte[] encode(MessageLite message) {
+  /** The same bytes for the same content, whatever the order of its fields or the form of JSON. */
+  public static byte[] encode(MessageLite content) {
+    MessageLite message =
+        switch (content) {
+          case Message fields -> JsonValues.stored(fields);
+          case Entry entry -> stored(entry);
+          default -> content;
+        };
     byte[] bytes = new byte[message.getSerializedSize()];
     CodedOutputStream out = CodedOutputStream.newInstance(bytes);
     out.useDeterministicSerialization();
@@ -61,6 +68,11 @@ public final class StoredEntry {
     }
     out.checkNoSpaceLeft();
     return bytes;
+  }
+
+  private static Entry stored(Entry entry) {
+    Message fields = JsonValues.stored(entry.getMessage());
+    return fields.equals(entry.getMessage()) ? entry : entry.toBuilder().setMessage(fields).build();
   }
 
   /** Whether the present row was recalled. The size tells of nearly all that they were not. */

@@ -7,7 +7,6 @@ import io.tideline.proto.v1.Comparison;
 import io.tideline.proto.v1.ComparisonOperator;
 import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.Projection;
-import io.tideline.proto.v1.Value;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
@@ -87,7 +86,7 @@ public final class FilterValidator {
     if (operator == ComparisonOperator.COMPARISON_OPERATOR_PREFIX
         || operator == ComparisonOperator.COMPARISON_OPERATOR_CONTAINS) {
       Check.required(
-          comparison.getValue().getKindCase() == Value.KindCase.STRING_VALUE,
+          comparison.getValue().hasStringValue() && !comparison.getValue().getIsJson(),
           path.field("value").field("string_value"),
           "PREFIX and CONTAINS compare with a string");
     }

@@ -6,6 +6,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_FINITE;
 import io.tideline.proto.v1.GeoPoint;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.Value;
+import io.tideline.server.json.JsonValues;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
@@ -17,8 +18,9 @@ import java.util.Map;
  *
  * @param bytesMax limit of an encoded message, {@link Limits#MESSAGE_BYTES_FLOOR} to {@link
  *     Limits#MESSAGE_BYTES_CEILING}
+ * @param jsonGate throws unless the cluster may store JSON values
  */
-public record MessageValidator(int bytesMax) {
+public record MessageValidator(int bytesMax, Runnable jsonGate) {
 
   private static final String SHRINK =
       "shorten its values or keep large content elsewhere and store a reference";
@@ -88,23 +90,30 @@ public record MessageValidator(int bytesMax) {
     return fields;
   }
 
-  private static void validateValue(FieldPath path, String name, Value value) {
+  private void validateValue(FieldPath path, String name, Value value) {
+    if (JsonValues.isJson(value)) {
+      jsonGate.run();
+      JsonValidator.validate(path.key(name), value);
+    }
     switch (value.getKindCase()) {
       case KIND_NOT_SET ->
           Check.required(false, path.key(name), "set exactly one kind of value, or omit the field");
       case DOUBLE_VALUE -> finite(path.key(name), value.getDoubleValue());
       case GEO_POINT_VALUE -> validateGeoPoint(path.key(name), value.getGeoPointValue());
-      case STRING_VALUE, INT64_VALUE, BOOL_VALUE, BYTES_VALUE, STRING_LIST_VALUE -> {}
+      case STRING_VALUE, INT64_VALUE, BOOL_VALUE, BYTES_VALUE, STRING_LIST_VALUE, JSON_VALUE -> {}
     }
   }
 
   /** The operand of a comparison follows the rules of a message field. */
   static void validateOperand(FieldPath path, Value value) {
+    if (JsonValues.isJson(value)) {
+      JsonValidator.validate(path, value);
+    }
     switch (value.getKindCase()) {
       case KIND_NOT_SET -> Check.required(false, path, "set exactly one kind of value");
       case DOUBLE_VALUE -> finite(path, value.getDoubleValue());
       case GEO_POINT_VALUE -> validateGeoPoint(path, value.getGeoPointValue());
-      case STRING_VALUE, INT64_VALUE, BOOL_VALUE, BYTES_VALUE, STRING_LIST_VALUE -> {}
+      case STRING_VALUE, INT64_VALUE, BOOL_VALUE, BYTES_VALUE, STRING_LIST_VALUE, JSON_VALUE -> {}
     }
   }
 

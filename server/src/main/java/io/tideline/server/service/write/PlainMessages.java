@@ -15,7 +15,7 @@ import java.util.Arrays;
  * Makes what {@link StoredEntry#ofMessage} would of a plain message that {@link MessageValidator}
  * would accept: its fields are copied as they are, in the order of their names.
  *
- * <p>Not plain are also: a geo point, a name that occurs twice, more than {@link #FIELDS_MAX}
+ * <p>Not plain are also: a geo point, JSON, a name that occurs twice, more than {@link #FIELDS_MAX}
  * fields, and a name with a character beyond U+FFFF, for stored names have the order of Java's
  * strings, which is that of their bytes only without such characters.
  *

@@ -5,6 +5,7 @@ import static io.tideline.server.service.Samples.text;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.TextFormat;
 import io.tideline.lsm.MemoryOnly;
 import io.tideline.proto.v1.Comparison;
 import io.tideline.proto.v1.ComparisonOperator;
@@ -14,6 +15,7 @@ import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.StringList;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.json.JsonValues;
 import io.tideline.server.service.Samples;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.CallMemory;
@@ -34,6 +36,12 @@ final class FilterEvaluatorTest {
           .putFields("s", text("banana"))
           .putFields("n", Value.newBuilder().setInt64Value(5).build())
           .putFields("d", number(-0.0))
+          .putFields("j.s", text("flat"))
+          .putFields(
+              "j",
+              JsonValues.of(
+                  """
+                  {"s": "deep", "n": [2, 2.5, 9007199254740993], "b": false, "z": null, "o": {}, "e": []}"""))
           .putFields("b", Value.newBuilder().setBoolValue(true).build())
           .putFields(
               "tags",
@@ -145,6 +153,54 @@ final class FilterEvaluatorTest {
     assertThat(matches("tags", "EQUAL", list)).isTrue();
     assertThat(matches("tags", "LESS_OR_EQUAL", list)).isFalse();
     assertThat(matches("tags", "GREATER_OR_EQUAL", list)).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          j.s | EQUAL     | string_value: "deep"           | true
+          j.s | EQUAL     | string_value: "flat"           | true
+          j.s | PREFIX    | string_value: "de"             | true
+          j.s | CONTAINS  | string_value: "deep"           | true
+          j.s | CONTAINS  | string_value: "de"             | false
+          j   | PREFIX    | string_value: "{"              | false
+          j.o | EQUAL     | string_value: "{}"             | false
+          j.n | EQUAL     | double_value: 2                | true
+          j.n | EQUAL     | int64_value: 9007199254740993  | true
+          j.n | EQUAL     | double_value: 9007199254740992 | false
+          j.n | LESS      | int64_value: 2                 | false
+          j.n | LESS      | double_value: 2.25             | true
+          j.n | EQUAL     | string_value: "2"              | false
+          j.b | EQUAL     | bool_value: false              | true
+          j.z | NOT_EQUAL | int64_value: 0                 | false
+          j.z | EQUAL     | json_value: " null"            | true
+          j.z | NOT_EQUAL | json_value: "null"             | false
+          j.z | LESS      | json_value: "1"                | false
+          j.b | NOT_EQUAL | json_value: "null"             | true
+          j.x | NOT_EQUAL | json_value: "null"             | false
+          j.e | EQUAL     | string_value: "[]" is_json: true | true
+          n   | EQUAL     | json_value: "5"                | false
+          n   | EQUAL     | double_value: 5                | false
+          """)
+  void pathsCompareTheValuesInJson(String name, String operator, String operand, boolean matches)
+      throws Exception {
+    assertThat(matches(name, operator, TextFormat.parse(operand, Value.class))).isEqualTo(matches);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"j, true", "j.z, true", "j.e, true", "j.o, true", "j.o.x, false", "s.x, false"})
+  void aMemberExistsWhateverItsValue(String name, boolean exists) {
+    assertThat(matches(Filter.newBuilder().setExists(name).build(), FIELDS)).isEqualTo(exists);
+  }
+
+  @Test
+  void readingJsonCountsAsWork() {
+    Filter inJson = Filter.newBuilder().setExists("j.absent").build();
+
+    assertThat(attempt(inJson, 100)).isFalse();
+    assertThatThrownBy(() -> attempt(inJson, 1_500)).isInstanceOf(MemoryOnly.Miss.class);
   }
 
   @Test

@@ -86,6 +86,7 @@ public final class Searches {
   static Value value(Object value) {
     Value.Builder built = Value.newBuilder();
     return (switch (value) {
+          case Value given -> given.toBuilder();
           case String text -> built.setStringValue(text);
           case Double number -> built.setDoubleValue(number);
           case Number number -> built.setInt64Value(number.longValue());

@@ -144,7 +144,7 @@ final class PlainBatchTest {
 
   private List<Object> meaning(SingleAppend append) {
     try {
-      append.validate(new TimelineValidator(new MessageValidator(MESSAGE_BYTES_MAX)));
+      append.validate(new TimelineValidator(new MessageValidator(MESSAGE_BYTES_MAX, () -> {})));
       byte[] logged =
           CommandFormat.encode(new CommandBatch(0, List.of(append.command(schema, CLOCK))));
       return List.of(append.store(), append.route(), ByteString.copyFrom(logged));
@@ -186,7 +186,7 @@ final class PlainBatchTest {
 
   private List<Object> meaning(Batch batch) {
     try {
-      batch.validate(new TimelineValidator(new MessageValidator(MESSAGE_BYTES_MAX)));
+      batch.validate(new TimelineValidator(new MessageValidator(MESSAGE_BYTES_MAX, () -> {})));
       List<Command> commands = new ArrayList<>();
       for (int place = 0; place < batch.count(); place++) {
         commands.add(batch.command(place, schema, CLOCK));
@@ -288,7 +288,7 @@ final class PlainBatchTest {
 
   private Value.Builder value() {
     Value.Builder value = Value.newBuilder();
-    return switch (random.nextInt(odd() ? 8 : 6)) {
+    return switch (random.nextInt(odd() ? 10 : 6)) {
       case 0 -> value.setStringValue(random.nextBoolean() ? "" : text(MESSAGE_BYTES_MAX) + "😀");
       case 1 -> value.setInt64Value(random.nextBoolean() ? number() : Long.MIN_VALUE);
       case 2 -> value.setBoolValue(random.nextBoolean());
@@ -299,6 +299,8 @@ final class PlainBatchTest {
               StringList.newBuilder()
                   .addAllValues(List.of(text(10), "", "b").subList(0, random.nextInt(4))));
       case 6 -> value.setGeoPointValue(GeoPoint.newBuilder().setLatitude(random.nextInt(200)));
+      case 7 -> value.setJsonValue(random.nextBoolean() ? "[null]" : "[");
+      case 8 -> value.setStringValue(random.nextBoolean() ? "[null]" : "[").setIsJson(true);
       default -> value;
     };
   }

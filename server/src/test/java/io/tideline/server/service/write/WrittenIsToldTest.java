@@ -125,7 +125,8 @@ final class WrittenIsToldTest {
                 throw new UnsupportedOperationException();
               }));
 
-  private final TimelineValidator validator = new TimelineValidator(new MessageValidator(1 << 20));
+  private final TimelineValidator validator =
+      new TimelineValidator(new MessageValidator(1 << 20, () -> {}));
   private final InstantSource clock = InstantSource.system();
   private final AppendTimes times = new AppendTimes(new VersionGate(catalog, stores), clock);
 

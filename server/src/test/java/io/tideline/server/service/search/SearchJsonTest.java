@@ -1,0 +1,170 @@
+package io.tideline.server.service.search;
+
+import static io.tideline.proto.v1.IndexFieldType.INDEX_FIELD_TYPE_BOOL;
+import static io.tideline.proto.v1.IndexFieldType.INDEX_FIELD_TYPE_DATE;
+import static io.tideline.proto.v1.IndexFieldType.INDEX_FIELD_TYPE_DOUBLE;
+import static io.tideline.proto.v1.IndexFieldType.INDEX_FIELD_TYPE_GEO_POINT;
+import static io.tideline.proto.v1.IndexFieldType.INDEX_FIELD_TYPE_KEYWORD;
+import static io.tideline.proto.v1.IndexFieldType.INDEX_FIELD_TYPE_LONG;
+import static io.tideline.proto.v1.IndexFieldType.INDEX_FIELD_TYPE_TEXT;
+import static io.tideline.server.service.search.Searches.field;
+import static io.tideline.server.service.search.Searches.match;
+import static io.tideline.server.service.search.Searches.term;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tideline.proto.v1.AggregateRequest;
+import io.tideline.proto.v1.Group;
+import io.tideline.proto.v1.IndexSchema;
+import io.tideline.proto.v1.MetricFunction;
+import io.tideline.proto.v1.Query;
+import io.tideline.proto.v1.SearchMessagesRequest;
+import io.tideline.proto.v1.Value;
+import io.tideline.server.node.TestNode;
+import io.tideline.server.service.Refusals;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** An index whose names are paths into JSON values. */
+final class SearchJsonTest {
+
+  private static final IndexSchema PATHS =
+      Searches.schema(
+          field("content", INDEX_FIELD_TYPE_TEXT),
+          field("calls.args.query", INDEX_FIELD_TYPE_TEXT),
+          field("calls.name", INDEX_FIELD_TYPE_KEYWORD),
+          field("calls.tokens", INDEX_FIELD_TYPE_LONG),
+          field("calls.cost", INDEX_FIELD_TYPE_DOUBLE),
+          field("calls.ok", INDEX_FIELD_TYPE_BOOL),
+          field("calls.day", INDEX_FIELD_TYPE_DATE),
+          field("calls.at", INDEX_FIELD_TYPE_GEO_POINT));
+
+  @TempDir private static Path directory;
+
+  private static TestNode node;
+  private static Searches store;
+
+  @BeforeAll
+  static void start() throws Exception {
+    node = TestNode.start(directory);
+    store = Searches.create(node, "agent", PATHS, "m");
+    store.append(
+        "a",
+        "content",
+        json("[{'type': 'text', 'text': 'Rain in \\u5317\\u4eac?', 'n': 5}]"),
+        "calls",
+        json(
+            """
+            [{'name': 'weather', 'tokens': 3, 'cost': 1, 'ok': true, 'day': '2026-03-01',
+              'args': {'query': 'rain today'}, 'at': {'latitude': 40, 'longitude': 116.4}},
+             {'name': 'map', 'tokens': [5, 25], 'cost': null, 'args': {'query': 'old harbour'}}]
+            """));
+    store.append("z", "content", "rain stops", "calls", json("{'name': 'map', 'tokens': 12}"));
+    store.append("z", "calls.name", "flat", "calls", "{\"name\": \"only a string\"}");
+    store.append(
+        "z",
+        "calls",
+        json(
+            "{'name': {}, 'tokens': [1, 'x'], 'ok': false, 'at': {'latitude': 91, 'longitude': 0}}"));
+  }
+
+  @AfterAll
+  static void stop() {
+    node.close();
+  }
+
+  private static Value json(String text) {
+    return Value.newBuilder().setJsonValue(text.replace('\'', '"')).build();
+  }
+
+  @Test
+  void everyTypeIsFoundByItsPath() {
+    assertThat(store.names(term("calls.name", "map"))).containsExactlyInAnyOrder("a1", "z1");
+    assertThat(store.names(term("calls.name", "flat", "only a string"))).containsExactly("z2");
+    assertThat(store.names(term("calls.tokens", 25))).containsExactly("a1");
+    assertThat(store.names(term("calls.cost", 1.0))).containsExactly("a1");
+    assertThat(store.names(term("calls.ok", false))).containsExactly("z3");
+    assertThat(store.names(term("calls.day", "2026-03-01T00:00:00Z"))).containsExactly("a1");
+    Query.Builder near = Query.newBuilder();
+    near.getGeoDistanceBuilder()
+        .setField("calls.at")
+        .setMeters(100)
+        .getCenterBuilder()
+        .setLatitude(40)
+        .setLongitude(116.4);
+    assertThat(store.names(near.build())).containsExactly("a1");
+  }
+
+  @Test
+  void textIsTheStringsBelowANameWithoutTheirSyntax() {
+    assertThat(store.names(match("content", "rain"))).containsExactlyInAnyOrder("a1", "z1");
+    assertThat(store.names(match("content", "type"))).isEmpty();
+    assertThat(store.marked(store.request(match("content", "北京")))).containsExactly("北京");
+    assertThat(store.marked(store.request(match("calls.args.query", "harbour"))))
+        .containsExactly("harbour");
+  }
+
+  @Test
+  void aWrongTypeMakesItsPathDirtyAndANullDoesNot() {
+    for (String path : List.of("calls.name", "calls.tokens", "calls.at")) {
+      assertThat(store.names(term("_dirty", path))).as(path).containsExactly("z3");
+    }
+    assertThat(store.names(term("_dirty", "calls.cost", "content"))).isEmpty();
+    assertThat(store.names(term("calls.tokens", 1))).isEmpty();
+  }
+
+  @Test
+  void anArraySortsByItsSmallestOrItsLargestNumber() {
+    for (boolean descending : List.of(false, true)) {
+      SearchMessagesRequest.Builder request = store.request(term("calls.name", "map"));
+      request
+          .getPageBuilder()
+          .setLimit(1)
+          .addSortBuilder()
+          .setField("calls.tokens")
+          .setDescending(descending);
+
+      assertThat(store.names(request)).containsExactly("a1", "z1");
+    }
+  }
+
+  @Test
+  void metricsTakeEveryNumberAndGroupsCountADocumentOnce() {
+    AggregateRequest.Builder request = AggregateRequest.newBuilder().setStore("agent");
+    for (String function : List.of("COUNT", "SUM", "MAX", "DISTINCT")) {
+      request
+          .addMetricsBuilder()
+          .setField("calls.tokens")
+          .setFunction(MetricFunction.valueOf("METRIC_FUNCTION_" + function));
+    }
+    assertThat(groups(request).getFirst().getMetricsList())
+        .extracting(metric -> metric.getValue().getInt64Value())
+        .containsExactly(2L, 45L, 25L, 4L);
+
+    request.setQuery(term("calls.name", "map"));
+    request.addGroupByBuilder().setField("calls.tokens").setInterval(10);
+    assertThat(groups(request))
+        .extracting(group -> group.getKeys(0).getValue().getInt64Value() + ":" + group.getCount())
+        .containsExactlyInAnyOrder("0:1", "10:1", "20:1");
+  }
+
+  private static List<Group> groups(AggregateRequest.Builder request) {
+    return Refusals.retried(() -> node.search().aggregate(request.build())).getGroupsList();
+  }
+
+  @Test
+  void aPathThatIsAddedLaterIsBuiltFromTheRowsAndTooLongAnArrayIsDirty() {
+    Searches later = Searches.create(node, "later", Searches.CHAT);
+    later.append("a", "calls", json("{'tokens': [7]}"));
+    later.append("a", "calls", json("{'tokens': [" + "7,".repeat(32_000) + "7]}"));
+
+    later.alter(PATHS);
+    later.awaitReady();
+
+    assertThat(later.names(term("calls.tokens", 7))).containsExactly("a1");
+    assertThat(later.names(term("_dirty", "calls.tokens"))).containsExactly("a2");
+  }
+}

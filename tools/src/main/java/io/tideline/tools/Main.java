@@ -27,6 +27,7 @@ import io.tideline.tools.copy.CopyCommand;
 import io.tideline.tools.data.ClientErrors;
 import io.tideline.tools.data.CompactCommand;
 import io.tideline.tools.data.ConnectionOptions;
+import io.tideline.tools.data.ConversationsCommand;
 import io.tideline.tools.data.CursorCommands;
 import io.tideline.tools.data.DroppedStoreCommands;
 import io.tideline.tools.data.EditCommands;
@@ -243,6 +244,7 @@ public final class Main implements Runnable {
         new LatestCommand(context),
         new HeadsCommand(context),
         new ListTimelinesCommand(context),
+        new ConversationsCommand(context),
         new SyncCommand(context),
         new TailCommand(context),
         new WriteCommands.Trim(context),

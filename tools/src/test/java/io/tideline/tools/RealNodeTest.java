@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 import io.tideline.client.AppendItem;
+import io.tideline.client.ConversationListSpec;
+import io.tideline.client.Identifier;
 import io.tideline.client.Message;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
@@ -100,6 +102,40 @@ class RealNodeTest {
         .contains("\"storage_type\":\"any\"");
     assertThat(run(ExitCode.OK, "store", "drop", "old", "--yes", "-o=json"))
         .containsPattern("\"data_kept_until_ms\":(\\d+),\"recoverable_until_ms\":\\1}");
+  }
+
+  @Test
+  void conversationsAreListedByNamePrefixOrMembership() {
+    run(ExitCode.OK, "store", "create", "rooms", "--id", "room");
+    run(ExitCode.OK, "store", "create", "joined", "--id", "user:int64,room");
+    append("rooms", "work", "sender=bob");
+    append("rooms", "lunch", "sender=bob");
+    append("rooms", "lunch", "sender=ana");
+    append("rooms", "lunch", "reaction=+1");
+    run(ExitCode.OK, "meta", "put", "rooms", "work", "--field", "title=Work");
+    run(ExitCode.OK, "meta", "put", "joined", "7,work", "--field", "muted=yes");
+    String list = "timeline conversations rooms -o json ";
+
+    String named = list + "lunch --reader ana --not-from sender=ana --having sender";
+    assertThat(run(ExitCode.OK, named.split(" ")))
+        .contains("\"sequence_id\":2", "\"unread\":1", "\"capped\":false");
+    assertThat(run(ExitCode.OK, (list + "--memberships joined --prefix 7 --meta").split(" ")))
+        .contains("\"meta\":{\"title\":\"Work\"}", "\"membership\":{\"muted\":\"yes\"}")
+        .doesNotContain("lunch");
+    Result cut = run((list + "--limit 1").split(" "));
+    assertThat(cut.out()).contains("lunch").doesNotContain("work");
+    assertThat(cut.err()).contains("There are more");
+    run(ExitCode.USAGE, (list + "lunch --prefix work").split(" "));
+    run(ExitCode.USAGE, (list + "--not-from sender=ana").split(" "));
+
+    try (TidelineClient client = TidelineClient.connect(endpoint)) {
+      ConversationListSpec single = ConversationListSpec.prefix("rooms").withPageSize(1);
+      byte[] second = client.conversationPage(single).nextPageToken();
+      assertThat(client.conversations(single))
+          .extracting(one -> one.timeline().identifier())
+          .containsExactly(Identifier.of("lunch"), Identifier.of("work"));
+      assertThat(client.conversations(single.withPageToken(second))).hasSize(1);
+    }
   }
 
   @Test

@@ -4,6 +4,7 @@ import io.tideline.lab.bench.BenchCommands;
 import io.tideline.lab.bench.CompactionModelCommand;
 import io.tideline.lab.bench.cluster.ClusterBenchCommand;
 import io.tideline.lab.bench.cluster.EchoNode;
+import io.tideline.lab.bench.conversations.ConversationsBenchCommand;
 import io.tideline.lab.bench.engine.EngineBenchCommand;
 import io.tideline.lab.bench.fanout.FanOutBenchCommand;
 import io.tideline.lab.bench.idle.IdleBenchCommand;
@@ -53,6 +54,7 @@ public final class LabMain {
         .addSubcommand(new ClusterBenchCommand(context))
         .addSubcommand(new FanOutBenchCommand(context))
         .addSubcommand(new SyncBenchCommand(context))
+        .addSubcommand(new ConversationsBenchCommand(context))
         .addSubcommand(new PeersBenchCommand(context))
         .addSubcommand(new SecurityBenchCommand(context))
         .addSubcommand(new SearchBenchCommand(context))

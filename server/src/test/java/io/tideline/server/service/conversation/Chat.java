@@ -66,7 +66,9 @@ record Chat(TestNode node, String store) {
         .dontCatchUncaughtExceptions()
         .pollDelay(Duration.ZERO)
         .ignoreExceptionsMatching(
-            e -> e instanceof StatusRuntimeException told && PASSING.contains(told.getStatus().getCode()))
+            e ->
+                e instanceof StatusRuntimeException told
+                    && PASSING.contains(told.getStatus().getCode()))
         .until(call, isFinal);
   }
 

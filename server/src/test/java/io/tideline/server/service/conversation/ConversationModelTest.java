@@ -87,7 +87,8 @@ final class ConversationModelTest {
       }
       split(store, rooms.get((2 * round + 1) * count / 7).name());
       if (round == 1) {
-        var _ = cluster.node(0).admin().flushPartitions(FlushPartitionsRequest.getDefaultInstance());
+        var _ =
+            cluster.node(0).admin().flushPartitions(FlushPartitionsRequest.getDefaultInstance());
         expire(chats.getFirst(), rooms, now);
       }
       for (Chat chat : chats) {

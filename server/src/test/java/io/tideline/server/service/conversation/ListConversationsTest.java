@@ -41,7 +41,6 @@ import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TimelinePrefix;
 import io.tideline.proto.v1.TrimRequest;
-import io.tideline.proto.v1.Value;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.service.Refusals;
 import java.nio.file.Path;
@@ -135,7 +134,11 @@ final class ListConversationsTest {
   @Test
   void scanThatGivesUpSaysWhereToGoOn() {
     chat.send("noisy", said("bob", "hello"));
-    appendAll(chat, 9_999, _ -> timeline("noisy"), Message.newBuilder().putFields("like", number(1)).build());
+    appendAll(
+        chat,
+        9_999,
+        _ -> timeline("noisy"),
+        Message.newBuilder().putFields("like", number(1)).build());
     ListConversationsRequest.Builder request = chat.named("noisy").setMessageFilter(exists("text"));
     assertThat(chat.only(request).getLastMessage().getSequenceId()).isOne();
 
@@ -254,7 +257,11 @@ final class ListConversationsTest {
 
     List<Conversation> list = sessions.all(sessionsOf("agent").setLimit(800));
 
-    assertThat(list).extracting(Chat::name).hasSize(2_101).doesNotHaveDuplicates().endsWith("s0700");
+    assertThat(list)
+        .extracting(Chat::name)
+        .hasSize(2_101)
+        .doesNotHaveDuplicates()
+        .endsWith("s0700");
     assertThat(list).extracting(one -> -one.getLastMessage().getAppendTimeMs()).isSorted();
   }
 
@@ -267,7 +274,9 @@ final class ListConversationsTest {
 
     ListConversationsResponse first = sessions.page(sessionsOf("wordy"));
 
-    assertThat(first.getConversationsList()).extracting(Chat::name).containsExactly("s0", "s1", "s2");
+    assertThat(first.getConversationsList())
+        .extracting(Chat::name)
+        .containsExactly("s0", "s1", "s2");
     for (int limit : new int[] {2, 100}) {
       assertThat(sessions.all(sessionsOf("wordy").setLimit(limit)))
           .extracting(one -> one.getLastMessage().getMessage().getFieldsOrThrow("text"))
@@ -309,13 +318,22 @@ final class ListConversationsTest {
     assertRefused(chat.named(tooMany), ERROR_REASON_TOO_MANY, "named.timelines", "1000");
     assertRefused(chat.named("a").setLimit(0), ERROR_REASON_OUT_OF_RANGE, "limit", "1..1000");
     assertRefused(
-        chat.named("a").setUnreadLimit(1_001), ERROR_REASON_OUT_OF_RANGE, "unread_limit", "1..1000");
+        chat.named("a").setUnreadLimit(1_001),
+        ERROR_REASON_OUT_OF_RANGE,
+        "unread_limit",
+        "1..1000");
     assertRefused(
-        chat.named("a").clearReader().setUnreadLimit(5), ERROR_REASON_REQUIRED, "reader", "required");
+        chat.named("a").clearReader().setUnreadLimit(5),
+        ERROR_REASON_REQUIRED,
+        "reader",
+        "required");
     assertRefused(
         chat.named("a").setReader("r".repeat(129)), ERROR_REASON_TOO_LARGE, "reader", "128 bytes");
     assertRefused(
-        chat.named("a").setMessageFilter(empty), ERROR_REASON_REQUIRED, "message_filter", "required");
+        chat.named("a").setMessageFilter(empty),
+        ERROR_REASON_REQUIRED,
+        "message_filter",
+        "required");
     assertRefused(
         chat.named("a").setUnreadFilter(empty), ERROR_REASON_REQUIRED, "unread_filter", "required");
     assertRefused(
@@ -336,7 +354,8 @@ final class ListConversationsTest {
     request.getMembershipsBuilder().getPrefixBuilder(0).setInt64Value(7);
     assertRefused(request, ERROR_REASON_IDENTIFIER_TYPE, "memberships.prefix[0]", "STRING");
     request.getMembershipsBuilder().clearPrefix();
-    assertRefused(request, ERROR_REASON_IDENTIFIER_ARITY, "memberships.prefix", "at least 1 fields");
+    assertRefused(
+        request, ERROR_REASON_IDENTIFIER_ARITY, "memberships.prefix", "at least 1 fields");
     request.getMembershipsBuilder().setStore(chat.store());
     assertRefused(request, ERROR_REASON_IDENTIFIER_ARITY, "memberships.store", "(a user, STRING)");
   }

@@ -10,7 +10,6 @@ import io.tideline.proto.v1.RecallRequest;
 import io.tideline.proto.v1.RecallResponse;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.UpdateRequest;
-import io.tideline.proto.v1.UpdateResponse;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -35,22 +34,35 @@ final class EntryEdits {
             .setStore(timeline.store())
             .setTimeline(WireValues.toWire(timeline.identifier()))
             .setSequenceId(sequenceId)
-            .addAllRemoveFields(update.removeFields())
             .setAnnounce(update.announce())
-            .setRequestId(requestIds.next());
-    update
-        .setFields()
-        .forEach((name, value) -> request.putSetFields(name, WireValues.toWire(value)));
+            .setRequestId(update.fields().requestIdOr(requestIds));
+    if (update.needsOperations()) {
+      request.putAllOperations(WireOperations.toWire(update.fields()));
+    } else {
+      request.addAllRemoveFields(update.removeFields());
+      update
+          .setFields()
+          .forEach((name, value) -> request.putSetFields(name, WireValues.toWire(value)));
+    }
     update.condition().ifPresent(filter -> request.setCondition(WireValues.toWire(filter)));
     update.expectedRevision().ifPresent(request::setExpectedRevision);
-    return call(
+    UpdateRequest built = request.build();
+    return caller.call(
         TimelineServiceGrpc.getUpdateMethod(),
-        request.build(),
+        () -> built,
         WriteKind.REPEATABLE,
+        timeline.store(),
         timeline,
-        UpdateResponse::getSessionToken,
-        response ->
-            new UpdateResult(response.getRevision(), change(response.getChangeSequenceId())));
+        settings,
+        response -> {
+          settings.saw(response.getSessionToken());
+          return new UpdateResult(
+              response.getRevision(),
+              change(response.getChangeSequenceId()),
+              WireValues.fromWire(response.getValues()),
+              response.getDuplicate());
+        },
+        failure -> update.needsOperations() ? WireOperations.explain(failure) : failure);
   }
 
   CompletableFuture<OptionalLong> recall(TimelineKey timeline, long sequenceId, boolean announce) {

@@ -20,6 +20,9 @@ public final class EntryUpdate {
     this.fields = builder.fields();
     this.expectedRevision = builder.expectedRevision;
     this.announce = builder.announce;
+    if (needsOperations()) {
+      fields.requireDistinctFields();
+    }
   }
 
   public static Builder builder() {
@@ -34,6 +37,11 @@ public final class EntryUpdate {
     return fields.removeFields();
   }
 
+  /** By field name. */
+  public Map<String, FieldOperation> operations() {
+    return fields.operations();
+  }
+
   public Optional<Filter> condition() {
     return Optional.ofNullable(fields.condition());
   }
@@ -45,6 +53,15 @@ public final class EntryUpdate {
   /** Whether a CHANGE entry is appended as well; default false. */
   public boolean announce() {
     return announce;
+  }
+
+  FieldChange fields() {
+    return fields;
+  }
+
+  /** Whether it is sent as operations, which need cluster version 0.4. */
+  boolean needsOperations() {
+    return !fields.operations().isEmpty();
   }
 
   @Override
@@ -84,7 +101,7 @@ public final class EntryUpdate {
     }
 
     /**
-     * @throws IllegalArgumentException if nothing is set or removed
+     * @throws IllegalArgumentException if nothing is changed, or an operation shares its field
      */
     public EntryUpdate build() {
       return new EntryUpdate(this);

@@ -25,7 +25,7 @@ public enum ErrorCode {
   INVALID_TOKEN(14, Effect.REFUSED),
   /** A search names a field that the index does not have. */
   FIELD_NOT_INDEXED(15, Effect.REFUSED),
-  /** A query, a value, an order or a metric does not fit the type of its field in the index. */
+  /** A part of a search, or an operation of an update, does not fit the type of its field. */
   FIELD_TYPE(16, Effect.REFUSED),
 
   // --- The present state forbids it; nothing was written. ---

@@ -16,16 +16,18 @@ import java.util.concurrent.CompletableFuture;
  * Reads and writes the meta of timelines. Get it from {@link TidelineClient#meta()}.
  *
  * <p>Thread-safe. Blocking methods throw {@link TidelineException}; the futures of the others are
- * completed with it. Writes are not retried after an unknown outcome, for a second arrival could
- * undo what somebody else wrote in between.
+ * completed with it. Unless a method says so, writes are not retried after an unknown outcome, for
+ * a second arrival could undo what somebody else wrote in between.
  */
 public final class MetaClient {
 
   private final Caller caller;
+  private final MessageKeys requestIds;
   private final CallSettings settings;
 
-  MetaClient(Caller caller, CallSettings settings) {
+  MetaClient(Caller caller, MessageKeys requestIds, CallSettings settings) {
     this.caller = caller;
+    this.requestIds = requestIds;
     this.settings = settings;
   }
 
@@ -80,7 +82,8 @@ public final class MetaClient {
   }
 
   /**
-   * Sets and removes single fields. Errors: META_NOT_FOUND, CONDITION_FAILED.
+   * Changes single fields. An update with a {@link FieldOperation}, {@code createIfAbsent} or a
+   * request id is retried after an unknown outcome. Errors: META_NOT_FOUND, CONDITION_FAILED.
    *
    * @return the new revision
    */
@@ -90,28 +93,56 @@ public final class MetaClient {
 
   /** As {@link #update}. */
   public CompletableFuture<Long> updateAsync(TimelineKey timeline, MetaUpdate update) {
+    return Futures.map(update(timeline, update, true), MetaUpdateResult::revision);
+  }
+
+  /** As {@link #update}, and returns the values that its operations gave. */
+  public MetaUpdateResult updateAndGet(TimelineKey timeline, MetaUpdate update) {
+    return Caller.await(updateAndGetAsync(timeline, update), true);
+  }
+
+  /** As {@link #updateAndGet}. */
+  public CompletableFuture<MetaUpdateResult> updateAndGetAsync(
+      TimelineKey timeline, MetaUpdate update) {
+    return update(timeline, update, false);
+  }
+
+  private CompletableFuture<MetaUpdateResult> update(
+      TimelineKey timeline, MetaUpdate update, boolean omitValues) {
     UpdateMetaRequest.Builder request =
         UpdateMetaRequest.newBuilder()
             .setStore(timeline.store())
-            .setTimeline(WireValues.toWire(timeline.identifier()))
-            .addAllRemoveFields(update.removeFields());
-    update
-        .setFields()
-        .forEach((name, value) -> request.putSetFields(name, WireValues.toWire(value)));
+            .setTimeline(WireValues.toWire(timeline.identifier()));
+    if (update.needsOperations()) {
+      request
+          .putAllOperations(WireOperations.toWire(update.fields()))
+          .setCreateIfAbsent(update.createIfAbsent())
+          .setRequestId(update.fields().requestIdOr(requestIds))
+          .setOmitValues(omitValues);
+    } else {
+      request.addAllRemoveFields(update.removeFields());
+      update
+          .setFields()
+          .forEach((name, value) -> request.putSetFields(name, WireValues.toWire(value)));
+    }
     update.condition().ifPresent(filter -> request.setCondition(WireValues.toWire(filter)));
     update.expectedRevision().ifPresent(request::setExpectedRevision);
-    return Futures.map(
-        caller.call(
-            MetaServiceGrpc.getUpdateMetaMethod(),
-            request.build(),
-            WriteKind.SINGLE,
-            timeline.store(),
-            timeline,
-            settings),
+    UpdateMetaRequest built = request.build();
+    return caller.call(
+        MetaServiceGrpc.getUpdateMetaMethod(),
+        () -> built,
+        update.needsOperations() ? WriteKind.REPEATABLE : WriteKind.SINGLE,
+        timeline.store(),
+        timeline,
+        settings,
         response -> {
           settings.saw(response.getSessionToken());
-          return response.getRevision();
-        });
+          return new MetaUpdateResult(
+              response.getRevision(),
+              WireValues.fromWire(response.getValues()),
+              response.getDuplicate());
+        },
+        failure -> update.needsOperations() ? WireOperations.explain(failure) : failure);
   }
 
   /** A timeline's meta; empty if it has none. */

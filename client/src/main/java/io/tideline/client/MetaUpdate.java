@@ -14,10 +14,15 @@ public final class MetaUpdate {
 
   private final FieldChange fields;
   private final @Nullable Long expectedRevision;
+  private final boolean createIfAbsent;
 
   private MetaUpdate(Builder builder) {
     this.fields = builder.fields();
     this.expectedRevision = builder.expectedRevision;
+    this.createIfAbsent = builder.createIfAbsent;
+    if (needsOperations()) {
+      fields.requireDistinctFields();
+    }
   }
 
   public static Builder builder() {
@@ -32,6 +37,11 @@ public final class MetaUpdate {
     return fields.removeFields();
   }
 
+  /** By field name. */
+  public Map<String, FieldOperation> operations() {
+    return fields.operations();
+  }
+
   public Optional<Filter> condition() {
     return Optional.ofNullable(fields.condition());
   }
@@ -40,17 +50,33 @@ public final class MetaUpdate {
     return expectedRevision == null ? OptionalLong.empty() : OptionalLong.of(expectedRevision);
   }
 
+  /** Whether absent meta is created; default false. */
+  public boolean createIfAbsent() {
+    return createIfAbsent;
+  }
+
+  FieldChange fields() {
+    return fields;
+  }
+
+  /** Whether it is sent as operations, which need cluster version 0.4. */
+  boolean needsOperations() {
+    return !fields.operations().isEmpty() || createIfAbsent || fields.requestId() != null;
+  }
+
   @Override
   public String toString() {
     return "MetaUpdate["
         + fields
         + (expectedRevision == null ? "" : ", expectedRevision=" + expectedRevision)
+        + (createIfAbsent ? ", createIfAbsent" : "")
         + "]";
   }
 
   /** Collects a change. Not thread-safe. */
   public static final class Builder extends FieldChange.Builder<Builder> {
     private @Nullable Long expectedRevision;
+    private boolean createIfAbsent;
 
     private Builder() {}
 
@@ -66,7 +92,16 @@ public final class MetaUpdate {
     }
 
     /**
-     * @throws IllegalArgumentException if nothing is set or removed
+     * Starts from empty meta if there is none, instead of failing with META_NOT_FOUND. Not with a
+     * condition or an expected revision. Needs cluster version 0.4.
+     */
+    public Builder createIfAbsent() {
+      this.createIfAbsent = true;
+      return this;
+    }
+
+    /**
+     * @throws IllegalArgumentException if nothing is changed, or an operation shares its field
      */
     public MetaUpdate build() {
       return new MetaUpdate(this);

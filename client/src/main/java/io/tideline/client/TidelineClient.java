@@ -146,7 +146,7 @@ public final class TidelineClient implements AutoCloseable {
 
   /** Reads and writes the meta of timelines. */
   public MetaClient meta() {
-    return new MetaClient(core.caller(), settings);
+    return new MetaClient(core.caller(), core.requestIds(), settings);
   }
 
   /** Finds messages and timelines by their fields and by full text. */
@@ -392,9 +392,9 @@ public final class TidelineClient implements AutoCloseable {
   }
 
   /**
-   * Sets and removes single fields of an appended message; its id and append time stay, its
-   * revision rises by one. Retried after an unknown outcome: the server knows a repetition for the
-   * store's dedup window.
+   * Changes single fields of an appended message; its id and append time stay, its revision rises
+   * by one. Retried after an unknown outcome: the server knows a repetition for the store's dedup
+   * window.
    *
    * <p>Errors: ENTRY_NOT_FOUND, NOT_RETAINED, CONDITION_FAILED (also if the entry was recalled),
    * SEQUENCE_MODE (announced in a MANUAL store) and others that name what is wrong with the fields.

@@ -99,6 +99,10 @@ class RetryMatrixTest {
             "UpdateMeta",
             WriteKind.SINGLE,
             c -> c.meta().update(TIMELINE, MetaUpdate.builder().set("a", 1).build())),
+        new Operation(
+            "UpdateMeta",
+            WriteKind.REPEATABLE,
+            c -> c.meta().update(TIMELINE, MetaUpdate.builder().increment("a", 1).build())),
         new Operation("DeleteMeta", WriteKind.SINGLE, c -> c.meta().delete(TIMELINE)),
         new Operation(
             "CreateStore",

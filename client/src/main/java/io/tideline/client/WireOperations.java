@@ -1,0 +1,59 @@
+package io.tideline.client;
+
+import io.grpc.Status;
+import io.tideline.proto.v1.FieldOperation.Builder;
+import io.tideline.proto.v1.StringList;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** The operations of an update on their way to a node. */
+final class WireOperations {
+
+  private WireOperations() {}
+
+  /** All of a change as operations, the fields to set and to remove included. */
+  static Map<String, io.tideline.proto.v1.FieldOperation> toWire(FieldChange change) {
+    Map<String, io.tideline.proto.v1.FieldOperation> wire = new LinkedHashMap<>();
+    change
+        .setFields()
+        .forEach(
+            (name, value) -> wire.put(name, builder().setSet(WireValues.toWire(value)).build()));
+    change.removeFields().forEach(name -> wire.put(name, builder().setRemove(true).build()));
+    change.operations().forEach((name, operation) -> wire.put(name, toWire(operation).build()));
+    return wire;
+  }
+
+  private static Builder toWire(FieldOperation operation) {
+    if (operation instanceof FieldOperation.SetIfAbsent set) {
+      return builder().setSetIfAbsent(WireValues.toWire(set.value()));
+    }
+    if (operation instanceof FieldOperation.Increment increment) {
+      return builder().setIncrement(WireValues.toWire(increment.amount()));
+    }
+    if (operation instanceof FieldOperation.AddToSet add) {
+      return builder().setAddToSet(StringList.newBuilder().addAllValues(add.elements()));
+    }
+    FieldOperation.RemoveFromSet remove = (FieldOperation.RemoveFromSet) operation;
+    return builder().setRemoveFromSet(StringList.newBuilder().addAllValues(remove.elements()));
+  }
+
+  private static Builder builder() {
+    return io.tideline.proto.v1.FieldOperation.newBuilder();
+  }
+
+  /** The failure of an update with operations. An older node discards them and finds no change. */
+  static TidelineException explain(TidelineException thrown) {
+    Failure failure = thrown.failure();
+    if (failure.code() != ErrorCode.REQUIRED || !failure.field().equals("set_fields")) {
+      return thrown;
+    }
+    return Failure.local(
+            ErrorCode.FEATURE_NOT_ACTIVE,
+            Status.Code.FAILED_PRECONDITION,
+            "an update with operations needs cluster version 0.4, but the node is older; upgrade"
+                + " all nodes, then run `tideline cluster finalize`")
+        .withVerdict(false, failure.isOutcomeUnknown())
+        .withAttempts(failure.attempts())
+        .toException();
+  }
+}

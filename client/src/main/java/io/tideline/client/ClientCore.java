@@ -17,6 +17,7 @@ final class ClientCore {
   private final boolean hasTls;
   private final Set<BatchingAppender> appenders = ConcurrentHashMap.newKeySet();
   private final Set<Tail> tails = ConcurrentHashMap.newKeySet();
+  private final Set<CursorTail> cursorTails = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile Runnable onClose = () -> {};
 
@@ -109,9 +110,23 @@ final class ClientCore {
     tails.remove(tail);
   }
 
+  CursorTail open(CursorTail tail) {
+    cursorTails.add(tail);
+    if (closed.get()) {
+      tail.close();
+    }
+    tail.open();
+    return tail;
+  }
+
+  void closed(CursorTail tail) {
+    cursorTails.remove(tail);
+  }
+
   void close() {
     if (closed.compareAndSet(false, true)) {
       tails.forEach(Tail::close);
+      cursorTails.forEach(CursorTail::close);
       appenders.forEach(BatchingAppender::close);
       caller.close();
       onClose.run();

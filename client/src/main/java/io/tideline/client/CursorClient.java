@@ -1,27 +1,35 @@
 package io.tideline.client;
 
 import com.google.protobuf.ByteString;
+import io.grpc.MethodDescriptor;
 import io.tideline.proto.v1.CommitCursorsRequest;
+import io.tideline.proto.v1.CommitCursorsResponse;
 import io.tideline.proto.v1.CountUnreadRequest;
 import io.tideline.proto.v1.CountUnreadResponse;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.GetCursorsRequest;
 import io.tideline.proto.v1.ListCursorsRequest;
 import io.tideline.proto.v1.ListCursorsResponse;
+import io.tideline.proto.v1.SetCursorsRequest;
+import io.tideline.proto.v1.TailCursorsRequest;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * Keeps, for named readers, the last consumed id of timelines. Get it from {@link
  * TidelineClient#cursors()}.
  *
- * <p>A cursor never goes back: committing a smaller id than the stored one leaves it where it is.
- * So a commit may be repeated, and is retried after an unknown outcome; devices of one user may
- * share a reader.
+ * <p>A commit never goes back: a smaller id than the stored one leaves the cursor where it is. So a
+ * commit may be repeated, and is retried after an unknown outcome; devices of one user may share a
+ * reader. Only {@link #set} moves a cursor backward.
  *
  * <p>Thread-safe. Blocking methods throw {@link TidelineException}; the futures of the others are
  * completed with it.
@@ -30,13 +38,15 @@ public final class CursorClient {
 
   private static final int PAGE_SIZE = 1_000;
 
+  private final ClientCore core;
   private final Caller caller;
   private final CallSettings settings;
   private final UnreadCheck.Sync sync;
 
-  CursorClient(Caller caller, CallSettings settings, UnreadCheck.Sync sync) {
+  CursorClient(ClientCore core, CallSettings settings, UnreadCheck.Sync sync) {
     this.sync = sync;
-    this.caller = caller;
+    this.core = core;
+    this.caller = core.caller();
     this.settings = settings;
   }
 
@@ -75,30 +85,136 @@ public final class CursorClient {
   /** As {@link #commitAll}, without waiting. */
   public CompletableFuture<List<CursorResult>> commitAllAsync(
       String store, String reader, Map<Identifier, Long> positions) {
-    CommitCursorsRequest.Builder request = CommitCursorsRequest.newBuilder().setStore(store);
-    List<Identifier> asked = new ArrayList<>();
-    positions.forEach(
-        (timeline, consumed) -> {
-          asked.add(timeline);
-          request.addCursors(
-              io.tideline.proto.v1.Cursor.newBuilder()
-                  .setTimeline(WireValues.toWire(timeline))
-                  .setReader(reader)
-                  .setSequenceId(consumed));
-        });
-    MultiRead.requireCount(asked);
+    List<Map.Entry<Identifier, Long>> moves = moves(positions);
+    CommitCursorsRequest request =
+        CommitCursorsRequest.newBuilder()
+            .setStore(store)
+            .addAllCursors(toWire(reader, moves))
+            .build();
+    long begun = caller.clock().nanoTime();
+    AtomicBoolean isRetry = new AtomicBoolean();
+    return move(
+        CursorServiceGrpc.getCommitCursorsMethod(),
+        () ->
+            isRetry.getAndSet(true)
+                ? request.toBuilder()
+                    .setRetryAgeMs(TimeUnit.NANOSECONDS.toMillis(caller.clock().nanoTime() - begun))
+                    .build()
+                : request,
+        store,
+        moves,
+        settings);
+  }
+
+  /**
+   * Puts one cursor at exactly this id, also backward: to mark messages as unread. Retries undo no
+   * later move. Errors: OUT_OF_RANGE (beyond the timeline's last id), FEATURE_NOT_ACTIVE (before
+   * cluster version 0.4).
+   *
+   * @param sequenceId the last id that counts as consumed; 0 for none
+   */
+  public Cursor set(TimelineKey timeline, String reader, long sequenceId) {
+    return Caller.await(setAsync(timeline, reader, sequenceId), true);
+  }
+
+  /** As {@link #set}, without waiting. */
+  public CompletableFuture<Cursor> setAsync(TimelineKey timeline, String reader, long sequenceId) {
     return Futures.map(
-        caller.call(
-            CursorServiceGrpc.getCommitCursorsMethod(),
-            request.build(),
-            WriteKind.REPEATABLE,
-            store,
-            new TimelineKey(store, asked.get(0)),
-            settings),
+        setAllAsync(timeline.store(), reader, Map.of(timeline.identifier(), sequenceId)),
+        results -> results.get(0).orThrow());
+  }
+
+  /** As {@link #commitAll}, for {@link #set}. */
+  public List<CursorResult> setAll(String store, String reader, Map<Identifier, Long> positions) {
+    return Caller.await(setAllAsync(store, reader, positions), true);
+  }
+
+  /** As {@link #setAll}, without waiting. */
+  public CompletableFuture<List<CursorResult>> setAllAsync(
+      String store, String reader, Map<Identifier, Long> positions) {
+    String requestId = core.requestIds().next();
+    return new ItemRounds<Map.Entry<Identifier, Long>, CursorResult>(
+            caller,
+            (moves, round) -> {
+              SetCursorsRequest request =
+                  SetCursorsRequest.newBuilder()
+                      .setStore(store)
+                      .addAllCursors(toWire(reader, moves))
+                      .setRequestId(requestId)
+                      .build();
+              return move(
+                  CursorServiceGrpc.getSetCursorsMethod(), () -> request, store, moves, round);
+            },
+            CursorResult::error,
+            (move, error) -> new CursorResult(new TimelineKey(store, move.getKey()), null, error))
+        .run(moves(positions), settings);
+  }
+
+  private static List<Map.Entry<Identifier, Long>> moves(Map<Identifier, Long> positions) {
+    MultiRead.requireCount(positions.keySet());
+    return positions.entrySet().stream()
+        .map(move -> Map.entry(move.getKey(), move.getValue()))
+        .toList();
+  }
+
+  private static List<io.tideline.proto.v1.Cursor> toWire(
+      String reader, List<Map.Entry<Identifier, Long>> moves) {
+    return moves.stream()
+        .map(
+            move ->
+                io.tideline.proto.v1.Cursor.newBuilder()
+                    .setTimeline(WireValues.toWire(move.getKey()))
+                    .setReader(reader)
+                    .setSequenceId(move.getValue())
+                    .build())
+        .toList();
+  }
+
+  private <Q> CompletableFuture<List<CursorResult>> move(
+      MethodDescriptor<Q, CommitCursorsResponse> method,
+      Supplier<Q> request,
+      String store,
+      List<Map.Entry<Identifier, Long>> moves,
+      CallSettings round) {
+    List<Identifier> asked = moves.stream().map(Map.Entry::getKey).toList();
+    return caller.call(
+        method,
+        request,
+        WriteKind.REPEATABLE,
+        store,
+        new TimelineKey(store, asked.get(0)),
+        round,
         response -> {
-          settings.saw(response.getSessionToken());
+          round.saw(response.getSessionToken());
           return MultiRead.cursors(store, asked, response.getResultsList(), WriteKind.REPEATABLE);
-        });
+        },
+        UnaryOperator.identity());
+  }
+
+  /**
+   * Follows one reader's cursors in up to 1,000 timelines of a store: for a user's other devices.
+   * Returns at once; close it when it is no longer needed, or with the client. It needs cluster
+   * version 0.4.
+   */
+  public CursorTail tail(String store, String reader, Collection<Identifier> timelines) {
+    if (reader.isEmpty()) {
+      throw new IllegalArgumentException("the reader is empty; name one, or call tailAll");
+    }
+    return open(store, reader, timelines);
+  }
+
+  /** As {@link #tail}, of all readers: for read receipts. */
+  public CursorTail tailAll(String store, Collection<Identifier> timelines) {
+    return open(store, "", timelines);
+  }
+
+  private CursorTail open(String store, String reader, Collection<Identifier> timelines) {
+    TailCursorsRequest.Builder request =
+        TailCursorsRequest.newBuilder().setStore(store).setReader(reader);
+    MultiRead.require(timelines).stream()
+        .distinct()
+        .forEach(timeline -> request.addTimelines(WireValues.toWire(timeline)));
+    return core.open(new CursorTail(core, settings, request.build()));
   }
 
   /**

@@ -9,6 +9,8 @@ import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.PutMetaRequest;
 import io.tideline.proto.v1.UpdateMetaRequest;
 import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -181,6 +183,46 @@ public final class MetaClient {
           settings.saw(response.getSessionToken());
           return meta(timeline.store(), response.getMeta());
         });
+  }
+
+  /**
+   * Puts the meta of up to 1,000 timelines, 4 MiB in all. Items fail alone, so check each result.
+   * Bad input refuses the whole batch. A request id makes retries safe, also after an unknown
+   * outcome, from cluster version 0.4 on.
+   *
+   * @return one result per item, in their order
+   */
+  public List<MetaPutResult> putAll(MetaBatch batch) {
+    return Caller.await(putAllAsync(batch), true);
+  }
+
+  /** As {@link #putAll}. */
+  public CompletableFuture<List<MetaPutResult>> putAllAsync(MetaBatch batch) {
+    return new MetaBatchCalls(caller, requestIds, settings).put(batch);
+  }
+
+  /** The meta of up to 1,000 timelines of a store, in the order asked. */
+  public List<MetaResult> getAll(String store, Collection<Identifier> timelines) {
+    return getAll(store, timelines, Projection.all());
+  }
+
+  /** As {@link #getAll(String, Collection)}. */
+  public CompletableFuture<List<MetaResult>> getAllAsync(
+      String store, Collection<Identifier> timelines) {
+    return getAllAsync(store, timelines, Projection.all());
+  }
+
+  /** As {@link #getAll(String, Collection)}, with only some fields. */
+  public List<MetaResult> getAll(
+      String store, Collection<Identifier> timelines, Projection projection) {
+    return Caller.await(getAllAsync(store, timelines, projection), false);
+  }
+
+  /** As {@link #getAll(String, Collection, Projection)}. */
+  public CompletableFuture<List<MetaResult>> getAllAsync(
+      String store, Collection<Identifier> timelines, Projection projection) {
+    return new MetaBatchCalls(caller, requestIds, settings)
+        .get(store, MultiRead.require(timelines), projection);
   }
 
   /**

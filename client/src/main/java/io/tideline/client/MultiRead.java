@@ -136,11 +136,11 @@ final class MultiRead {
     return failure(error, store, WriteKind.READ);
   }
 
-  private static TidelineException failure(ItemError error, String store, WriteKind kind) {
+  static TidelineException failure(ItemError error, String store, WriteKind kind) {
     return RetryRules.judge(ErrorDecoder.ofItem(error, store), kind, true).toException();
   }
 
-  private static void requireCount(int asked, int answered) {
+  static void requireCount(int asked, int answered) {
     if (asked != answered) {
       throw Failure.local(
               ErrorCode.INTERNAL,

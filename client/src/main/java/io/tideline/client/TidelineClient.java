@@ -157,7 +157,7 @@ public final class TidelineClient implements AutoCloseable {
   /** Keeps how far readers have come, and counts what is unread. */
   public CursorClient cursors() {
     return new CursorClient(
-        core.caller(), settings, (spec, deadline) -> withDeadline(deadline).syncAsync(spec));
+        core, settings, (spec, deadline) -> withDeadline(deadline).syncAsync(spec));
   }
 
   /** Writes timelines as another store had them, with their ids, times and revisions. */

@@ -15,7 +15,7 @@ import java.util.Optional;
  * @param head raises the last id, trim mark, count and epoch. A higher epoch removes the cursors
  * @param meta written unless the timeline has meta of this or a higher revision
  * @param deletesMeta whether the timeline's meta is removed
- * @param cursors each is written unless its reader is further
+ * @param cursors each is written if it is further than the present one, or has moved later
  */
 public record TimelinePiece(
     Identifier timeline,

@@ -52,15 +52,19 @@ final class WireEntries {
         };
   }
 
+  static CoverageStatus fromWire(io.tideline.proto.v1.CoverageStatus status) {
+    return switch (status) {
+      case COVERAGE_STATUS_COMPLETE -> CoverageStatus.COMPLETE;
+      case COVERAGE_STATUS_MORE -> CoverageStatus.MORE;
+      case COVERAGE_STATUS_TRIMMED -> CoverageStatus.TRIMMED;
+      case COVERAGE_STATUS_ERROR -> CoverageStatus.ERROR;
+      case COVERAGE_STATUS_UNSPECIFIED, UNRECOGNIZED -> CoverageStatus.UNKNOWN;
+    };
+  }
+
   static Coverage fromWire(io.tideline.proto.v1.Coverage coverage) {
     return new Coverage(
-        switch (coverage.getStatus()) {
-          case COVERAGE_STATUS_COMPLETE -> CoverageStatus.COMPLETE;
-          case COVERAGE_STATUS_MORE -> CoverageStatus.MORE;
-          case COVERAGE_STATUS_TRIMMED -> CoverageStatus.TRIMMED;
-          case COVERAGE_STATUS_ERROR -> CoverageStatus.ERROR;
-          case COVERAGE_STATUS_UNSPECIFIED, UNRECOGNIZED -> CoverageStatus.UNKNOWN;
-        },
+        fromWire(coverage.getStatus()),
         coverage.getLastSequenceId(),
         coverage.getFirstRetainedSequenceId(),
         coverage.getNextSequenceId(),

@@ -27,7 +27,8 @@ final class WireIssuers {
                   ? UserTimelines.USER_TIMELINES_MEMBER
                   : UserTimelines.USER_TIMELINES_OWN)
           .setMembershipStore(rule.membershipStore().orElse(""))
-          .setCommitCursors(rule.commitsCursors());
+          .setCommitCursors(rule.commitsCursors())
+          .setReadCursors(rule.readsCursors());
     }
     return policy.build();
   }
@@ -82,6 +83,8 @@ final class WireIssuers {
               Optional.of(PolicyRule.member(rule.getStore(), rule.getMembershipStore()));
           case USER_TIMELINES_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
         };
-    return rule.getCommitCursors() ? known.map(PolicyRule::withCursors) : known;
+    return known
+        .map(one -> rule.getCommitCursors() ? one.withCursors() : one)
+        .map(one -> rule.getReadCursors() ? one.withReceipts() : one);
   }
 }

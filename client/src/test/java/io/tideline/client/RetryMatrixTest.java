@@ -103,6 +103,19 @@ class RetryMatrixTest {
             "UpdateMeta",
             WriteKind.REPEATABLE,
             c -> c.meta().update(TIMELINE, MetaUpdate.builder().increment("a", 1).build())),
+        new Operation(
+            "BatchPutMeta",
+            WriteKind.REPEATABLE,
+            c ->
+                c.meta()
+                    .putAll(MetaBatch.builder("chat").put(TIMELINE.identifier(), HELLO).build())),
+        new Operation(
+            "BatchGetMeta",
+            WriteKind.READ,
+            c -> c.meta().getAll("chat", List.of(TIMELINE.identifier()))),
+        new Operation(
+            "CommitCursors", WriteKind.REPEATABLE, c -> c.cursors().commit(TIMELINE, "ana", 1)),
+        new Operation("SetCursors", WriteKind.REPEATABLE, c -> c.cursors().set(TIMELINE, "ana", 1)),
         new Operation("DeleteMeta", WriteKind.SINGLE, c -> c.meta().delete(TIMELINE)),
         new Operation(
             "CreateStore",

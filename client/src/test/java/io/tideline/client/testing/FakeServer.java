@@ -11,6 +11,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
+import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.HistoryServiceGrpc;
@@ -79,6 +80,7 @@ public final class FakeServer implements AutoCloseable {
               .intercept(new UserAgentRecorder())
               .addService(services.timelines())
               .addService(services.scripted(MetaServiceGrpc.getServiceDescriptor()))
+              .addService(services.scripted(CursorServiceGrpc.getServiceDescriptor()))
               .addService(services.scripted(StoreServiceGrpc.getServiceDescriptor()))
               .addService(services.scripted(SearchServiceGrpc.getServiceDescriptor()))
               .addService(services.scripted(AccessServiceGrpc.getServiceDescriptor()))

@@ -21,6 +21,8 @@ import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.GetCursorsRequest;
 import io.tideline.proto.v1.ListCursorsRequest;
 import io.tideline.proto.v1.ReadOptions;
+import io.tideline.proto.v1.SetCursorsRequest;
+import io.tideline.proto.v1.TailCursorsRequest;
 import java.util.Collections;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -33,7 +35,7 @@ final class BadCursors {
   private BadCursors() {}
 
   static Stream<BadRequest> all() {
-    return Stream.of(commits(), reads(), lists()).flatMap(rows -> rows);
+    return Stream.of(commits(), setsAndTails(), reads(), lists()).flatMap(rows -> rows);
   }
 
   private static Stream<BadRequest> commits() {
@@ -149,6 +151,63 @@ final class BadCursors {
             "page_token",
             "",
             ""));
+  }
+
+  private static Stream<BadRequest> setsAndTails() {
+    SetCursorsRequest set =
+        SetCursorsRequest.newBuilder().setStore(Samples.DENSE).addCursors(cursor()).build();
+    TailCursorsRequest tail =
+        TailCursorsRequest.newBuilder()
+            .setStore(Samples.DENSE)
+            .addTimelines(Samples.TIMELINE)
+            .build();
+    return Stream.of(
+        missing("set of no cursor", set(set.toBuilder().clearCursors()), "cursors"),
+        invalid(
+            "set to a negative id",
+            set(set.toBuilder().addCursors(cursor().setSequenceId(-1))),
+            ERROR_REASON_OUT_OF_RANGE,
+            "cursors[1].sequence_id",
+            "-1",
+            "0..9223372036854775806"),
+        invalid(
+            "set with a request id of 129 bytes",
+            set(set.toBuilder().setRequestId("i".repeat(129))),
+            ERROR_REASON_TOO_LARGE,
+            "request_id",
+            "129 bytes",
+            "128 bytes"),
+        missing(
+            "tail of cursors in no timeline", tail(tail.toBuilder().clearTimelines()), "timelines"),
+        invalid(
+            "tail of cursors in a timeline twice",
+            tail(tail.toBuilder().addTimelines(Samples.TIMELINE)),
+            ERROR_REASON_OUT_OF_RANGE,
+            "timelines[1]",
+            "as timelines[0]",
+            "each timeline once"),
+        invalid(
+            "tail of a reader of 129 bytes",
+            tail(tail.toBuilder().setReader("r".repeat(129))),
+            ERROR_REASON_TOO_LARGE,
+            "reader",
+            "129 bytes",
+            "128 bytes"),
+        invalid(
+            "tail of cursors with hasty heartbeats",
+            tail(tail.toBuilder().setHeartbeatIntervalMs(1)),
+            ERROR_REASON_OUT_OF_RANGE,
+            "heartbeat_interval_ms",
+            "1",
+            "1000..60000"));
+  }
+
+  private static Consumer<Wire> set(SetCursorsRequest.Builder request) {
+    return wire -> cursors(wire).setCursors(request.build());
+  }
+
+  private static Consumer<Wire> tail(TailCursorsRequest.Builder request) {
+    return wire -> cursors(wire).tailCursors(request.build()).next();
   }
 
   private static Cursor.Builder cursor() {

@@ -19,12 +19,17 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.tideline.it.harness.Wire;
+import io.tideline.proto.v1.BatchGetMetaRequest;
+import io.tideline.proto.v1.BatchPutMetaItem;
+import io.tideline.proto.v1.BatchPutMetaRequest;
 import io.tideline.proto.v1.GetMetaRequest;
 import io.tideline.proto.v1.ListMetaRequest;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.PutMetaRequest;
 import io.tideline.proto.v1.UpdateMetaRequest;
 import io.tideline.proto.v1.Value;
+import java.util.Collections;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -34,7 +39,7 @@ final class BadMetaRequests {
   private BadMetaRequests() {}
 
   static Stream<BadRequest> all() {
-    return Stream.of(writes(), lists()).flatMap(rows -> rows);
+    return Stream.of(writes(), batches(), lists()).flatMap(rows -> rows);
   }
 
   private static Stream<BadRequest> writes() {
@@ -142,6 +147,56 @@ final class BadMetaRequests {
             "page_token",
             "",
             ""));
+  }
+
+  private static Stream<BadRequest> batches() {
+    BatchPutMetaItem item =
+        BatchPutMetaItem.newBuilder()
+            .setTimeline(Samples.TIMELINE)
+            .setFields(Samples.fields(1))
+            .build();
+    BatchGetMetaRequest tooMany =
+        BatchGetMetaRequest.newBuilder()
+            .setStore(Samples.DENSE)
+            .addAllTimelines(Collections.nCopies(1_001, Samples.TIMELINE))
+            .build();
+    return Stream.of(
+        missing("batch of no meta", putAll(List.of()), "items"),
+        missing(
+            "batch with meta without fields",
+            putAll(List.of(item, item.toBuilder().clearFields().build())),
+            "items[1].fields"),
+        missing(
+            "batch with meta of no timeline",
+            putAll(List.of(item, item.toBuilder().clearTimeline().build())),
+            "items[1].timeline"),
+        invalid(
+            "batch of 1,001 metas",
+            putAll(Collections.nCopies(1_001, item)),
+            ERROR_REASON_TOO_MANY,
+            "items",
+            "1001",
+            "1000"),
+        invalid(
+            "batch with a timeline twice",
+            putAll(List.of(item, item)),
+            ERROR_REASON_OUT_OF_RANGE,
+            "items[1].timeline",
+            "as items[0].timeline",
+            "each timeline once"),
+        invalid(
+            "read of 1,001 metas",
+            wire -> wire.meta().batchGetMeta(tooMany),
+            ERROR_REASON_TOO_MANY,
+            "timelines",
+            "1001",
+            "1000"));
+  }
+
+  private static Consumer<Wire> putAll(List<BatchPutMetaItem> items) {
+    BatchPutMetaRequest request =
+        BatchPutMetaRequest.newBuilder().setStore(Samples.DENSE).addAllItems(items).build();
+    return wire -> wire.meta().batchPutMeta(request);
   }
 
   private static Consumer<Wire> put(PutMetaRequest.Builder request) {

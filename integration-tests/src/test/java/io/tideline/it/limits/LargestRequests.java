@@ -10,6 +10,8 @@ import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.BatchAppendItem;
 import io.tideline.proto.v1.BatchAppendRequest;
+import io.tideline.proto.v1.BatchGetMetaRequest;
+import io.tideline.proto.v1.BatchPutMetaRequest;
 import io.tideline.proto.v1.BatchReadRequest;
 import io.tideline.proto.v1.CommitCursorsRequest;
 import io.tideline.proto.v1.Comparison;
@@ -59,10 +61,12 @@ import io.tideline.proto.v1.RevokeUserRequest;
 import io.tideline.proto.v1.Right;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.SetCursorsRequest;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.StringList;
 import io.tideline.proto.v1.SyncPosition;
 import io.tideline.proto.v1.SyncRequest;
+import io.tideline.proto.v1.TailCursorsRequest;
 import io.tideline.proto.v1.TailRequest;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TimelinePiece;
@@ -342,6 +346,23 @@ final class LargestRequests {
                 ListTimelinesRequest.newBuilder().setStore(DENSE).setLimit(1_000).build()),
             entry("CursorService/CommitCursors", cursors(longNames)),
             entry(
+                "CursorService/SetCursors",
+                SetCursorsRequest.newBuilder()
+                    .setStore(DENSE)
+                    .addAllCursors(cursors(longNames).getCursorsList())
+                    .setRequestId("i".repeat(128))
+                    .build()),
+            entry(
+                "CursorService/TailCursors",
+                TailCursorsRequest.newBuilder().setStore(DENSE).addAllTimelines(longNames).build()),
+            entry("MetaService/BatchPutMeta", metas(longNames)),
+            entry(
+                "MetaService/BatchGetMeta",
+                BatchGetMetaRequest.newBuilder()
+                    .setStore(DENSE)
+                    .addAllTimelines(longNames)
+                    .build()),
+            entry(
                 "CursorService/GetCursors",
                 GetCursorsRequest.newBuilder()
                     .setStore(DENSE)
@@ -501,7 +522,13 @@ final class LargestRequests {
     return load.build();
   }
 
-  private static Message cursors(List<TimelineId> timelines) {
+  private static Message metas(List<TimelineId> timelines) {
+    BatchPutMetaRequest.Builder batch = BatchPutMetaRequest.newBuilder().setStore(DENSE);
+    timelines.forEach(id -> batch.addItemsBuilder().setTimeline(id).setFields(smallFields(300)));
+    return batch.build();
+  }
+
+  private static CommitCursorsRequest cursors(List<TimelineId> timelines) {
     CommitCursorsRequest.Builder commit = CommitCursorsRequest.newBuilder().setStore(DENSE);
     timelines.forEach(
         id -> commit.addCursors(Cursor.newBuilder().setTimeline(id).setReader("r".repeat(128))));

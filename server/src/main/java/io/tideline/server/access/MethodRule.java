@@ -47,8 +47,11 @@ public final class MethodRule {
           "TimelineService/Sync",
           "TimelineService/Tail",
           "MetaService/GetMeta",
+          "MetaService/BatchGetMeta",
           "MetaService/ListMeta",
           "CursorService/CommitCursors",
+          "CursorService/SetCursors",
+          "CursorService/TailCursors",
           "CursorService/GetCursors",
           "CursorService/ListCursors",
           "CursorService/CountUnread");
@@ -67,7 +70,7 @@ public final class MethodRule {
     this.need = need;
     this.storeField = storeField;
     this.isForUsers = FOR_USERS.contains(name);
-    this.isTail = name.equals("TimelineService/Tail");
+    this.isTail = name.equals("TimelineService/Tail") || name.equals("CursorService/TailCursors");
   }
 
   /**

@@ -226,6 +226,19 @@ public final class RoutedPartition implements Partition {
   }
 
   @Override
+  public CompletableFuture<WriteOutcome<CursorsResult>> setCursors(Command.SetCursors set) {
+    return write(set, CursorsResult.class);
+  }
+
+  @Override
+  public CompletableFuture<WriteOutcome<List<PutMetaResult>>> putMetas(List<Command.PutMeta> puts) {
+    return write(
+        List.copyOf(puts),
+        false,
+        results -> results.stream().map(PutMetaResult.class::cast).toList());
+  }
+
+  @Override
   public CompletableFuture<WriteOutcome<LoadResult>> load(Command.Load load) {
     return write(load, LoadResult.class);
   }

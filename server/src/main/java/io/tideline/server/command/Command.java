@@ -233,14 +233,22 @@ public sealed interface Command {
    * @param expectedVersion {@link #ANY_VERSION}, {@link #ABSENT}, or the version that must be in
    *     force
    * @param value opaque content
+   * @param requestId names the caller's request; empty for none. If that has put this value within
+   *     the dedup window, nothing is written, and the answer is the first one
    */
-  record PutMeta(byte[] timeline, long expectedVersion, byte[] value) implements Command {
+  record PutMeta(byte[] timeline, long expectedVersion, byte[] value, byte[] requestId)
+      implements Command {
 
     /** Put whatever is there. */
     public static final long ANY_VERSION = -1;
 
     /** Put only if there is no meta. */
     public static final long ABSENT = 0;
+
+    /** Without a request id. */
+    public PutMeta(byte[] timeline, long expectedVersion, byte[] value) {
+      this(timeline, expectedVersion, value, new byte[0]);
+    }
 
     public PutMeta {
       Objects.requireNonNull(timeline, "timeline");
@@ -273,18 +281,46 @@ public sealed interface Command {
     }
   }
 
-  /** Moves cursors, none of them backward. Answers a {@link CursorsResult}. */
-  record CommitCursors(List<CursorMove> moves) implements Command {
+  /**
+   * Moves cursors, none of them backward. Answers a {@link CursorsResult}.
+   *
+   * @param retryAgeMillis how long ago the caller first tried this; 0 in a first attempt. A cursor
+   *     that was {@linkplain SetCursors set} since then stays where it is
+   */
+  record CommitCursors(List<CursorMove> moves, long retryAgeMillis) implements Command {
 
     /** As many as one call can name. */
     public static final int MOVES_MAX = 1_000;
 
+    /** A first attempt. */
+    public CommitCursors(List<CursorMove> moves) {
+      this(moves, 0);
+    }
+
     public CommitCursors {
-      moves = List.copyOf(moves);
+      moves = checked(moves);
+    }
+
+    private static List<CursorMove> checked(List<CursorMove> moves) {
       if (moves.isEmpty() || moves.size() > MOVES_MAX) {
         throw new IllegalArgumentException(
             moves.size() + " cursors in a commit, allowed are 1.." + MOVES_MAX);
       }
+      return List.copyOf(moves);
+    }
+  }
+
+  /**
+   * Moves cursors in either direction. Answers a {@link CursorsResult}.
+   *
+   * @param requestId names the caller's request; empty for none. A move that it has made within the
+   *     dedup window is not made again
+   */
+  record SetCursors(List<CursorMove> moves, byte[] requestId) implements Command {
+
+    public SetCursors {
+      moves = CommitCursors.checked(moves);
+      Objects.requireNonNull(requestId, "requestId");
     }
   }
 

@@ -40,6 +40,9 @@ public final class CommandFormat {
   private static final int RAISE_ID_FLOOR = 19;
   private static final int ERASE = 20;
   private static final int LOAD = 23;
+  private static final int PUT_META_ONCE = 25;
+  private static final int COMMIT_CURSORS_AGAIN = 26;
+  private static final int SET_CURSORS = 27;
 
   // Flags of APPEND: which optional fields follow.
   private static final int HAS_MESSAGE_KEY = 1;
@@ -124,19 +127,15 @@ public final class CommandFormat {
                   + c.value().length
                   + timelineBytes(c)
                   + (long) LENGTH_BYTES_MAX * c.timelines().size());
-      case Command.CommitCursors c -> {
-        int bytes = fixed;
-        for (Command.CursorMove move : c.moves()) {
-          bytes += fixed + move.timeline().length + move.reader().length;
-        }
-        yield bytes;
-      }
+      case Command.CommitCursors c -> fixed + movesBound(c.moves());
+      case Command.SetCursors c -> fixed + movesBound(c.moves()) + c.requestId().length;
       case Command.Append c ->
           fixed + c.timeline().length + c.messageKey().length + c.value().length;
       case Command.Put c -> fixed + c.timeline().length + c.value().length;
       case Command.Load c -> fixed + c.pieces().stream().mapToInt(LoadedPiece::encodedBound).sum();
       case Command.Trim c -> fixed + c.timeline().length;
-      case Command.PutMeta c -> fixed + c.timeline().length + c.value().length;
+      case Command.PutMeta c ->
+          fixed + c.timeline().length + c.value().length + c.requestId().length;
       case Command.ReplaceEntry c ->
           fixed
               + c.timeline().length
@@ -166,6 +165,14 @@ public final class CommandFormat {
       case Command.SetOptions c -> fixed + c.options().store().getSerializedSize();
       case Command.ChangeCatalog c -> fixed + c.change().length;
     };
+  }
+
+  private static int movesBound(List<Command.CursorMove> moves) {
+    int bytes = 0;
+    for (Command.CursorMove move : moves) {
+      bytes += FIXED_BYTES + move.timeline().length + move.reader().length;
+    }
+    return bytes;
   }
 
   private static int size(Command.@Nullable Announcement announcement) {
@@ -238,12 +245,12 @@ public final class CommandFormat {
     switch (command) {
       case Command.Append c -> writeAppend(out, c);
       case Command.FanOut c -> writeFanOut(out, c);
-      case Command.CommitCursors c -> {
-        out.putByte(COMMIT_CURSORS).putLength(c.moves().size());
-        for (Command.CursorMove move : c.moves()) {
-          out.putBytes(move.timeline()).putBytes(move.reader()).putLong(move.sequenceId());
-        }
-      }
+      case Command.CommitCursors c when c.retryAgeMillis() == 0 ->
+          writeMoves(out.putByte(COMMIT_CURSORS), c.moves());
+      case Command.CommitCursors c ->
+          writeMoves(out.putByte(COMMIT_CURSORS_AGAIN), c.moves()).putLong(c.retryAgeMillis());
+      case Command.SetCursors c ->
+          writeMoves(out.putByte(SET_CURSORS), c.moves()).putBytes(c.requestId());
       case Command.Put c ->
           out.putByte(PUT)
               .putBytes(c.timeline())
@@ -253,11 +260,9 @@ public final class CommandFormat {
               .putBytes(c.value());
       case Command.Trim c ->
           out.putByte(TRIM).putBytes(c.timeline()).putLong(c.throughSequenceId());
-      case Command.PutMeta c ->
-          out.putByte(PUT_META)
-              .putBytes(c.timeline())
-              .putLong(c.expectedVersion())
-              .putBytes(c.value());
+      case Command.PutMeta c when c.requestId().length == 0 ->
+          writePutMeta(out.putByte(PUT_META), c);
+      case Command.PutMeta c -> writePutMeta(out.putByte(PUT_META_ONCE), c).putBytes(c.requestId());
       case Command.ReplaceEntry c -> {
         out.putByte(REPLACE_ENTRY)
             .putByte(flags(c.announcement(), c.announceOnce(), c.requestId()))
@@ -303,6 +308,18 @@ public final class CommandFormat {
       }
       case Command.ChangeCatalog c -> out.putByte(CHANGE_CATALOG).putBytes(c.change());
     }
+  }
+
+  private static BinaryWriter writePutMeta(BinaryWriter out, Command.PutMeta c) {
+    return out.putBytes(c.timeline()).putLong(c.expectedVersion()).putBytes(c.value());
+  }
+
+  private static BinaryWriter writeMoves(BinaryWriter out, List<Command.CursorMove> moves) {
+    out.putLength(moves.size());
+    for (Command.CursorMove move : moves) {
+      out.putBytes(move.timeline()).putBytes(move.reader()).putLong(move.sequenceId());
+    }
+    return out;
   }
 
   private static void writeAppend(BinaryWriter out, Command.Append c) {
@@ -378,12 +395,16 @@ public final class CommandFormat {
     return switch (type) {
       case APPEND -> readAppend(in);
       case FAN_OUT -> readFanOut(in);
-      case COMMIT_CURSORS -> readCommitCursors(in);
+      case COMMIT_CURSORS -> new Command.CommitCursors(readMoves(in));
+      case COMMIT_CURSORS_AGAIN -> new Command.CommitCursors(readMoves(in), in.readLong());
+      case SET_CURSORS -> new Command.SetCursors(readMoves(in), in.readBytes());
       case PUT ->
           new Command.Put(
               in.readBytes(), in.readLong(), readBoolean(in), in.readByte(), in.readBytes());
       case TRIM -> new Command.Trim(in.readBytes(), in.readLong());
       case PUT_META -> new Command.PutMeta(in.readBytes(), in.readLong(), in.readBytes());
+      case PUT_META_ONCE ->
+          new Command.PutMeta(in.readBytes(), in.readLong(), in.readBytes(), in.readBytes());
       case REPLACE_ENTRY -> readReplaceEntry(in);
       case DELETE_ENTRY -> readDeleteEntry(in);
       case DELETE_TIMELINE -> new Command.DeleteTimeline(in.readBytes());
@@ -442,7 +463,7 @@ public final class CommandFormat {
     return new Command.FanOut(messageKey, firstAttempt, kind, value, timelines, appendTime);
   }
 
-  private static Command readCommitCursors(BinaryReader in) throws FormatException {
+  private static List<Command.CursorMove> readMoves(BinaryReader in) throws FormatException {
     int count = in.readLength();
     if (count > Command.CommitCursors.MOVES_MAX) {
       throw new FormatException("commit of " + count + " cursors");
@@ -451,7 +472,7 @@ public final class CommandFormat {
     for (int i = 0; i < count; i++) {
       moves.add(new Command.CursorMove(in.readBytes(), in.readBytes(), in.readLong()));
     }
-    return new Command.CommitCursors(moves);
+    return moves;
   }
 
   private static Command readLoad(BinaryReader in) throws FormatException {

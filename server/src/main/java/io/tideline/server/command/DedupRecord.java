@@ -44,6 +44,15 @@ record DedupRecord(
 
   static final int EDIT_DELETED = 2;
 
+  /** A request has put a meta. */
+  static final int META_PUT = 5;
+
+  /** A request has set a cursor. */
+  static final int CURSOR_SET = 6;
+
+  /** When a cursor was set last, by whatever request. */
+  static final int CURSOR_LAST_SET = 7;
+
   /** Instead of an id: an entry was put where one was deleted. The fingerprint is its revision. */
   static final long PUT_SINCE = -1;
 

@@ -176,7 +176,7 @@ final class Edits {
     return sequenceId;
   }
 
-  private static void remember(
+  static void remember(
       ApplyContext context, byte[] key, long sequenceId, long previous, long fingerprint) {
     // Still known when exactly the window has passed.
     long expiresAt = context.stamp + context.state().options().store().getDedupWindowMs() + 1;

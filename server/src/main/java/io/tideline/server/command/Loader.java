@@ -1,6 +1,7 @@
 package io.tideline.server.command;
 
 import io.tideline.lsm.WriteBatch;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.SequenceMode;
 import java.io.IOException;
@@ -186,9 +187,16 @@ final class Loader {
     CursorRecord present = context.cursor(key);
     if (present == null
         || present.epoch() != head.epoch()
-        || present.sequenceId() < cursor.sequenceId()) {
+        || present.sequenceId() < cursor.sequenceId()
+        || isSetBack(present, cursor)) {
       context.putCursor(
           key, new CursorRecord(head.epoch(), cursor.sequenceId(), cursor.updateTimeMillis()));
     }
+  }
+
+  private boolean isSetBack(CursorRecord present, LoadedPiece.Cursor loaded) {
+    return loaded.sequenceId() < present.sequenceId()
+        && loaded.updateTimeMillis() > present.updateTimeMillis()
+        && context.isActive(ClusterVersion.V0_4);
   }
 }

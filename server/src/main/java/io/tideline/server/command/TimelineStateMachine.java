@@ -258,9 +258,11 @@ public final class TimelineStateMachine implements StateMachine {
       case Command.ReplaceEntry replace -> Edits.replace(context, replace);
       case Command.DeleteEntry delete -> Edits.delete(context, delete);
       case Command.DeleteTimeline delete -> Edits.deleteTimeline(context, delete);
+      case Command.PutMeta put when put.requestId().length > 0 -> putMetaOnce(context, put);
       case Command.PutMeta put -> putMeta(context, put);
       case Command.DeleteMeta delete -> deleteMeta(context, delete);
       case Command.CommitCursors commit -> Cursors.commit(context, commit);
+      case Command.SetCursors set -> Cursors.set(context, set);
       case Command.Load load -> Loader.apply(context, load);
       case Command.AdvanceTime advance -> CommandResult.Done.INSTANCE;
       case Command.Flush flush -> CommandResult.Done.INSTANCE;
@@ -375,6 +377,23 @@ public final class TimelineStateMachine implements StateMachine {
     MetaRecord meta = new MetaRecord(revision, context.commandNumber(), context.stamp, put.value());
     context.putMeta(put.timeline(), meta);
     return new PutMetaResult.Done(revision, meta.version(), context.stamp);
+  }
+
+  private static PutMetaResult putMetaOnce(ApplyContext context, Command.PutMeta put)
+      throws IOException {
+    long content = DedupRecord.fingerprint(0, put.value());
+    byte[] key =
+        DedupRecord.editKey(put.timeline(), DedupRecord.META_PUT, content, put.requestId());
+    DedupRecord first = context.dedup(key);
+    if (first != null) {
+      return new PutMetaResult.Done(
+          first.sequenceId(), first.previousSequenceId(), first.appendTimeMillis());
+    }
+    PutMetaResult result = putMeta(context, put);
+    if (result instanceof PutMetaResult.Done done) {
+      Edits.remember(context, key, done.revision(), done.version(), 0);
+    }
+    return result;
   }
 
   private static DeleteMetaResult deleteMeta(ApplyContext context, Command.DeleteMeta delete)

@@ -57,6 +57,9 @@
  *            [ trimmedUntil i64 if flags &amp; 2 ] | SKIPPED_IDS bytes  if flags &amp; 1 ]
  *          [ revision i64 | updateTime i64 | meta bytes  if flags &amp; 4; flags &amp; 8 deletes it ]
  *          | count varint | (reader bytes | sequenceId i64 | updateTime i64) * count
+ * 25 PUT_META_ONCE        := the body of PUT_META | requestId bytes
+ * 26 COMMIT_CURSORS_AGAIN := the body of COMMIT_CURSORS | retryAge i64
+ * 27 SET_CURSORS          := the body of COMMIT_CURSORS | requestId bytes
  * </pre>
  *
  * <p><b>Fields.</b> {@code options}: {@code StoreOptions} of store.proto. {@code announcement}: an
@@ -90,6 +93,10 @@
  *            of an edit: instead of the message key FE | 1 replaced, 2 deleted u8 | sequenceId i64
  *                  [ | requestId ]; fingerprint is 0, or with requestId the revision that the edit
  *                  gave, or without it that of what was deleted from a MANUAL store
+ *            of a PUT_META_ONCE: FE | 5 | fingerprint of the value i64 | requestId; the ids are the
+ *                  meta's revision and version
+ *            of a SET_CURSORS: FE | 6 | sequenceId i64 | reader | 00 | requestId; and, with the time
+ *                  of the cursor's last one, FE | 7 | 0 i64 | reader
  * CURSOR     key timeline | reader | length of reader u16                                         (big-endian)
  *            value format u8 | epoch i64 | sequenceId i64 | updateTime i64                        (big-endian)
  * PARTITION  key 01

@@ -12,6 +12,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.tideline.proto.v1.AdminServiceGrpc;
+import io.tideline.proto.v1.TailCursorsRequest;
 import io.tideline.proto.v1.TailRequest;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
@@ -131,7 +132,7 @@ final class Api {
     boolean wantsEvents =
         type.equals(Codec.JSON.unaryType())
             && lowerCase(exchange.header("Accept")).contains(EventDialect.CONTENT_TYPE);
-    return wantsEvents && isTail(method) ? new EventDialect(exchange) : null;
+    return wantsEvents && isTail(method) ? new EventDialect(exchange, method.schema()) : null;
   }
 
   /** What to say if there is no {@link #dialect}. */
@@ -150,7 +151,9 @@ final class Api {
   }
 
   private static boolean isTail(Method method) {
-    return method.schema().getInputType().equals(TailRequest.getDescriptor());
+    Descriptors.Descriptor request = method.schema().getInputType();
+    return request.equals(TailRequest.getDescriptor())
+        || request.equals(TailCursorsRequest.getDescriptor());
   }
 
   private static String lowerCase(@Nullable String header) {

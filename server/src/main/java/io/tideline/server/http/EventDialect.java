@@ -2,17 +2,17 @@ package io.tideline.server.http;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import com.google.protobuf.Descriptors;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.tideline.proto.v1.TailRequest;
-import io.tideline.proto.v1.TailResponse;
 import java.io.IOException;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A tail as server-sent events (html.spec.whatwg.org/#server-sent-events). The data of an event is
- * a {@code TailResponse} in JSON; its id tells where the reader stands once he has it.
+ * a response in JSON. In a tail of entries, its id tells where the reader stands once they have it.
+ * A tail of cursors has no positions, and so no ids.
  */
 final class EventDialect implements Dialect {
 
@@ -25,17 +25,22 @@ final class EventDialect implements Dialect {
   private static final int OBJECTS_FACTOR = 32;
 
   private final Exchange exchange;
+  private final Descriptors.MethodDescriptor method;
   private @Nullable TailPositions positions;
   private boolean begun;
 
-  EventDialect(Exchange exchange) {
+  EventDialect(Exchange exchange, Descriptors.MethodDescriptor method) {
     this.exchange = exchange;
+    this.method = method;
   }
 
   @Override
   public byte[] request(HttpMemory.Share memory) throws IOException {
     RequestBody body = exchange.body(REQUEST_BYTES_MAX, memory);
-    byte[] wire = body.toWire(Codec.JSON, TailRequest.getDescriptor(), body.read());
+    byte[] wire = body.toWire(Codec.JSON, method.getInputType(), body.read());
+    if (!method.getInputType().equals(TailRequest.getDescriptor())) {
+      return wire;
+    }
     long objects = (long) OBJECTS_FACTOR * wire.length;
     memory.reserve(objects);
     TailRequest request =
@@ -56,9 +61,8 @@ final class EventDialect implements Dialect {
 
   @Override
   public void reply(byte[] wire) throws IOException {
-    TailPositions reader = Objects.requireNonNull(positions, "a reply before the request");
-    String id = reader.pass(wire) ? "id: " + reader.id() + "\n" : "";
-    event(id, JsonReply.of(TailResponse.getDescriptor(), wire));
+    String id = positions != null && positions.pass(wire) ? "id: " + positions.id() + "\n" : "";
+    event(id, JsonReply.of(method.getOutputType(), wire));
     exchange.flush();
   }
 

@@ -81,6 +81,11 @@ public interface Partition {
 
   CompletableFuture<WriteOutcome<CursorsResult>> commitCursors(Command.CommitCursors commit);
 
+  CompletableFuture<WriteOutcome<CursorsResult>> setCursors(Command.SetCursors set);
+
+  /** Puts that become visible and durable together; one result for each, in their order. */
+  CompletableFuture<WriteOutcome<List<PutMetaResult>>> putMetas(List<Command.PutMeta> puts);
+
   CompletableFuture<WriteOutcome<LoadResult>> load(Command.Load load);
 
   /**

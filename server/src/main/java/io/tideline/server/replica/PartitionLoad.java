@@ -80,11 +80,8 @@ public final class PartitionLoad {
         case Command.DeleteTimeline c -> wrote(c.timeline(), 0);
         case Command.PutMeta c -> wrote(c.timeline(), c.value().length);
         case Command.DeleteMeta c -> wrote(c.timeline(), 0);
-        case Command.CommitCursors c -> {
-          for (Command.CursorMove move : c.moves()) {
-            wrote(move.timeline(), 0);
-          }
-        }
+        case Command.CommitCursors c -> c.moves().forEach(move -> wrote(move.timeline(), 0));
+        case Command.SetCursors c -> c.moves().forEach(move -> wrote(move.timeline(), 0));
         case Command.Load c -> {
           for (LoadedPiece piece : c.pieces()) {
             wrote(piece.timeline(), 0);

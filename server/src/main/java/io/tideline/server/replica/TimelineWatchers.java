@@ -1,9 +1,16 @@
 package io.tideline.server.replica;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.tideline.server.command.Command;
+import io.tideline.server.command.CursorRecord;
+import io.tideline.server.command.LoadedPiece;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -14,6 +21,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Who on this node waits for something new in which timelines. Replicas here tell of what they
  * apply; of timelines without one, whoever hears of them.
+ *
+ * <p>Cursors are watched like timelines, under longer keys: {@link #cursorsOf} and {@link
+ * #cursorOf}. So an append wakes nobody who waits for cursors, and a commit only those whom it
+ * concerns.
  *
  * <p>When a partition is split or merged, its watchers hear of what its successors apply.
  *
@@ -34,6 +45,43 @@ public final class TimelineWatchers implements ChangeListener {
      * @param place what {@link #watch} was given
      */
     void changed(int place);
+
+    /** As {@link #changed}, where only the cursors of these readers may have moved. */
+    default void moved(int place, List<String> readers) {
+      changed(place);
+    }
+  }
+
+  /** News of one key that waits to be passed on. Not safe for many threads. */
+  public static final class News {
+    /** Beyond so many readers, it only says that anything may have changed. */
+    public static final int READERS_MAX = 256;
+
+    private final Set<String> readers = new HashSet<>();
+    private boolean isAnything;
+
+    /**
+     * @param moved none if anything may have changed
+     */
+    public News add(List<String> moved) {
+      if (!isAnything) {
+        readers.addAll(moved);
+        isAnything = moved.isEmpty() || readers.size() > READERS_MAX;
+      }
+      if (isAnything) {
+        readers.clear();
+      }
+      return this;
+    }
+
+    /** None if anything may have changed. */
+    public List<String> readers() {
+      return List.copyOf(readers);
+    }
+
+    private boolean isEmpty() {
+      return !isAnything && readers.isEmpty();
+    }
   }
 
   /** One timeline of one partition; the hash is kept, for keys are compared often. */
@@ -119,8 +167,8 @@ public final class TimelineWatchers implements ChangeListener {
 
   private final ConcurrentHashMap<Key, Watch> chains = new ConcurrentHashMap<>();
 
-  /** Long chains that are being walked, and whether there is news since the walk began. */
-  private final ConcurrentHashMap<Key, Boolean> walks = new ConcurrentHashMap<>();
+  /** Long chains that are being walked, with the news since the walk began. */
+  private final ConcurrentHashMap<Key, News> walks = new ConcurrentHashMap<>();
 
   private final ConcurrentHashMap<Long, Integer> watchedByPartition = new ConcurrentHashMap<>();
 
@@ -128,6 +176,16 @@ public final class TimelineWatchers implements ChangeListener {
   private final ConcurrentHashMap<Long, Set<Long>> predecessors = new ConcurrentHashMap<>();
 
   private final AtomicInteger count = new AtomicInteger();
+
+  /** What to watch for the cursors of all readers of a timeline. */
+  public static byte[] cursorsOf(byte[] timeline) {
+    return CursorRecord.end(timeline);
+  }
+
+  /** What to watch for one reader's cursor. It does not tell of the timeline's deletion. */
+  public static byte[] cursorOf(byte[] timeline, byte[] reader) {
+    return CursorRecord.key(timeline, reader);
+  }
 
   /** From now on the watcher hears of changes that views made before do not show. */
   public Watch watch(long partitionId, byte[] timeline, Watcher watcher, int place) {
@@ -172,13 +230,17 @@ public final class TimelineWatchers implements ChangeListener {
         case Command.ReplaceEntry c -> changed(partitionId, c.timeline());
         case Command.DeleteEntry c -> changed(partitionId, c.timeline());
         case Command.Trim c -> changed(partitionId, c.timeline());
-        case Command.DeleteTimeline c -> changed(partitionId, c.timeline());
-        case Command.Load c -> c.pieces().forEach(piece -> changed(partitionId, piece.timeline()));
+        case Command.DeleteTimeline c -> {
+          changed(partitionId, c.timeline());
+          changed(partitionId, cursorsOf(c.timeline()));
+        }
+        case Command.Load c -> c.pieces().forEach(piece -> loaded(partitionId, piece));
+        case Command.CommitCursors c -> moved(partitionId, c.moves());
+        case Command.SetCursors c -> moved(partitionId, c.moves());
         case Command.Erase c -> erased(partitionId);
-        // Nothing that a reader of entries would see.
+        // Nothing that a tail would see.
         case Command.PutMeta c -> {}
         case Command.DeleteMeta c -> {}
-        case Command.CommitCursors c -> {}
         case Command.AdvanceTime c -> {}
         case Command.RaiseIdFloor c -> {}
         case Command.Flush c -> {}
@@ -191,12 +253,34 @@ public final class TimelineWatchers implements ChangeListener {
     }
   }
 
+  private void loaded(long partitionId, LoadedPiece piece) {
+    changed(partitionId, piece.timeline());
+    if (piece.head() != null || !piece.cursors().isEmpty()) {
+      changed(partitionId, cursorsOf(piece.timeline()));
+    }
+    piece.cursors().forEach(one -> changed(partitionId, cursorOf(piece.timeline(), one.reader())));
+  }
+
+  private void moved(long partitionId, List<Command.CursorMove> moves) {
+    Map<Key, News> watched = new HashMap<>();
+    for (Command.CursorMove move : moves) {
+      changed(partitionId, cursorOf(move.timeline(), move.reader()));
+      Key all = new Key(partitionId, cursorsOf(move.timeline()));
+      if (chains.containsKey(all)) {
+        watched
+            .computeIfAbsent(all, _ -> new News())
+            .add(List.of(new String(move.reader(), UTF_8)));
+      }
+    }
+    watched.forEach((key, news) -> tell(key, chains.get(key), news.readers()));
+  }
+
   /** Erasures are rare and slow, so all who watch the partition may look. */
   private void erased(long partitionId) {
     chains.forEach(
         (key, chain) -> {
           if (key.partitionId() == partitionId) {
-            tell(key, chain);
+            tell(key, chain, List.of());
           }
         });
   }
@@ -207,7 +291,7 @@ public final class TimelineWatchers implements ChangeListener {
     chains.forEach(
         (key, chain) -> {
           if (key.partitionId() == partitionId || earlier.contains(key.partitionId())) {
-            tell(key, chain);
+            tell(key, chain, List.of());
           }
         });
   }
@@ -231,12 +315,25 @@ public final class TimelineWatchers implements ChangeListener {
 
   /** Something may be new in a timeline. */
   public void changed(long partitionId, byte[] timeline) {
-    Key key = new Key(partitionId, timeline);
-    tell(key, chains.get(key));
+    changed(partitionId, timeline, List.of());
   }
 
-  private void tell(Key key, @Nullable Watch newest) {
-    if (tell(newest, TOLD_AT_ONCE) && walks.put(key, true) == null) {
+  /**
+   * As above.
+   *
+   * @param readers as {@link News#readers}
+   */
+  public void changed(long partitionId, byte[] watched, List<String> readers) {
+    Key key = new Key(partitionId, watched);
+    tell(key, chains.get(key), readers);
+  }
+
+  private void tell(Key key, @Nullable Watch newest, List<String> readers) {
+    if (!tell(newest, TOLD_AT_ONCE, readers)) {
+      return;
+    }
+    News first = new News();
+    if (walks.compute(key, (_, news) -> (news == null ? first : news).add(readers)).equals(first)) {
       var _ =
           Thread.ofVirtual().name("tell-watchers-" + key.partitionId()).start(() -> tellAll(key));
     }
@@ -245,16 +342,20 @@ public final class TimelineWatchers implements ChangeListener {
   /** Walks a long chain, and again if there was news meanwhile. */
   private void tellAll(Key key) {
     do {
-      walks.put(key, false);
-      tell(chains.get(key), Integer.MAX_VALUE);
-    } while (!walks.remove(key, false));
+      News news = Objects.requireNonNull(walks.put(key, new News()));
+      tell(chains.get(key), Integer.MAX_VALUE, news.readers());
+    } while (walks.computeIfPresent(key, (_, since) -> since.isEmpty() ? null : since) != null);
   }
 
   /** Tells the newest of a chain; whether there are more. */
-  private static boolean tell(@Nullable Watch newest, int max) {
+  private static boolean tell(@Nullable Watch newest, int max, List<String> readers) {
     Watch watch = newest;
     for (int told = 0; watch != null && told < max; told++) {
-      watch.watcher.changed(watch.place);
+      if (readers.isEmpty()) {
+        watch.watcher.changed(watch.place);
+      } else {
+        watch.watcher.moved(watch.place, readers);
+      }
       watch = watch.next;
     }
     return watch != null;

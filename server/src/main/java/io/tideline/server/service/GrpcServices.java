@@ -2,6 +2,7 @@ package io.tideline.server.service;
 
 import io.grpc.ServerServiceDefinition;
 import io.tideline.manager.ClusterVersion;
+import io.tideline.proto.internal.v1.CursorPageServiceGrpc;
 import io.tideline.proto.internal.v1.NodeAccessServiceGrpc;
 import io.tideline.proto.internal.v1.NodeConversationServiceGrpc;
 import io.tideline.proto.internal.v1.NodeErasureServiceGrpc;
@@ -66,6 +67,9 @@ import io.tideline.server.service.read.SyncReads;
 import io.tideline.server.service.read.TimelineListing;
 import io.tideline.server.service.read.TimelineReads;
 import io.tideline.server.service.records.CursorCalls;
+import io.tideline.server.service.records.CursorPages;
+import io.tideline.server.service.records.CursorWrites;
+import io.tideline.server.service.records.MetaBatches;
 import io.tideline.server.service.records.MetaCalls;
 import io.tideline.server.service.records.MetaListing;
 import io.tideline.server.service.routing.Forwarding;
@@ -81,6 +85,7 @@ import io.tideline.server.service.search.PartitionSearches;
 import io.tideline.server.service.search.ReplicaSearches;
 import io.tideline.server.service.search.ScatterSearch;
 import io.tideline.server.service.search.SearchCalls;
+import io.tideline.server.service.tail.CursorTails;
 import io.tideline.server.service.tail.NewsCalls;
 import io.tideline.server.service.tail.NewsElsewhere;
 import io.tideline.server.service.tail.TailRights;
@@ -89,6 +94,7 @@ import io.tideline.server.service.tail.TailedStores;
 import io.tideline.server.service.tail.Tails;
 import io.tideline.server.service.user.Memberships;
 import io.tideline.server.service.user.UserConversations;
+import io.tideline.server.service.user.UserCursorTails;
 import io.tideline.server.service.user.UserCursors;
 import io.tideline.server.service.user.UserGate;
 import io.tideline.server.service.user.UserMeta;
@@ -359,8 +365,23 @@ public final class GrpcServices {
                 multiplexer,
                 gate,
                 runner),
-            metaService(new MetaCalls(stores, forwarding, messages), metas, gate, runner),
-            cursorService(new CursorCalls(stores, forwarding), reads, gate, runner),
+            metaService(
+                new MetaCalls(stores, forwarding, messages),
+                metas,
+                new MetaBatches(
+                    stores,
+                    forwarding,
+                    new VersionGate(catalog, stores),
+                    new MetaValidator(messages)),
+                gate,
+                runner),
+            cursorService(
+                stores, forwarding, new VersionGate(catalog, stores), tails, reads, gate, runner),
+            new ServiceTable(CursorPageServiceGrpc.getServiceDescriptor(), runner, true)
+                .on(
+                    CursorPageServiceGrpc.getReadCursorsMethod(),
+                    new CursorPages(stores, forwarding)::read)
+                .build(),
             backupService(
                 new BackupCalls(backups, backupDuty, new VersionGate(catalog, stores)), runner),
             accessService(access, runner),
@@ -448,22 +469,37 @@ public final class GrpcServices {
   }
 
   private static ServerServiceDefinition metaService(
-      MetaCalls metas, MetaListing listing, UserGate gate, CallRunner runner) {
-    UserMeta users = new UserMeta(gate, metas, listing);
+      MetaCalls metas, MetaListing listing, MetaBatches batches, UserGate gate, CallRunner runner) {
+    UserMeta users = new UserMeta(gate, metas, listing, batches);
     return new ServiceTable(MetaServiceGrpc.getServiceDescriptor(), runner, true)
         .on(MetaServiceGrpc.getPutMetaMethod(), metas::put)
         .on(MetaServiceGrpc.getUpdateMetaMethod(), metas::update)
         .on(MetaServiceGrpc.getGetMetaMethod(), metas::get, users::get)
+        .on(MetaServiceGrpc.getBatchPutMetaMethod(), batches::put)
+        .on(MetaServiceGrpc.getBatchGetMetaMethod(), batches::get, users::getAll)
         .on(MetaServiceGrpc.getDeleteMetaMethod(), metas::delete)
         .on(MetaServiceGrpc.getListMetaMethod(), listing::list, users::list)
         .build();
   }
 
   private static ServerServiceDefinition cursorService(
-      CursorCalls cursors, TimelineReads reads, UserGate gate, CallRunner runner) {
-    UserCursors users = new UserCursors(gate, cursors, reads);
+      Stores stores,
+      Forwarding forwarding,
+      VersionGate versions,
+      Tails tails,
+      TimelineReads reads,
+      UserGate gate,
+      CallRunner runner) {
+    CursorCalls cursors = new CursorCalls(stores, forwarding);
+    CursorWrites writes = new CursorWrites(stores, versions);
+    CursorPages pages = new CursorPages(stores, forwarding);
+    CursorTails cursorTails = new CursorTails(stores, versions, pages, tails);
+    UserCursors users = new UserCursors(gate, cursors, writes, reads);
+    UserCursorTails userTails = new UserCursorTails(gate, pages, cursorTails);
     return new ServiceTable(CursorServiceGrpc.getServiceDescriptor(), runner, true)
-        .on(CursorServiceGrpc.getCommitCursorsMethod(), cursors::commit, users::commit)
+        .on(CursorServiceGrpc.getCommitCursorsMethod(), writes::commit, users::commit)
+        .on(CursorServiceGrpc.getSetCursorsMethod(), writes::set, users::set)
+        .onStream(CursorServiceGrpc.getTailCursorsMethod(), cursorTails::open, userTails::open)
         .on(CursorServiceGrpc.getGetCursorsMethod(), cursors::get, users::get)
         .on(CursorServiceGrpc.getListCursorsMethod(), cursors::list, users::list)
         .on(CursorServiceGrpc.getCountUnreadMethod(), cursors::countUnread, users::countUnread)

@@ -95,6 +95,8 @@ final class NoSecretsTest {
       Sync {$S,"positions":[{$T}]}
       BatchRead {$S,"reads":[{"scan":{$S,$T}},{"sync":{$S,"positions":[{$T}]}}]}
       Tail {$S,"positions":[{$T}]}
+      BatchPutMeta {$S,"items":[{$T,"fields":$M,"mustNotExist":true}],"requestId":"b"}
+      BatchGetMeta {$S,"timelines":[$I]}
       GetMeta {$S,$T}
       ListMeta {$S}
       SearchMessages {$S,"query":{"match":{"field":"text","text":$W}},"page":{"highlight":true}}
@@ -102,6 +104,8 @@ final class NoSecretsTest {
       SearchMeta {$S,"query":{"wildcard":{"field":"text","pattern":$W}}}
       Aggregate {$S,"query":{"terms":{"field":"text","values":[$V]}},"metrics":[{"function":"METRIC_FUNCTION_COUNT"}]}
       CommitCursors {$S,"cursors":[{$T,"reader":"ana","sequenceId":1}]}
+      SetCursors {$S,"cursors":[{$T,"reader":"ana","sequenceId":1}],"requestId":"s"}
+      TailCursors {$S,"timelines":[$I]}
       GetCursors {$S,"reader":"ana","timelines":[$I]}
       ListCursors {$S,$T}
       CountUnread {$S,"reader":"ana","timelines":[$I]}

@@ -141,6 +141,26 @@ final class CommandFormatTest {
         .endsWith("0c0301" + "016b" + "0500000000000000" + "0301000000000000" + "0176" + "010161");
   }
 
+  @Test
+  void bytesOfTheRepeatablePutAndMoves() throws Exception {
+    List<Command.CursorMove> moves = List.of(new Command.CursorMove(text("a"), text("r"), 258));
+    CommandBatch batch =
+        new CommandBatch(
+            0x0203,
+            List.of(
+                new Command.PutMeta(text("a"), 0, text("v"), text("i")),
+                new Command.CommitCursors(moves, 259),
+                new Command.SetCursors(moves, text("i"))));
+    byte[] bytes = CommandFormat.encode(batch);
+    String move = "01" + "0161" + "0172" + "0201000000000000";
+    assertThat(HexFormat.of().formatHex(bytes, 0, bytes.length - Integer.BYTES))
+        .endsWith(
+            ("19" + "0161" + "0000000000000000" + "0176" + "0169")
+                + ("1a" + move + "0301000000000000")
+                + ("1b" + move + "0169"));
+    assertThat(CommandFormat.decode(bytes)).usingRecursiveComparison().isEqualTo(batch);
+  }
+
   /** In the golden file both bytes are 1. */
   @Test
   void bytesOfAPutThatMayNotOverwrite() {

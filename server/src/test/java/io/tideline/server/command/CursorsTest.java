@@ -65,6 +65,46 @@ final class CursorsTest {
     }
   }
 
+  @Test
+  void aRepeatedSetUndoesNoLaterCommit() throws Exception {
+    try (MachineFixture fixture = withCursorAtThree()) {
+      assertThat(fixture.applyOne(20, set(0, "first"))).isEqualTo(stored(0, 20));
+      assertThat(fixture.applyOne(30, commit("t", "r", 2))).isEqualTo(stored(2, 30));
+      assertThat(fixture.applyOne(40, set(0, "first"))).isEqualTo(stored(2, 30));
+      assertThat(fixture.applyOne(50, set(0, "second"))).isEqualTo(stored(0, 50));
+      assertThat(fixture.applyOne(60, set(4, "third")))
+          .isEqualTo(new CursorsResult(List.of(new CursorsResult.BeyondLast(4, 3))));
+      assertThat(fixture.applyOne(70, set(3, ""))).isEqualTo(stored(3, 70));
+    }
+  }
+
+  @Test
+  void aRetriedCommitUndoesNoSetSinceItsFirstAttempt() throws Exception {
+    try (MachineFixture fixture = withCursorAtThree()) {
+      fixture.apply(20, set(1, ""));
+      assertThat(fixture.applyOne(30, new Command.CommitCursors(moves(3), 11)))
+          .isEqualTo(stored(1, 20));
+      assertThat(fixture.applyOne(30, new Command.CommitCursors(moves(3), 10)))
+          .isEqualTo(stored(3, 30));
+    }
+  }
+
+  private static MachineFixture withCursorAtThree() throws Exception {
+    MachineFixture fixture = new MachineFixture();
+    fixture.apply(1, options(SequenceMode.SEQUENCE_MODE_DENSE, 0, DAY));
+    fixture.apply(2, append("t", "", "u"), append("t", "", "v"), append("t", "", "w"));
+    fixture.apply(10, commit("t", "r", 3));
+    return fixture;
+  }
+
+  private static List<Command.CursorMove> moves(long id) {
+    return List.of(new Command.CursorMove(bytes("t"), bytes("r"), id));
+  }
+
+  private static Command set(long id, String requestId) {
+    return new Command.SetCursors(moves(id), bytes(requestId));
+  }
+
   private static long count(MachineFixture fixture, String timeline) throws IOException {
     long count = 0;
     try (ReadView view = fixture.engine.view();

@@ -72,7 +72,7 @@ final class ClosedPortTest {
           assertThat(stranger.send(stream.POST(BodyPublishers.noBody())).body())
               .as(method.getName())
               .contains("ERROR_REASON_UNAUTHENTICATED");
-          if (!method.getName().equals("Tail")) {
+          if (!method.getName().startsWith("Tail")) {
             continue; // No other is served as events.
           }
         }

@@ -90,6 +90,8 @@ final class SameAsGrpcTest {
       Tail {$S,"positions":[{$T}]}
       PutMeta {$S,$T,"fields":$M}
       UpdateMeta {$S,$T,"removeFields":["text"]}
+      BatchPutMeta {$S,"items":[{$T,"fields":$M,"mustNotExist":true}],"requestId":"b"}
+      BatchGetMeta {$S,"timelines":[$I]}
       GetMeta {$S,$T}
       ListMeta {$S}
       SearchMessages {$S}
@@ -98,6 +100,8 @@ final class SameAsGrpcTest {
       FanOut {"messageKey":"f","message":$M,"inboxStore":$N,"inboxes":[$I]}
       AlterStore {"name":$N,"options":{"ttlMs":86400000},"updateFields":["ttl_ms"]}
       CommitCursors {$S,"cursors":[{$T,"reader":"ana","sequenceId":1}]}
+      SetCursors {$S,"cursors":[{$T,"reader":"ana","sequenceId":1}],"requestId":"s"}
+      TailCursors {$S,"timelines":[$I]}
       GetCursors {$S,"reader":"ana","timelines":[$I]}
       ListCursors {$S,$T}
       CountUnread {$S,"reader":"ana","timelines":[$I]}

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.tideline.lsm.testing.Seeds;
 import io.tideline.server.command.Command;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -81,5 +82,41 @@ final class TimelineWatchersTest {
     told.clear();
     watchers.replaced(7);
     assertThat(told).isEmpty();
+  }
+
+  @Test
+  void aCommitWakesOnlyThoseWhomItConcernsAndNamesItsReaders() {
+    TimelineWatchers watchers = new TimelineWatchers();
+    List<Integer> woken = new ArrayList<>();
+    watchers.watch(1, TIMELINE, woken::add, 1);
+    watchers.watch(1, TimelineWatchers.cursorOf(TIMELINE, new byte[] {'a'}), woken::add, 2);
+    watchers.watch(1, TimelineWatchers.cursorOf(TIMELINE, new byte[] {'z'}), woken::add, 3);
+    Set<String> told = ConcurrentHashMap.newKeySet();
+    TimelineWatchers.Watcher ofAll =
+        new TimelineWatchers.Watcher() {
+          @Override
+          public void changed(int place) {
+            told.add("anything");
+          }
+
+          @Override
+          public void moved(int place, List<String> readers) {
+            readers.forEach(reader -> told.add(place + reader));
+          }
+        };
+    int count = 3 * TimelineWatchers.TOLD_AT_ONCE;
+    for (int place = 0; place < count; place++) {
+      watchers.watch(1, TimelineWatchers.cursorsOf(TIMELINE), ofAll, place);
+    }
+
+    watchers.applied(1, List.of(new Command.Trim(TIMELINE, 1)));
+    for (byte reader = 'a'; reader < 'f'; reader++) {
+      var move = new Command.CursorMove(TIMELINE, new byte[] {reader}, 1);
+      watchers.applied(1, List.of(new Command.CommitCursors(List.of(move))));
+    }
+
+    assertThat(woken).containsExactly(1, 2);
+    await().atMost(Duration.ofSeconds(60)).until(() -> told.size() >= 5 * count);
+    assertThat(told).doesNotContain("anything");
   }
 }

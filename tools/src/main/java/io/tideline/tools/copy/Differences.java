@@ -204,10 +204,10 @@ final class Differences {
       }
       if (copied == null || !copied.reader().equals(cursor.reader())) {
         moved.add(cursor);
-      } else if (copied.sequenceId() > cursor.sequenceId()) {
+      } else if (copied.sequenceId() > cursor.sequenceId() && !movedLater(cursor, copied)) {
         throw ancestry.cursorIsAhead(timeline, copied);
       } else {
-        if (copied.sequenceId() < cursor.sequenceId()) {
+        if (copied.sequenceId() != cursor.sequenceId()) {
           moved.add(cursor);
         }
         target.advance();
@@ -221,6 +221,11 @@ final class Differences {
     if (!moved.isEmpty()) {
       out.accept(TimelinePiece.of(timeline).withCursors(moved));
     }
+  }
+
+  /** As a cursor has that was set back after it was copied. */
+  private static boolean movedLater(Cursor cursor, Cursor copied) {
+    return cursor.updateTime().orElseThrow().isAfter(copied.updateTime().orElseThrow());
   }
 
   private static int compareReaders(Cursor left, Cursor right) {

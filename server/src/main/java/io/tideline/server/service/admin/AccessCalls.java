@@ -14,6 +14,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.MethodDescriptor;
 import io.tideline.manager.AccessImage;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.IssuerImage;
 import io.tideline.proto.internal.v1.AccessChange;
 import io.tideline.proto.internal.v1.AccessOutcome;
@@ -51,6 +52,8 @@ import io.tideline.proto.v1.ListAccountsResponse;
 import io.tideline.proto.v1.ListIssuersRequest;
 import io.tideline.proto.v1.ListIssuersResponse;
 import io.tideline.proto.v1.NodeAccess;
+import io.tideline.proto.v1.Policy;
+import io.tideline.proto.v1.PolicyRule;
 import io.tideline.proto.v1.RevokeTokenRequest;
 import io.tideline.proto.v1.RevokeUserRequest;
 import io.tideline.proto.v1.RevokeUserResponse;
@@ -69,6 +72,7 @@ import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Texts;
 import io.tideline.server.service.routing.NodeInfo;
 import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.AccessValidator;
 import io.tideline.server.service.validate.IssuerValidator;
 import java.security.SecureRandom;
@@ -283,6 +287,7 @@ public final class AccessCalls {
 
   public Reply createIssuer(CreateIssuerRequest request, CallContext context) throws Exception {
     Issuer settled = IssuerValidator.settled(request);
+    requireActive(request.getPolicy());
     return issuerChanged(AccessChange.newBuilder().setCreateIssuer(settled), context);
   }
 
@@ -307,7 +312,14 @@ public final class AccessCalls {
 
   public Reply alterIssuer(AlterIssuerRequest request, CallContext context) throws Exception {
     AlterIssuer settled = IssuerValidator.settled(request);
+    requireActive(request.getPolicy());
     return issuerChanged(AccessChange.newBuilder().setAlterIssuer(settled), context);
+  }
+
+  private void requireActive(Policy policy) {
+    if (policy.getRulesList().stream().anyMatch(PolicyRule::getReadCursors)) {
+      new VersionGate(catalog, stores).require(ClusterVersion.V0_4, "a rule with read_cursors");
+    }
   }
 
   public Reply dropIssuer(DropIssuerRequest request, CallContext context) throws Exception {

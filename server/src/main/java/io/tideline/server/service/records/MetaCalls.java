@@ -109,17 +109,21 @@ public final class MetaCalls {
                   .setSessionToken(token(partition, applied.position()))
                   .build());
       case PutMetaResult.Conflict conflict ->
-          throw Failure.of(
-                  ERROR_REASON_META_ALREADY_EXISTS,
-                  "the timeline has meta already, at revision "
-                      + conflict.revision()
-                      + "; update it, or put without must_not_exist to replace it")
-              .withField("must_not_exist")
-              .withValue("revision " + conflict.revision())
-              .withStore(store.name())
-              .withTimeline(request.getTimeline())
-              .toException();
+          throw exists(conflict, store, request.getTimeline()).toException();
     };
+  }
+
+  static Failure exists(
+      PutMetaResult.Conflict conflict, StoreDescriptor store, TimelineId timeline) {
+    return Failure.of(
+            ERROR_REASON_META_ALREADY_EXISTS,
+            "the timeline has meta already, at revision "
+                + conflict.revision()
+                + "; update it, or put without must_not_exist to replace it")
+        .withField("must_not_exist")
+        .withValue("revision " + conflict.revision())
+        .withStore(store.name())
+        .withTimeline(timeline);
   }
 
   public Reply update(UpdateMetaRequest request, CallContext context) throws Exception {

@@ -19,9 +19,14 @@ public final class VersionGate {
 
   /** Whether a version is active, through whichever node it was activated before this call. */
   public boolean isActive(ClusterVersion version) {
-    if (!catalog.image().activeVersion().isAtLeast(version)) {
+    if (!isActiveHere(version)) {
       stores.awaitCurrent();
     }
+    return isActiveHere(version);
+  }
+
+  /** As {@link #isActive}, by what this node has heard so far. Never waits. */
+  public boolean isActiveHere(ClusterVersion version) {
     return catalog.image().activeVersion().isAtLeast(version);
   }
 

@@ -36,6 +36,9 @@ public final class NewsCalls extends NewsServiceGrpc.NewsServiceImplBase {
    */
   private static final int DEAF_MAX = 10;
 
+  /** Names in one answer: with the longest ones it stays well below a message's limit. */
+  private static final int READERS_MAX = 4_096;
+
   private final Catalog catalog;
   private final LocalReplicas localReplicas;
   private final TimelineWatchers watchers;
@@ -92,7 +95,7 @@ public final class NewsCalls extends NewsServiceGrpc.NewsServiceImplBase {
     private final AtomicBoolean awake = new AtomicBoolean();
 
     /** Guarded by itself, for the threads that apply the log add to it. */
-    private final Set<Integer> changed = new HashSet<>();
+    private final Map<Integer, TimelineWatchers.News> changed = new HashMap<>();
 
     // Guarded by this.
     private final Map<Long, Followed> partitions = new HashMap<>();
@@ -172,8 +175,13 @@ public final class NewsCalls extends NewsServiceGrpc.NewsServiceImplBase {
 
     @Override
     public void changed(int id) {
+      moved(id, List.of());
+    }
+
+    @Override
+    public void moved(int id, List<String> readers) {
       synchronized (changed) {
-        changed.add(id);
+        changed.computeIfAbsent(id, _ -> new TimelineWatchers.News()).add(readers);
       }
       wake();
     }
@@ -192,10 +200,19 @@ public final class NewsCalls extends NewsServiceGrpc.NewsServiceImplBase {
       }
       FollowResponse.Builder news = FollowResponse.newBuilder().addAllNotHere(notHere);
       synchronized (changed) {
-        news.addAllChanged(changed);
+        int named = 0;
+        for (Map.Entry<Integer, TimelineWatchers.News> one : changed.entrySet()) {
+          List<String> readers = one.getValue().readers();
+          named += readers.size();
+          if (readers.isEmpty() || named > READERS_MAX) {
+            news.addChanged(one.getKey());
+          } else {
+            news.addMovedBuilder().setId(one.getKey()).addAllReaders(readers);
+          }
+        }
         changed.clear();
       }
-      if (asked || news.getChangedCount() > 0) {
+      if (asked || news.getChangedCount() > 0 || news.getMovedCount() > 0) {
         asked = false;
         notHere.clear();
         out.onNext(news.build());

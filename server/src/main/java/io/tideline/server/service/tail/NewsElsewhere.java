@@ -18,6 +18,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -361,18 +362,23 @@ public final class NewsElsewhere {
 
     @Override
     public void onNext(FollowResponse news) {
-      List<Timeline> changed = new ArrayList<>(news.getChangedCount());
+      Map<Timeline, List<String>> changed = new LinkedHashMap<>();
       synchronized (NewsElsewhere.this) {
         unanswered = 0;
-        for (int id : news.getChangedList()) {
-          Timeline timeline = timelines.get(id);
-          if (timeline != null) {
-            changed.add(timeline);
-          }
-        }
+        news.getChangedList().forEach(id -> note(id, List.of(), changed));
+        news.getMovedList().forEach(moved -> note(moved.getId(), moved.getReadersList(), changed));
         news.getNotHereList().forEach(this::lost);
       }
-      changed.forEach(timeline -> watchers.changed(timeline.partition.partitionId(), timeline.key));
+      changed.forEach(
+          (timeline, readers) ->
+              watchers.changed(timeline.partition.partitionId(), timeline.key, readers));
+    }
+
+    private void note(int id, List<String> readers, Map<Timeline, List<String>> changed) {
+      Timeline timeline = timelines.get(id);
+      if (timeline != null) {
+        changed.put(timeline, List.copyOf(readers));
+      }
     }
 
     @Override

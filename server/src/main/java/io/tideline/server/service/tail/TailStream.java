@@ -3,43 +3,31 @@ package io.tideline.server.service.tail;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REPLICA_FAILED;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
 import io.grpc.Status;
-import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
+import io.tideline.proto.v1.ItemError;
 import io.tideline.proto.v1.ReadConsistency;
 import io.tideline.proto.v1.ReadOptions;
-import io.tideline.proto.v1.SyncPosition;
-import io.tideline.proto.v1.SyncRequest;
-import io.tideline.proto.v1.SyncResponse;
-import io.tideline.proto.v1.SyncResult;
-import io.tideline.proto.v1.TailHeartbeat;
-import io.tideline.proto.v1.TailRequest;
-import io.tideline.proto.v1.TailResponse;
 import io.tideline.server.replica.TimelineWatchers;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
-import io.tideline.server.service.call.ObjectSize;
 import io.tideline.server.service.call.Outbound;
 import io.tideline.server.service.error.CallErrors;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
-import io.tideline.server.service.error.Limits;
-import io.tideline.server.service.read.SyncReads;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One open tail. Nothing is kept for its reader but where it stands: whenever something may be new
- * in a timeline, and the reader takes more, what is new is read as a Sync reads it. So history and
- * live entries are the same, a slow reader costs no memory, and an idle one no thread.
- *
- * <p>Of a timeline, entries come in order and none twice: positions move with what was sent, and
- * each read shows at least what the one before did.
+ * One open tail. Whenever something may be new in a timeline, and the reader takes more, its {@link
+ * Feed} is read. So a slow reader costs no memory, and an idle one no thread.
  *
  * <p>The timelines of each partition are read for themselves. One that is away is tried again, and
  * keeps nothing else from the reader; nor does a damaged timeline.
@@ -47,16 +35,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: woken by any thread; {@code this} guards the state, and the way to the reader. One
  * thread at a time reads a partition.
  */
-public final class TailStream implements TimelineWatchers.Watcher {
+final class TailStream implements TimelineWatchers.Watcher {
 
   /** A reader that takes nothing for so long is let go of, with what waits for him. */
   static final long STALLED_MILLIS_MAX = 60_000;
-
-  /**
-   * Bytes of one read: what was read is sent, whether the reader still takes it or not, and many
-   * tails read at once when a node that has many starts.
-   */
-  private static final int READ_BYTES_MAX = 64 << 10;
 
   // Pauses after a read that could not be made: doubled with each further one. Who waits for a
   // partition is told when it is back; who waits for memory is not.
@@ -64,28 +46,12 @@ public final class TailStream implements TimelineWatchers.Watcher {
   private static final long AWAY_MILLIS_MAX = 5_000;
   private static final long MEMORY_MILLIS_MAX = 1_000;
 
-  /** Also without news a tail is read now and then: to notice repairs and lost memberships. */
-  private static final long CHECK_MILLIS = 60_000;
-
-  private static final ObjectSize SYNCED = ObjectSize.of(SyncResponse.getDescriptor());
-
-  /** Reads as {@link SyncReads#readOn}. */
-  public interface Source {
-    Reply readOn(SyncRequest request, long storeId, CallContext context) throws Exception;
-
-    /** After how long without news the tail is read all the same. */
-    default long checkMillis() {
-      return CHECK_MILLIS;
-    }
-  }
-
   /**
    * What one stream needs of the node.
    *
-   * @param storeId of the store that the positions are about
    * @param onClosed gives back what the stream holds; may be run again
    */
-  record Surroundings(Source source, long storeId, Tails.Threads threads, Runnable onClosed) {}
+  record Surroundings(Tails.Threads threads, Runnable onClosed) {}
 
   /**
    * The timelines of one partition.
@@ -96,7 +62,7 @@ public final class TailStream implements TimelineWatchers.Watcher {
    */
   record Part(BitSet places, boolean isHere, boolean isElsewhere) {}
 
-  private final TailRequest request;
+  private final Feed feed;
   private final int heartbeatMillis;
   private final Outbound out;
   private final Surroundings node;
@@ -105,14 +71,9 @@ public final class TailStream implements TimelineWatchers.Watcher {
   /** By place in the request. */
   private final Lane[] laneOf;
 
-  // Guarded by this.
-  private final long[] after;
-  private final long[] last;
-  private final long[] first;
-  private final long[] epochs;
-  private final BitSet existing = new BitSet();
+  // The rest is guarded by this.
 
-  /** Places that were read at least once; of the others, the ids above mean nothing. */
+  /** Places that were read at least once. */
   private final BitSet known = new BitSet();
 
   /** Places of damaged timelines, which were told of. */
@@ -138,25 +99,14 @@ public final class TailStream implements TimelineWatchers.Watcher {
   private @Nullable Future<?> ticks;
 
   /**
-   * @param after by place in the request, the id after which to begin; of this stream from now on
    * @param parts have each place once
    */
-  TailStream(
-      TailRequest request,
-      long[] after,
-      List<Part> parts,
-      int heartbeatMillis,
-      Outbound out,
-      Surroundings node) {
-    this.request = request;
+  TailStream(Feed feed, List<Part> parts, int heartbeatMillis, Outbound out, Surroundings node) {
+    this.feed = feed;
     this.heartbeatMillis = heartbeatMillis;
     this.out = out;
     this.node = node;
-    this.after = after;
-    this.last = new long[after.length];
-    this.first = new long[after.length];
-    this.epochs = new long[after.length];
-    this.laneOf = new Lane[after.length];
+    this.laneOf = new Lane[parts.stream().mapToInt(part -> part.places().cardinality()).sum()];
     for (Part part : parts) {
       Lane lane = new Lane(part);
       lanes.add(lane);
@@ -185,8 +135,14 @@ public final class TailStream implements TimelineWatchers.Watcher {
 
   @Override
   public void changed(int place) {
+    moved(place, List.of());
+  }
+
+  @Override
+  public void moved(int place, List<String> readers) {
     Lane lane = laneOf[place];
     synchronized (this) {
+      feed.note(place, readers);
       lane.pending.set(place);
       if (lane.away) {
         lane.retryAtOnce();
@@ -221,6 +177,9 @@ public final class TailStream implements TimelineWatchers.Watcher {
 
     private boolean running;
 
+    /** While news is collected for the next read; all that came before was sent. */
+    private boolean resting;
+
     /** Whether the partition could not be read the last time. */
     private boolean away;
 
@@ -235,7 +194,7 @@ public final class TailStream implements TimelineWatchers.Watcher {
 
     void goOn() {
       synchronized (TailStream.this) {
-        if (running || closed || retry != null || pending.isEmpty() || !out.isReady()) {
+        if (running || resting || closed || retry != null || pending.isEmpty() || !out.isReady()) {
           return;
         }
         running = true;
@@ -260,7 +219,7 @@ public final class TailStream implements TimelineWatchers.Watcher {
     /** What to read next; nothing if this thread is to end. */
     private List<Integer> takePending() {
       synchronized (TailStream.this) {
-        if (closed || pending.isEmpty() || !out.isReady()) {
+        if (closed || resting || pending.isEmpty() || !out.isReady()) {
           running = false;
           return List.of();
         }
@@ -273,65 +232,78 @@ public final class TailStream implements TimelineWatchers.Watcher {
     }
 
     private void read(List<Integer> places) throws Exception {
-      SyncRequest.Builder sync =
-          SyncRequest.newBuilder()
-              .setStore(request.getStore())
-              .setProjection(request.getProjection())
-              .setLimit(Limits.PAGE_ENTRIES_DEFAULT)
-              .setLimitBytes(READ_BYTES_MAX);
+      Feed.Read read;
       synchronized (TailStream.this) {
         // Once, history is as linearizable as any read; then never less than was shown. What is
         // elsewhere may be read from a replica that has come less far than the one that told of it.
+        ReadOptions.Builder options = ReadOptions.newBuilder();
         if (part.isHere() && !session.isEmpty()) {
-          sync.setRead(
-              ReadOptions.newBuilder()
-                  .setConsistency(ReadConsistency.READ_CONSISTENCY_SESSION)
-                  .setSessionToken(session));
+          options.setConsistency(ReadConsistency.READ_CONSISTENCY_SESSION).setSessionToken(session);
         }
-        for (int place : places) {
-          sync.addPositions(
-              SyncPosition.newBuilder()
-                  .setTimeline(request.getPositions(place).getTimeline())
-                  .setAfterSequenceId(after[place]));
-        }
+        read = feed.next(places, options.build());
       }
       CallContext context = out.newContext();
-      SyncResponse response;
+      Feed.Page page;
       try {
-        Reply reply = node.source().readOn(sync.build(), node.storeId(), context);
-        context.reserve(SYNCED.measure(reply.bytes(), reply.size()));
-        response = SyncResponse.parser().parseFrom(reply.bytes(), 0, reply.size());
+        page = read.make(context);
       } finally {
         context.releaseAll();
       }
-      take(places, response);
+      take(places, page);
     }
 
-    private void take(List<Integer> places, SyncResponse response) {
+    private void take(List<Integer> places, Feed.Page page) {
       Failure why = null;
       synchronized (TailStream.this) {
-        if (!response.getSessionToken().isEmpty()) {
-          shown = response.getSessionToken();
+        if (!page.sessionToken().isEmpty()) {
+          shown = page.sessionToken();
         }
         for (int i = 0; i < places.size() && !closed; i++) {
-          SyncResult result = response.getResults(i);
-          if (!result.hasError()) {
-            note(places.get(i), result);
-          } else if (passes(ErrorMapper.fromItemError(result.getError()))) {
-            why = ErrorMapper.fromItemError(result.getError());
-          } else {
-            noteUnreadable(places.get(i), result);
+          int place = places.get(i);
+          ItemError error = page.error(i);
+          if (error == null) {
+            note(place, page.take(i, shown, TailStream.this::sendIfRoom));
+          } else if (passes(ErrorMapper.fromItemError(error))) {
+            why = ErrorMapper.fromItemError(error);
+          } else if (!unreadable.get(place)) {
+            // Told once; it is read again now and then.
+            unreadable.set(place);
+            send(page.errorEvent(i));
           }
         }
         if (why == null) {
-          session = response.getSessionToken();
+          session = page.sessionToken();
           away = false;
           retryMillis = RETRY_MILLIS_MIN;
+          rest(feed.restMillis(part.places()));
           return;
         }
       }
       // Last: what could be read is with the reader by now.
       throw why.toException();
+    }
+
+    private void note(int place, Feed.Left left) {
+      unreadable.clear(place);
+      known.set(place);
+      if (left != Feed.Left.NOTHING) {
+        pending.set(place);
+        leftOut.set(place, left == Feed.Left.EVERYTHING);
+      }
+    }
+
+    private void rest(long millis) {
+      if (millis > 0 && !closed) {
+        var _ = node.threads().timer().schedule(this::rested, millis, TimeUnit.MILLISECONDS);
+        resting = true;
+      }
+    }
+
+    private void rested() {
+      synchronized (TailStream.this) {
+        resting = false;
+      }
+      goOn();
     }
 
     /** Tries again later, unless the stream has to end. */
@@ -373,7 +345,7 @@ public final class TailStream implements TimelineWatchers.Watcher {
     }
 
     private boolean isBusy() {
-      return running || !pending.isEmpty();
+      return !resting && (running || !pending.isEmpty());
     }
   }
 
@@ -385,46 +357,14 @@ public final class TailStream implements TimelineWatchers.Watcher {
     };
   }
 
-  /** Sends what a timeline has, and moves its position. */
-  private void note(int place, SyncResult result) {
-    Coverage coverage = result.getCoverage();
-    // One that had no room in this read will tell what is gone with its first entries.
-    boolean isLeftOut = coverage.getHasMore() && coverage.getNextSequenceId() - 1 == after[place];
-    boolean tellsOfLoss =
-        coverage.getStatus() == CoverageStatus.COVERAGE_STATUS_TRIMMED && !isLeftOut;
-    boolean isErased = existing.get(place) && !coverage.getTimelineExists();
-    if (result.getEntriesCount() > 0 || tellsOfLoss || isErased) {
-      out.requireRoom(result.getSerializedSize());
-      send(
-          TailResponse.newBuilder()
-              .setEntries(result)
-              .setSessionToken(laneOf[place].shown)
-              .build());
-    }
-    after[place] = coverage.getNextSequenceId() - 1;
-    existing.set(place, coverage.getTimelineExists());
-    last[place] = coverage.getLastSequenceId();
-    first[place] = coverage.getFirstRetainedSequenceId();
-    epochs[place] = coverage.getEpoch();
-    unreadable.clear(place);
-    known.set(place);
-    if (coverage.getHasMore()) {
-      laneOf[place].pending.set(place);
-      laneOf[place].leftOut.set(place, result.getEntriesCount() == 0);
-    }
+  private void sendIfRoom(Message event) {
+    out.requireRoom(event.getSerializedSize());
+    send(event);
   }
 
-  /** Tells once of a timeline that is damaged; it is read again now and then. */
-  private void noteUnreadable(int place, SyncResult result) {
-    if (!unreadable.get(place)) {
-      unreadable.set(place);
-      send(TailResponse.newBuilder().setEntries(result).build());
-    }
-  }
-
-  private void send(TailResponse response) {
+  private void send(Message event) {
     sentSinceTick = true;
-    out.send(Reply.of(response));
+    out.send(Reply.of(event));
   }
 
   /** The first heartbeat tells that history is over: all of it, but for what is away. */
@@ -439,13 +379,10 @@ public final class TailStream implements TimelineWatchers.Watcher {
   }
 
   private void sendHeartbeat() {
-    TailHeartbeat.Builder heartbeat =
-        TailHeartbeat.newBuilder().setTimeMs(node.threads().clock().millis());
-    for (int place = 0; place < after.length; place++) {
-      heartbeat.addCoverages(coverage(place, status(place)));
-    }
+    List<CoverageStatus> statuses =
+        IntStream.range(0, laneOf.length).mapToObj(this::status).toList();
     ByteString shown = ByteString.copyFrom(lanes.stream().map(lane -> lane.shown).toList());
-    send(TailResponse.newBuilder().setHeartbeat(heartbeat).setSessionToken(shown).build());
+    send(feed.heartbeat(node.threads().clock().millis(), statuses, shown));
   }
 
   private CoverageStatus status(int place) {
@@ -456,18 +393,6 @@ public final class TailStream implements TimelineWatchers.Watcher {
     return lane.isBusy()
         ? CoverageStatus.COVERAGE_STATUS_MORE
         : CoverageStatus.COVERAGE_STATUS_COMPLETE;
-  }
-
-  private Coverage coverage(int place, CoverageStatus status) {
-    return Coverage.newBuilder()
-        .setStatus(status)
-        .setLastSequenceId(last[place])
-        .setFirstRetainedSequenceId(first[place])
-        .setNextSequenceId(after[place] + 1)
-        .setTimelineExists(existing.get(place))
-        .setHasMore(status == CoverageStatus.COVERAGE_STATUS_MORE)
-        .setEpoch(epochs[place])
-        .build();
   }
 
   /** What calls {@link #tick} every time a heartbeat may be due; ended with the stream. */
@@ -512,7 +437,7 @@ public final class TailStream implements TimelineWatchers.Watcher {
       }
       sentSinceTick = false;
       uncheckedMillis += heartbeatMillis;
-      check = uncheckedMillis >= node.source().checkMillis();
+      check = uncheckedMillis >= feed.checkMillis();
       if (check) {
         uncheckedMillis = 0;
       }

@@ -2,11 +2,14 @@ package io.tideline.server.service.tail;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SHUTTING_DOWN;
 
+import com.google.common.collect.Lists;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.SyncPosition;
 import io.tideline.proto.v1.TailRequest;
+import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.replica.TimelineWatchers;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.ObjectSize;
@@ -32,7 +35,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * TimelineService.Tail: the open tails of this node.
+ * TimelineService.Tail, and the open tails of this node: of entries and of cursors.
  *
  * <p>All timelines are watched here. Replicas here tell of news, whoever leads; of timelines
  * without one, another node does ({@link NewsElsewhere}). What is new is then read as any read is.
@@ -121,14 +124,47 @@ public final class Tails {
 
   /** Opens the tail of a valid request, which reads its pages from {@code source}. */
   public OpenStream open(
-      TailRequest request, TailStream.Source source, CallContext context, Outbound out)
+      TailRequest request, EntryFeed.Source source, CallContext context, Outbound out)
       throws Exception {
     StoreDescriptor store = stores.require(request.getStore(), context);
     List<byte[]> keys = SyncReads.encode(POSITIONS, request.getPositionsList(), store);
+    SequenceMode mode = store.options().getSequenceMode();
+    long[] after =
+        request.getPositionsList().stream()
+            .mapToLong(position -> SyncReads.afterOf(position, mode))
+            .toArray();
+    byte[] kept = request.toByteArray();
+    Subject subject =
+        new Subject(
+            store,
+            Lists.transform(request.getPositionsList(), SyncPosition::getTimeline),
+            keys,
+            request.getHeartbeatIntervalMs(),
+            REQUEST.measure(kept, kept.length));
+    return open(subject, new EntryFeed(request, after, source, store.storeId()), context, out);
+  }
+
+  /**
+   * What a tail follows.
+   *
+   * @param keys what to watch for each timeline
+   * @param heartbeatMillis 0 for the default
+   * @param heapBytes what its feed keeps, beyond the positions of a tail of entries
+   */
+  record Subject(
+      StoreDescriptor store,
+      List<TimelineId> timelines,
+      List<byte[]> keys,
+      int heartbeatMillis,
+      long heapBytes) {}
+
+  OpenStream open(Subject subject, Feed feed, CallContext context, Outbound out) {
+    StoreDescriptor store = subject.store();
+    List<byte[]> keys = subject.keys();
     int heartbeat =
-        request.getHeartbeatIntervalMs() == 0
+        subject.heartbeatMillis() == 0
             ? TimelineValidator.HEARTBEAT_MILLIS_DEFAULT
-            : request.getHeartbeatIntervalMs();
+            : subject.heartbeatMillis();
     Map<PartitionDescriptor, BitSet> partitions = new LinkedHashMap<>();
     for (int place = 0; place < keys.size(); place++) {
       partitions
@@ -143,35 +179,23 @@ public final class Tails {
                     places,
                     forwarding.hasReplica(partition),
                     !forwarding.holders(partition).isEmpty())));
-    SequenceMode mode = store.options().getSequenceMode();
-    long[] after =
-        request.getPositionsList().stream()
-            .mapToLong(position -> SyncReads.afterOf(position, mode))
-            .toArray();
-    byte[] kept = request.toByteArray();
     long bytes =
         TAIL_BYTES
             + PART_BYTES * parts.size()
-            + REQUEST.measure(kept, kept.length)
+            + subject.heapBytes()
             + keys.stream().mapToLong(key -> TIMELINE_BYTES + key.length).sum();
     Held held = new Held();
     held.add(room.take(context.account(), keys.size(), bytes));
     TailStream stream =
         new TailStream(
-            request,
-            after,
-            parts,
-            heartbeat,
-            out,
-            new TailStream.Surroundings(source, store.storeId(), threads, held::giveBack));
+            feed, parts, heartbeat, out, new TailStream.Surroundings(threads, held::giveBack));
     try {
       held.add(context.permit().takeTail());
-      held.add(rights.watch(stream, context.permit(), request.getStore()));
+      held.add(rights.watch(stream, context.permit(), store.name()));
       held.add(tailedStores.watch(store, stream));
       open.add(stream);
       held.add(() -> open.remove(stream));
-      partitions.forEach(
-          (partition, places) -> watch(partition, places, request, keys, stream, held));
+      partitions.forEach((partition, places) -> watch(partition, places, subject, stream, held));
       if (stopping) {
         stream.close(shuttingDown());
       }
@@ -195,12 +219,8 @@ public final class Tails {
   }
 
   private void watch(
-      PartitionDescriptor partition,
-      BitSet places,
-      TailRequest request,
-      List<byte[]> keys,
-      TailStream stream,
-      Held held) {
+      PartitionDescriptor partition, BitSet places, Subject subject, TailStream stream, Held held) {
+    List<byte[]> keys = subject.keys();
     for (int place : places.stream().toArray()) {
       TimelineWatchers.Watch watch =
           watchers.watch(partition.partitionId(), keys.get(place), stream, place);
@@ -211,8 +231,8 @@ public final class Tails {
     } else {
       HeadsRequest read =
           HeadsRequest.newBuilder()
-              .setStore(request.getStore())
-              .addTimelines(request.getPositions(places.nextSetBit(0)).getTimeline())
+              .setStore(subject.store().name())
+              .addTimelines(subject.timelines().get(places.nextSetBit(0)))
               .build();
       held.add(replicas.watch(partition, read, stream::close));
     }

@@ -14,9 +14,11 @@ import io.tideline.proto.v1.GetCursorsRequest;
 import io.tideline.proto.v1.GetCursorsResponse;
 import io.tideline.proto.v1.ListCursorsRequest;
 import io.tideline.proto.v1.ListCursorsResponse;
+import io.tideline.proto.v1.SetCursorsRequest;
 import io.tideline.proto.v1.UnreadResult;
 import io.tideline.server.access.UserPermit;
 import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Handler;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
@@ -25,14 +27,15 @@ import io.tideline.server.service.error.UserErrors;
 import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.read.TimelineReads;
 import io.tideline.server.service.records.CursorCalls;
+import io.tideline.server.service.records.CursorWrites;
 import io.tideline.server.service.validate.CursorValidator;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * CursorService for end users. The readers of the user "ana" are "ana" and "ana/ANYTHING"; of
- * others he learns nothing. See {@link UserGate}.
+ * CursorService for end users. The readers of the user "ana" are "ana" and "ana/ANYTHING". The
+ * cursors of others are for members whose rule has {@code read_cursors}. See {@link UserGate}.
  */
 public final class UserCursors {
   private static final FieldPath CURSORS = FieldPath.of("cursors");
@@ -44,11 +47,13 @@ public final class UserCursors {
   private final CursorCalls cursors;
   private final TimelineReads reads;
   private final UserDevices devices;
+  private final CursorWrites writes;
 
-  public UserCursors(UserGate gate, CursorCalls cursors, TimelineReads reads) {
+  public UserCursors(UserGate gate, CursorCalls cursors, CursorWrites writes, TimelineReads reads) {
     this.reads = reads;
     this.gate = gate;
     this.cursors = cursors;
+    this.writes = writes;
     this.devices = new UserDevices(cursors);
   }
 
@@ -74,6 +79,27 @@ public final class UserCursors {
 
   public Reply commit(CommitCursorsRequest request, CallContext context) throws Exception {
     CursorValidator.validate(request);
+    return move(request, writes::commit, context);
+  }
+
+  public Reply set(SetCursorsRequest request, CallContext context) throws Exception {
+    CursorValidator.validate(request);
+    return move(
+        CommitCursorsRequest.newBuilder()
+            .setStore(request.getStore())
+            .addAllCursors(request.getCursorsList())
+            .build(),
+        (allowed, call) ->
+            writes.set(
+                request.toBuilder().clearCursors().addAllCursors(allowed.getCursorsList()).build(),
+                call),
+        context);
+  }
+
+  /** Has {@code write} make the moves that the user may make. */
+  private Reply move(
+      CommitCursorsRequest request, Handler<CommitCursorsRequest> write, CallContext context)
+      throws Exception {
     for (int place = 0; place < request.getCursorsCount(); place++) {
       requireHis(
           CURSORS.index(place), request.getCursors(place).getReader(), request.getStore(), context);
@@ -83,11 +109,15 @@ public final class UserCursors {
         Lists.transform(request.getCursorsList(), Cursor::getTimeline),
         place -> CURSORS.index(place).field("timeline"),
         context,
-        sights -> commit(request, sights, context));
+        sights -> move(request, write, sights, context));
   }
 
   /** Whether an id beyond his ranges is beyond the last one, too, must not show. */
-  private Reply commit(CommitCursorsRequest request, List<Sight> sights, CallContext context)
+  private Reply move(
+      CommitCursorsRequest request,
+      Handler<CommitCursorsRequest> write,
+      List<Sight> sights,
+      CallContext context)
       throws Exception {
     CommitCursorsRequest.Builder within = request.toBuilder();
     for (int place = 0; place < sights.size(); place++) {
@@ -96,7 +126,7 @@ public final class UserCursors {
         within.getCursorsBuilder(place).setSequenceId(Sight.OPEN);
       }
     }
-    Reply reply = devices.commit(within.build(), context);
+    Reply reply = devices.commit(within.build(), write, context);
     // Not by UserReplies: no want of memory may hide what was written.
     CommitCursorsResponse.Builder told =
         CommitCursorsResponse.newBuilder().mergeFrom(reply.bytes(), 0, reply.size());
@@ -104,7 +134,7 @@ public final class UserCursors {
       Cursor asked = request.getCursors(place);
       long top = sights.get(place).top();
       if (asked.getSequenceId() > top) {
-        told.setResults(place, CursorCalls.beyond(top, place, asked, request.getStore()));
+        told.setResults(place, CursorWrites.beyond(top, place, asked, request.getStore()));
       } else {
         told.setResults(place, cut(told.getResults(place)));
       }
@@ -182,7 +212,11 @@ public final class UserCursors {
         List.of(request.getTimeline()),
         _ -> TIMELINE,
         context,
-        _ -> Reply.of(own(request, context), context));
+        sights ->
+            sights.getFirst().isMember()
+                    && context.userPermit().ruleOn(request.getStore()).getReadCursors()
+                ? cursors.list(request, context)
+                : Reply.of(own(request, context), context));
   }
 
   /** Between "ana" and "ana/" lie other users' readers, so these are two listings. */

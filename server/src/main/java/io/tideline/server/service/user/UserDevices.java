@@ -15,6 +15,7 @@ import io.tideline.proto.v1.ListCursorsRequest;
 import io.tideline.proto.v1.ListCursorsResponse;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Handler;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
@@ -54,9 +55,13 @@ final class UserDevices {
   /**
    * Commits cursors of the user, unless he would have too many devices in a timeline. Where that
    * cannot be found out, the cursors of his devices fail, and no others.
+   *
+   * @param writer commits or sets them
    */
-  Reply commit(CommitCursorsRequest request, CallContext context) throws Exception {
-    Commit commit = new Commit(request, context);
+  Reply commit(
+      CommitCursorsRequest request, Handler<CommitCursorsRequest> writer, CallContext context)
+      throws Exception {
+    Commit commit = new Commit(request, writer, context);
     Map<TimelineId, Set<String>> fresh = commit.newReaders();
     if (fresh.isEmpty()) {
       return commit.write();
@@ -75,12 +80,15 @@ final class UserDevices {
   /** One call. */
   private final class Commit {
     private final CommitCursorsRequest request;
+    private final Handler<CommitCursorsRequest> writer;
     private final CallContext context;
 
     /** Why his devices in a timeline are not known. */
     private final Map<TimelineId, ItemError> unknown = new HashMap<>();
 
-    Commit(CommitCursorsRequest request, CallContext context) {
+    Commit(
+        CommitCursorsRequest request, Handler<CommitCursorsRequest> writer, CallContext context) {
+      this.writer = writer;
       this.request = request;
       this.context = context;
     }
@@ -174,7 +182,7 @@ final class UserDevices {
 
     Reply write() throws Exception {
       if (unknown.isEmpty()) {
-        return cursors.commit(request, context);
+        return writer.handle(request, context);
       }
       CommitCursorsRequest.Builder rest = request.toBuilder();
       Map<Integer, ItemError> failed = new HashMap<>();
@@ -187,7 +195,7 @@ final class UserDevices {
         }
       }
       keepTime();
-      Reply reply = cursors.commit(rest.build(), context);
+      Reply reply = writer.handle(rest.build(), context);
       CommitCursorsResponse.Builder told =
           CommitCursorsResponse.newBuilder().mergeFrom(reply.bytes(), 0, reply.size());
       failed.forEach(

@@ -24,7 +24,7 @@ import io.tideline.server.service.error.UserErrors;
 import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.read.SyncReads;
 import io.tideline.server.service.read.TimelineReads;
-import io.tideline.server.service.tail.TailStream;
+import io.tideline.server.service.tail.EntryFeed;
 import io.tideline.server.service.validate.TimelineValidator;
 import java.io.IOException;
 import java.util.List;
@@ -61,8 +61,8 @@ public final class UserSyncs {
   }
 
   /** What one tail reads from. */
-  TailStream.Source newSource() {
-    return new TailStream.Source() {
+  EntryFeed.Source newSource() {
+    return new EntryFeed.Source() {
       /** A membership that has ended may be widened again, of which no news tells. */
       private volatile boolean hasMetEnded;
 
@@ -79,7 +79,7 @@ public final class UserSyncs {
 
       @Override
       public long checkMillis() {
-        return hasMetEnded ? Memberships.BELIEVED_MILLIS : TailStream.Source.super.checkMillis();
+        return hasMetEnded ? Memberships.BELIEVED_MILLIS : EntryFeed.Source.super.checkMillis();
       }
     };
   }

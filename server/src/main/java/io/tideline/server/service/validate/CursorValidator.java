@@ -5,11 +5,15 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_NAME;
 import com.google.common.base.Utf8;
 import io.tideline.proto.v1.CommitCursorsRequest;
 import io.tideline.proto.v1.CountUnreadRequest;
+import io.tideline.proto.v1.Cursor;
 import io.tideline.proto.v1.GetCursorsRequest;
 import io.tideline.proto.v1.ListCursorsRequest;
+import io.tideline.proto.v1.SetCursorsRequest;
+import io.tideline.proto.v1.TailCursorsRequest;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
+import java.util.List;
 
 /** Rules for requests about cursors that hold whatever the store. */
 public final class CursorValidator {
@@ -22,14 +26,37 @@ public final class CursorValidator {
   private CursorValidator() {}
 
   public static void validate(CommitCursorsRequest request) {
-    Check.count(
-        CURSORS, request.getCursorsCount(), Limits.TIMELINES_MAX, "commit them in several calls");
-    for (int i = 0; i < request.getCursorsCount(); i++) {
+    validateMoves(request.getCursorsList());
+    Check.range(
+        FieldPath.of("retry_age_ms"),
+        request.getRetryAgeMs(),
+        0,
+        Long.MAX_VALUE,
+        "give the milliseconds since the first attempt, or 0");
+  }
+
+  public static void validate(SetCursorsRequest request) {
+    validateMoves(request.getCursorsList());
+    StoreValidator.validateRequestId(request.getRequestId());
+  }
+
+  private static void validateMoves(List<Cursor> cursors) {
+    Check.count(CURSORS, cursors.size(), Limits.TIMELINES_MAX, "commit them in several calls");
+    for (int i = 0; i < cursors.size(); i++) {
       FieldPath path = CURSORS.index(i);
-      validateNewReader(path.field("reader"), request.getCursors(i).getReader());
+      validateNewReader(path.field("reader"), cursors.get(i).getReader());
       TimelineValidator.validateNotExtreme(
-          path.field("sequence_id"), request.getCursors(i).getSequenceId());
+          path.field("sequence_id"), cursors.get(i).getSequenceId());
     }
+  }
+
+  public static void validate(TailCursorsRequest request) {
+    if (!request.getReader().isEmpty()) {
+      reader(READER, request.getReader());
+    }
+    TimelineValidator.validateTimelineCount(TIMELINES, request.getTimelinesCount());
+    TimelineValidator.validateDistinct(request.getTimelinesList(), TIMELINES::index);
+    TimelineValidator.validateHeartbeat(request.getHeartbeatIntervalMs());
   }
 
   public static void validate(GetCursorsRequest request) {

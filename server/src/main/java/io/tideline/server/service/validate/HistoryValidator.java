@@ -176,7 +176,9 @@ public final class HistoryValidator {
 
   private void cursor(FieldPath path, Cursor cursor) {
     CursorValidator.validateNewReader(path.field("reader"), cursor.getReader());
-    id(path.field("sequence_id"), cursor.getSequenceId());
+    if (cursor.getSequenceId() != 0) { // It may have been set back to before the first entry.
+      id(path.field("sequence_id"), cursor.getSequenceId());
+    }
     FieldPath time = path.field("update_time_ms");
     Check.required(cursor.getUpdateTimeMs() != 0, time, "leave out a cursor that never moved");
     time(time, cursor.getUpdateTimeMs());

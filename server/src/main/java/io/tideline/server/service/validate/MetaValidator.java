@@ -1,5 +1,8 @@
 package io.tideline.server.service.validate;
 
+import io.tideline.proto.v1.BatchGetMetaRequest;
+import io.tideline.proto.v1.BatchPutMetaItem;
+import io.tideline.proto.v1.BatchPutMetaRequest;
 import io.tideline.proto.v1.DeleteMetaRequest;
 import io.tideline.proto.v1.GetMetaRequest;
 import io.tideline.proto.v1.ListMetaRequest;
@@ -40,6 +43,26 @@ public final class MetaValidator {
     FilterValidator.validate(FieldPath.of("projection"), request.getProjection());
     TimelineValidator.validateRead(FieldPath.of("read"), request.getRead());
     TimelineValidator.validateRoute(request.getRoute());
+  }
+
+  public void validate(BatchPutMetaRequest request) {
+    FieldPath items = FieldPath.of("items");
+    Check.count(items, request.getItemsCount(), Limits.BATCH_ITEMS_MAX, "send several batches");
+    for (int i = 0; i < request.getItemsCount(); i++) {
+      BatchPutMetaItem item = request.getItems(i);
+      messages.validate(items.index(i).field("fields"), item.hasFields(), item.getFields());
+    }
+    Check.bytes(items, request.getSerializedSize(), Limits.BATCH_BYTES_MAX, "send several batches");
+    TimelineValidator.validateDistinct(
+        request.getItemsList().stream().map(BatchPutMetaItem::getTimeline).toList(),
+        place -> items.index(place).field("timeline"));
+    StoreValidator.validateRequestId(request.getRequestId());
+  }
+
+  public static void validate(BatchGetMetaRequest request) {
+    TimelineValidator.validateTimelineCount(FieldPath.of("timelines"), request.getTimelinesCount());
+    FilterValidator.validate(FieldPath.of("projection"), request.getProjection());
+    TimelineValidator.validateRead(FieldPath.of("read"), request.getRead());
   }
 
   public void validate(DeleteMetaRequest request) {

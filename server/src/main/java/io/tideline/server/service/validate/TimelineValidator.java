@@ -5,6 +5,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MALFORMED_REQUEST;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
 
 import com.google.common.base.Utf8;
+import com.google.protobuf.ByteString;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.BatchAppendItem;
 import io.tideline.proto.v1.BatchAppendRequest;
@@ -28,6 +29,7 @@ import io.tideline.proto.v1.SyncPosition;
 import io.tideline.proto.v1.SyncRequest;
 import io.tideline.proto.v1.TailRequest;
 import io.tideline.proto.v1.TimedMessage;
+import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TrimRequest;
 import io.tideline.proto.v1.UpdateRequest;
 import io.tideline.server.service.call.SessionToken;
@@ -35,6 +37,9 @@ import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.IntFunction;
 
 /**
  * Rules for requests about timelines that hold whatever the store. What depends on the store, its
@@ -266,7 +271,7 @@ public final class TimelineValidator {
     validateHeartbeat(request.getHeartbeatIntervalMs());
   }
 
-  private static void validateHeartbeat(int millis) {
+  static void validateHeartbeat(int millis) {
     if (millis != 0) {
       Check.range(
           FieldPath.of("heartbeat_interval_ms"),
@@ -360,6 +365,27 @@ public final class TimelineValidator {
           1,
           Limits.PAGE_BYTES_MAX,
           "leave it unset for " + Limits.PAGE_BYTES_DEFAULT);
+    }
+  }
+
+  /**
+   * Refuses a timeline that is named twice.
+   *
+   * @param where the path of the timeline at a place
+   */
+  static void validateDistinct(List<TimelineId> timelines, IntFunction<FieldPath> where) {
+    // Sorted, for a caller can choose names with one hash.
+    Map<ByteString, Integer> places = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
+    for (int place = 0; place < timelines.size(); place++) {
+      Integer first = places.putIfAbsent(timelines.get(place).toByteString(), place);
+      if (first != null && timelines.get(place).getFieldsCount() > 0) {
+        throw Check.refuse(
+            ERROR_REASON_OUT_OF_RANGE,
+            where.apply(place),
+            "as " + where.apply(first),
+            "each timeline once",
+            "is the same as " + where.apply(first) + "; name each timeline once");
+      }
     }
   }
 

@@ -6,7 +6,6 @@ import com.google.common.reflect.Reflection;
 import io.tideline.manager.AccessImage;
 import io.tideline.proto.internal.v1.AccessRecord;
 import io.tideline.proto.v1.AccessMode;
-import io.tideline.proto.v1.TailRequest;
 import io.tideline.server.access.AuditLog;
 import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.access.Permit;
@@ -79,6 +78,6 @@ final class TailRightsTest {
 
   /** Never begun, so it needs neither a reader nor a node. */
   private static TailStream idleTail() {
-    return new TailStream(TailRequest.getDefaultInstance(), new long[0], List.of(), 0, null, null);
+    return new TailStream(null, List.of(), 0, null, null);
   }
 }

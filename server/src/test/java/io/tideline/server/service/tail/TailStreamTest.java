@@ -35,18 +35,18 @@ final class TailStreamTest {
   private final FakeReader reader = new FakeReader();
   private final TailStream stream =
       new TailStream(
-          TailRequest.getDefaultInstance(),
-          new long[0],
+          new EntryFeed(
+              TailRequest.getDefaultInstance(),
+              new long[0],
+              (request, storeId, context) -> {
+                throw new AssertionError("there is nothing to read");
+              },
+              1),
           List.of(),
           HEARTBEAT_MILLIS,
           reader,
           new TailStream.Surroundings(
-              (request, storeId, context) -> {
-                throw new AssertionError("there is nothing to read");
-              },
-              1,
-              new Tails.Threads(timer, Runnable::run, InstantSource.system()),
-              () -> {}));
+              new Tails.Threads(timer, Runnable::run, InstantSource.system()), () -> {}));
 
   /** Takes nothing, or all at once. */
   private static final class FakeReader implements Outbound {
@@ -147,7 +147,7 @@ final class TailStreamTest {
     request.addPositionsBuilder();
     request.addPositionsBuilder();
     long away = 100;
-    TailStream.Source source =
+    EntryFeed.Source source =
         (sync, storeId, context) -> {
           long after = sync.getPositions(0).getAfterSequenceId();
           if (after == away) {
@@ -160,15 +160,14 @@ final class TailStreamTest {
           return Reply.of(response.build());
         };
     return new TailStream(
-        request.build(),
-        new long[] {0, away},
+        new EntryFeed(request.build(), new long[] {0, away}, source, 1),
         List.of(
             new TailStream.Part(BitSet.valueOf(new long[] {0b01}), true, false),
             new TailStream.Part(BitSet.valueOf(new long[] {0b10}), false, true)),
         HEARTBEAT_MILLIS,
         reader,
         new TailStream.Surroundings(
-            source, 1, new Tails.Threads(timer, Runnable::run, InstantSource.system()), () -> {}));
+            new Tails.Threads(timer, Runnable::run, InstantSource.system()), () -> {}));
   }
 
   /** The end of the stream waits behind what he does not take. */

@@ -30,7 +30,7 @@ import io.tideline.server.service.Samples;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.CallMemory;
 import io.tideline.server.service.call.Marshallers.Reply;
-import io.tideline.server.service.records.CursorCalls;
+import io.tideline.server.service.records.CursorWrites;
 import io.tideline.server.service.routing.StoreProtos;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
@@ -176,7 +176,7 @@ final class WrittenIsToldTest {
       request.addCursors(
           Cursor.newBuilder().setTimeline(timeline("c" + i)).setReader("r").setSequenceId(1));
     }
-    Reply reply = new CursorCalls(stores, null).commit(request.build(), context);
+    Reply reply = new CursorWrites(stores, null).commit(request.build(), context);
     assertThat(CommitCursorsResponse.parseFrom(bytes(reply)).getResultsList())
         .hasSize(ITEMS)
         .allMatch(result -> result.hasCursor());

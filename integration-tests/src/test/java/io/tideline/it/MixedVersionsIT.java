@@ -117,10 +117,11 @@ class MixedVersionsIT {
     }
   }
 
-  /** It does not know the field of an entry's own time, and must not write without it. */
+  /** It knows neither an entry's own time nor JSON values, and must not write without them. */
   private void assertTheOldNodeWritesNoHistory() {
     AppendItem history =
         AppendItem.of(TIMELINE, Message.of("text", "old")).withAppendTime(Instant.ofEpochMilli(1));
+    Message json = Message.builder().putJson("call", "[null]").build();
     FanOut fanOut =
         FanOut.builder(history.message())
             .inboxes("chat", List.of(TIMELINE.identifier()))
@@ -131,7 +132,9 @@ class MixedVersionsIT {
           List.<ThrowingCallable>of(
               () -> client.append(history),
               () -> client.appendAll(List.of(history)).getFirst().orThrow(),
-              () -> client.fanOut(fanOut).orThrow())) {
+              () -> client.fanOut(fanOut).orThrow(),
+              () -> client.append(TIMELINE, json),
+              () -> client.meta().put(TIMELINE, json))) {
         assertThatThrownBy(call).hasMessageContainingAll("FEATURE_NOT_ACTIVE", "the node is older");
       }
     }

@@ -25,6 +25,7 @@ import io.tideline.tools.cli.ExitCode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -182,6 +183,33 @@ class MetaBatchesAndCursorsTest {
                   .count())
           .isEqualTo(2);
     }
+  }
+
+  @Test
+  void theCommandLinePutsWhatItListsAndNothingOfAWrongInput() {
+    create("typed");
+    List<String> put =
+        List.of(
+            "meta",
+            "put-all",
+            "typed",
+            "--must-not-exist",
+            "--timeout",
+            "60s",
+            "--endpoint",
+            cluster.grpcAddress(0));
+    String lines =
+        IntStream.range(0, 1_500)
+            .mapToObj("{\"timeline\":\"u%d\",\"fields\":{\"n\":1}}\n"::formatted)
+            .collect(Collectors.joining());
+
+    assertThat(InProcessCli.run(put, lines + "{}").ended(ExitCode.DATA))
+        .contains("line 1501", "Nothing was written");
+    assertThat(run("meta get-all typed u0")).contains("None of these timelines has meta.");
+    assertThat(InProcessCli.run(put, lines).ended(ExitCode.OK)).contains("1,500 of 1,500");
+    String listed = run("meta get-all typed u1499 nobody u0 --output json");
+    assertThat(InProcessCli.run(put, listed).ended(ExitCode.FAILED))
+        .contains("u1499: META_ALREADY_EXISTS", "0 of 2");
   }
 
   private static String run(String command) {

@@ -29,6 +29,7 @@ import io.tideline.tools.data.CompactCommand;
 import io.tideline.tools.data.ConnectionOptions;
 import io.tideline.tools.data.ConversationsCommand;
 import io.tideline.tools.data.CursorCommands;
+import io.tideline.tools.data.CursorTailCommand;
 import io.tideline.tools.data.DroppedStoreCommands;
 import io.tideline.tools.data.EditCommands;
 import io.tideline.tools.data.EraseCommand;
@@ -37,6 +38,7 @@ import io.tideline.tools.data.HeadsCommand;
 import io.tideline.tools.data.IndexCommands;
 import io.tideline.tools.data.LatestCommand;
 import io.tideline.tools.data.ListTimelinesCommand;
+import io.tideline.tools.data.MetaBatchCommands;
 import io.tideline.tools.data.MetaCommands;
 import io.tideline.tools.data.ScanCommand;
 import io.tideline.tools.data.SearchCommand;
@@ -261,6 +263,8 @@ public final class Main implements Runnable {
         new MetaCommands.Put(context),
         new MetaCommands.Update(context),
         new MetaCommands.Get(context),
+        new MetaBatchCommands.PutAll(context),
+        new MetaBatchCommands.GetAll(context),
         new MetaCommands.Delete(context),
         new MetaCommands.ListMeta(context));
   }
@@ -269,6 +273,8 @@ public final class Main implements Runnable {
     return CommandTree.of(
         new CursorCommands.Group(),
         new CursorCommands.Commit(context),
+        new CursorCommands.SetCursor(context),
+        new CursorTailCommand(context),
         new CursorCommands.Get(context),
         new CursorCommands.ListCursors(context),
         new CursorCommands.CountUnread(context));

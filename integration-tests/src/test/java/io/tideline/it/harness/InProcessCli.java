@@ -1,10 +1,11 @@
 package io.tideline.it.harness;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.tools.Main;
 import io.tideline.tools.cli.ToolContext;
-import java.io.InputStream;
+import java.io.ByteArrayInputStream;
 import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -37,11 +38,16 @@ public final class InProcessCli {
   }
 
   public static Told run(List<String> arguments) {
+    return run(arguments, "");
+  }
+
+  /** With a text on standard input. */
+  public static Told run(List<String> arguments, String input) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     ToolContext context =
         new ToolContext(
-            InputStream.nullInputStream(),
+            new ByteArrayInputStream(input.getBytes(UTF_8)),
             OutputStream.nullOutputStream(),
             new PrintWriter(out, true),
             new PrintWriter(err, true),

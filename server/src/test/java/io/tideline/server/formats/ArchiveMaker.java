@@ -208,6 +208,14 @@ final class ArchiveMaker {
           id(timeline),
           reader);
     }
+    String bob = "store: 'dense' cursors { timeline ? reader: 'bob' sequence_id: ? } ";
+    call("SetCursors", bob + "request_id: 'unread'", id(timeline), 2);
+    call("CommitCursors", bob + "retry_age_ms: 1000", id(timeline), 5);
+    call(
+        "BatchPutMeta",
+        "store: 'dense' request_id: 'batch' items { timeline ? fields ? }",
+        id(timeline + "-batch"),
+        message(1));
     for (String store : LOADED) {
       call(
           "LoadTimelines",

@@ -63,7 +63,11 @@ final class IssuerJson {
     ArrayNode rules = json.putArray("policy");
     for (PolicyRule rule : issuer.policy()) {
       ObjectNode one =
-          rules.addObject().put("store", rule.store()).put("cursors", rule.commitsCursors());
+          rules
+              .addObject()
+              .put("store", rule.store())
+              .put("cursors", rule.commitsCursors())
+              .put("receipts", rule.readsCursors());
       rule.membershipStore().ifPresent(store -> one.put("membership_store", store));
     }
     return json;

@@ -18,10 +18,11 @@ final class RuleText {
       A RULE names a store, and which of its timelines a user may read:
         STORE:own             those whose first identifier field is the user
         STORE:member=OTHER    each (x) for which the timeline (user, x) of the store OTHER has meta
-      With ,cursors after it he may also move his cursors there. Nothing else is allowed.""";
+      With ,cursors after it they may also move their cursors there. With ,receipts after that,
+      members see the cursors of all readers. Nothing else is allowed.""";
 
   private static final Pattern RULE =
-      Pattern.compile("([^:,=]+):(?:own|member=([^:,=]+))(,cursors)?");
+      Pattern.compile("([^:,=]+):(?:own|member=([^:,=]+))(,cursors)?(,receipts)?");
 
   private RuleText() {}
 
@@ -31,10 +32,13 @@ final class RuleText {
       throw new ToolException(
           ExitCode.USAGE,
           "'" + text + "' is no rule",
-          "Write STORE:own or STORE:member=OTHER, with or without ,cursors after it.");
+          "Write STORE:own or STORE:member=OTHER, with or without ,cursors and ,receipts after it.");
     }
     return new PolicyRule(
-        parts.group(1), Optional.ofNullable(parts.group(2)), parts.group(3) != null);
+        parts.group(1),
+        Optional.ofNullable(parts.group(2)),
+        parts.group(3) != null,
+        parts.group(4) != null);
   }
 
   /** As they are read, with blanks between them. */
@@ -45,6 +49,7 @@ final class RuleText {
   private static String write(PolicyRule rule) {
     return rule.store()
         + rule.membershipStore().map(other -> ":member=" + other).orElse(":own")
-        + (rule.commitsCursors() ? ",cursors" : "");
+        + (rule.commitsCursors() ? ",cursors" : "")
+        + (rule.readsCursors() ? ",receipts" : "");
   }
 }

@@ -2,9 +2,11 @@ package io.tideline.tools.data;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.Cursor;
+import io.tideline.client.CursorClient;
 import io.tideline.client.CursorResult;
 import io.tideline.client.Identifier;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TimelineKey;
 import io.tideline.client.Unread;
 import io.tideline.client.UnreadFilter;
 import io.tideline.client.UnreadResult;
@@ -68,12 +70,8 @@ public final class CursorCommands {
     private String reader;
   }
 
-  /** Moves a cursor. */
-  @Command(
-      name = "commit",
-      description = "Move a reader's cursor forward; it never goes back.",
-      footer = {"", "Examples:", "  tideline cursor commit inbox ana 120 --reader ana/phone"})
-  public static final class Commit implements Callable<Integer> {
+  /** What the commands that move a cursor share. */
+  abstract static class Move implements Callable<Integer> {
     private final ToolContext context;
     @Mixin private TimelineTarget target;
     @Mixin private ReaderOption reader;
@@ -81,19 +79,53 @@ public final class CursorCommands {
     @Parameters(index = "2", paramLabel = "ID", description = "The last consumed id.")
     private long sequenceId;
 
-    public Commit(ToolContext context) {
+    Move(ToolContext context) {
       this.context = context;
     }
+
+    abstract Cursor move(CursorClient cursors, TimelineKey timeline, String name, long id);
 
     @Override
     public Integer call() {
       try (TidelineClient client = target.connect()) {
-        Cursor cursor = client.cursors().commit(target.key(client), reader.reader, sequenceId);
+        Cursor cursor = move(client.cursors(), target.key(client), reader.reader, sequenceId);
         target
             .output(context)
             .done("The cursor stands at " + cursor.sequenceId() + ".", json(cursor));
       }
       return ExitCode.OK;
+    }
+  }
+
+  /** Moves a cursor forward. */
+  @Command(
+      name = "commit",
+      description = "Move a reader's cursor forward; a smaller id is ignored.",
+      footer = {"", "Examples:", "  tideline cursor commit inbox ana 120 --reader ana/phone"})
+  public static final class Commit extends Move {
+    public Commit(ToolContext context) {
+      super(context);
+    }
+
+    @Override
+    Cursor move(CursorClient cursors, TimelineKey timeline, String name, long id) {
+      return cursors.commit(timeline, name, id);
+    }
+  }
+
+  /** Moves a cursor in either direction. */
+  @Command(
+      name = "set",
+      description = "Put a reader's cursor at an id, also backward; 0 marks all as unread.",
+      footer = {"", "Examples:", "  tideline cursor set conversations group:42 119 --reader ana"})
+  public static final class SetCursor extends Move {
+    public SetCursor(ToolContext context) {
+      super(context);
+    }
+
+    @Override
+    Cursor move(CursorClient cursors, TimelineKey timeline, String name, long id) {
+      return cursors.set(timeline, name, id);
     }
   }
 
@@ -221,7 +253,7 @@ public final class CursorCommands {
     }
   }
 
-  private static ObjectNode json(Cursor cursor) {
+  static ObjectNode json(Cursor cursor) {
     ObjectNode json =
         Json.object()
             .put("timeline", IdentifierText.write(cursor.timeline().identifier()))

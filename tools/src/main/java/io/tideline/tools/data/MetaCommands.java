@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
 
 /** {@code tideline meta}: properties of timelines. */
 public final class MetaCommands {
-  private static final List<Column> COLUMNS =
+  static final List<Column> COLUMNS =
       List.of(
           Column.text("TIMELINE", "timeline"),
           Column.number("REVISION", "revision"),

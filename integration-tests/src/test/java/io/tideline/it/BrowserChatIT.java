@@ -65,10 +65,7 @@ class BrowserChatIT {
   void s13s16h3APageOfAnotherSiteChatsWithItsUsersToken() throws Exception {
     Programs programs = new Programs(directory);
     programs.requireNodeJs(NODE_JS_VERSION_MIN);
-    String chromium =
-        programs.require(
-            "Chromium",
-            "command -v chromium || command -v chromium-browser || command -v google-chrome");
+    String chromium = programs.requireChromium();
     programs.install(PROGRAM);
     int sitePort = FreePorts.take();
     int nodePort = FreePorts.take();

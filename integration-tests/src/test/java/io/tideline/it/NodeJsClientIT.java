@@ -20,7 +20,7 @@ class NodeJsClientIT {
 
   private static final Path PROGRAM = Path.of("src", "test", "node");
   private static final int VERSION_MIN = 18;
-  private static final int TESTS_MIN = 25;
+  private static final int TESTS_MIN = 23;
 
   @RegisterExtension final Nodes nodes = new Nodes();
 
@@ -36,13 +36,10 @@ class NodeJsClientIT {
             "TIDELINE_ADDRESS",
             node.endpoint(),
             "TIDELINE_HTTP_ADDRESS",
-            "127.0.0.1:" + node.httpPort(),
-            "TIDELINE_CHECKOUT",
-            Path.of("..").toAbsolutePath().normalize().toString()),
+            "127.0.0.1:" + node.httpPort()),
         TESTS_MIN,
         "contract.test.mjs",
-        "connect.test.mjs",
-        "guide.test.mjs");
+        "connect.test.mjs");
 
     node.stop();
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.it.harness.Nodes;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -68,8 +70,10 @@ class GuidesIT {
   }
 
   @Test
-  void nodeJs() throws IOException {
-    follow("nodejs.md", page -> page);
+  void nodeJs(@TempDir Path outsideTheCheckout) throws IOException {
+    try (Reader reader = new Reader(outsideTheCheckout, TALLY)) {
+      reader.follow("nodejs.md");
+    }
   }
 
   @Test

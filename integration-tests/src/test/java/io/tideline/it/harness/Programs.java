@@ -59,6 +59,13 @@ public final class Programs {
     }
   }
 
+  /** The path of the browser. */
+  public String requireChromium() {
+    return require(
+        "Chromium",
+        "command -v chromium || command -v chromium-browser || command -v google-chrome");
+  }
+
   /** Copies a program of Node.js here, because npm writes beside it, and gets its packages. */
   public void install(Path program) throws IOException {
     try (Stream<Path> files = Files.list(program)) {

@@ -1,0 +1,97 @@
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { type Coverage, decodeCoverage, decodeEntry, type Entry } from "../data/entries.js";
+import type { Filter } from "../data/filters.js";
+import { encodeText } from "../data/scalars.js";
+import { decodeTimeline, encodeTimeline, encodeTimelines, type Timeline } from "../data/timelines.js";
+import { decodeMessage, encodeProjection, type Fields, type Projection } from "../data/values.js";
+import { invalid, type TidelineError } from "../errors.js";
+import type * as wire from "../gen/tideline/v1/conversation_pb.js";
+import { TimelineService } from "../gen/tideline/v1/timeline_pb.js";
+import { decodePageToken, encodePageToken, type PageOptions, Pages } from "../pages.js";
+import { ofItem } from "../rpc/failures.js";
+import type { Target } from "./target.js";
+
+/** Give one of `timelines`, `prefix` and `memberships`, or none for the whole store. */
+export interface ConversationOptions extends PageOptions, Projection {
+  timelines?: readonly Timeline[];
+  prefix?: Timeline;
+  /** The meta records of another store whose identifier begins with `user`, and ends with that of a conversation. */
+  memberships?: { store: string; user: Timeline; where?: Filter; fields?: true | readonly string[] };
+  /** Whose cursors tell what is unread. Without it, nothing is counted. */
+  reader?: string;
+  /** Only entries that match count as messages. */
+  where?: Filter;
+  /** Only messages that match count as unread. */
+  unreadWhere?: Filter;
+  /** Counting stops here: by default at 100, at most at 1,000. */
+  unreadLimit?: number;
+  /** Returns the timelines' meta: all of it, or these fields. */
+  meta?: true | readonly string[];
+}
+
+export interface Conversation<M = Fields> {
+  timeline: Timeline;
+  lastMessage: Entry<M> | undefined;
+  unread: number;
+  /** Whether counting stopped early: show "100+". */
+  unreadCapped: boolean;
+  cursor: bigint;
+  meta: Fields;
+  membership: Fields;
+  /** Of a backward read. With `hasMore`, the node stopped before it reached the last message or the cursor. */
+  coverage: Coverage;
+  /** Set if this timeline could not be read. It then follows at the end of each page, and the rest means nothing. */
+  error: TidelineError | undefined;
+}
+
+export function conversations<M>({ caller, store }: Target, options: ConversationOptions): Pages<Conversation<M>> {
+  const request = {
+    store,
+    selection: encodeSelection(options),
+    reader: encodeText(options.reader ?? "", "reader"),
+    messageFilter: options.where,
+    unreadFilter: options.unreadWhere,
+    unreadLimit: options.unreadLimit,
+    projection: encodeProjection(options.fields),
+    meta: encodeWanted(options.meta),
+    // Each page costs the node a look at every selected timeline.
+    limit: options.pageSize ?? 1000,
+  };
+  return new Pages(async (token) => {
+    const page = { ...request, pageToken: encodePageToken(token) };
+    const reply = await caller.call("read", TimelineService.method.listConversations, page, options);
+    return { items: reply.conversations.map(decodeConversation<M>), next: decodePageToken(reply.nextPageToken) };
+  });
+}
+
+type Selection = MessageInitShape<typeof wire.ListConversationsRequestSchema>["selection"];
+
+function encodeSelection({ timelines, prefix, memberships }: ConversationOptions): Selection {
+  if ([timelines, prefix, memberships].filter((given) => given !== undefined).length > 1) {
+    throw invalid("TOO_MANY", "selection", "several", "one of timelines, prefix and memberships");
+  }
+  if (timelines) return { case: "named", value: { timelines: encodeTimelines(timelines, "named.timelines") } };
+  if (!memberships) return { case: "prefix", value: { fields: encodeTimeline(prefix ?? [], "prefix").fields } };
+  const { store, user, where, fields } = memberships;
+  const value = { store, prefix: encodeTimeline(user, "memberships.prefix").fields, filter: where };
+  return { case: "memberships", value: { ...value, projection: encodeWanted(fields) } };
+}
+
+function encodeWanted(fields: true | readonly string[] | undefined) {
+  return fields === true ? {} : encodeProjection(fields);
+}
+
+function decodeConversation<M>(conversation: wire.Conversation): Conversation<M> {
+  const timeline = decodeTimeline(conversation.timeline);
+  return {
+    timeline,
+    lastMessage: conversation.lastMessage && decodeEntry<M>(timeline, conversation.lastMessage),
+    unread: conversation.unreadCount,
+    unreadCapped: conversation.unreadCapped,
+    cursor: conversation.cursorSequenceId,
+    meta: decodeMessage(conversation.meta),
+    membership: decodeMessage(conversation.membership),
+    coverage: decodeCoverage(conversation.coverage),
+    error: conversation.error && ofItem(conversation.error, "read"),
+  };
+}

@@ -1,0 +1,75 @@
+import { type Changes, encodeChanges, explainOldNode } from "../data/changes.js";
+import type { Filter } from "../data/filters.js";
+import { encodeInt64, type Int64 } from "../data/scalars.js";
+import { encodeTimeline, type Timeline } from "../data/timelines.js";
+import { decodeMessage, type Fields } from "../data/values.js";
+import { TimelineService } from "../gen/tideline/v1/timeline_pb.js";
+import type { CallOptions } from "../rpc/caller.js";
+import { withKey } from "../rpc/keys.js";
+import type { Target } from "./target.js";
+
+export interface EditOptions extends CallOptions {
+  /** Also appends an entry that tells readers of the change. */
+  announce?: boolean;
+  /** The request id, by default a random one. A repetition with the same key changes nothing. */
+  key?: string;
+}
+
+export interface UpdateOptions extends EditOptions {
+  onlyIf?: Filter;
+  expectedRevision?: number;
+}
+
+export interface Edited {
+  /** The id of the entry that announces the change. */
+  changeId: bigint | undefined;
+}
+
+export interface Updated extends Edited {
+  revision: number;
+  /** The new values of the fields that were incremented, set if absent, or changed as sets. */
+  values: Fields;
+}
+
+export function update(
+  { caller, store }: Target,
+  timeline: Timeline,
+  id: Int64,
+  changes: Changes,
+  options: UpdateOptions,
+): Promise<Updated> {
+  return withKey(options.key, "request_id", async (requestId) => {
+    const { announce, onlyIf: condition, expectedRevision } = options;
+    const entry = { store, timeline: encodeTimeline(timeline), sequenceId: encodeInt64(id, "sequence_id") };
+    const request = { ...entry, ...encodeChanges(changes), announce, condition, expectedRevision, requestId };
+    const reply = await explainOldNode(
+      request,
+      caller.call("repeatable", TimelineService.method.update, request, options),
+    );
+    const changeId = announce ? reply.changeSequenceId : undefined;
+    return { revision: reply.revision, values: decodeMessage(reply.values), changeId };
+  });
+}
+
+export function remove(
+  { caller, store }: Target,
+  how: "recall" | "delete",
+  timeline: Timeline,
+  id: Int64,
+  options: EditOptions,
+): Promise<Edited> {
+  return withKey(options.key, "request_id", async (requestId) => {
+    const { announce } = options;
+    const request = {
+      store,
+      timeline: encodeTimeline(timeline),
+      sequenceId: encodeInt64(id, "sequence_id"),
+      announce,
+      requestId,
+    };
+    const reply = await (how === "recall"
+      ? caller.call("repeatable", TimelineService.method.recall, request, options)
+      : caller.call("repeatable", TimelineService.method.delete, request, options));
+    return { changeId: announce ? reply.changeSequenceId : undefined };
+  });
+}

@@ -1,0 +1,52 @@
+import { base64Decode, base64Encode } from "@bufbuild/protobuf/wire";
+import { invalid } from "./errors.js";
+import type { CallOptions } from "./rpc/caller.js";
+
+export interface PageOptions extends CallOptions {
+  /** Items in each call to the node, at most 1,000. */
+  pageSize?: number;
+}
+
+export interface Page<T> {
+  items: T[];
+  /** The token of the next page, or undefined after the last. It is safe in a URL. */
+  next: string | undefined;
+}
+
+/** A result of any length. Each iteration begins anew, and fetches a page only when it needs one. */
+export class Pages<T, P extends Page<T> = Page<T>> implements AsyncIterable<T> {
+  /** @param page fetches one page: the first, or the one that an earlier page of the same request names */
+  constructor(readonly page: (token?: string) => Promise<P>) {}
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<T, void> {
+    let token: string | undefined;
+    do {
+      const { items, next } = await this.page(token);
+      yield* items;
+      token = next;
+    } while (token !== undefined);
+  }
+
+  /** All items, or the first `limit`. */
+  async toArray(limit = Infinity): Promise<T[]> {
+    const items: T[] = [];
+    if (limit < 1) return items;
+    for await (const item of this) {
+      if (items.push(item) >= limit) break;
+    }
+    return items;
+  }
+}
+
+export function encodePageToken(token = ""): Uint8Array {
+  if (/^(?:[\w-]{4})*(?:[\w-]{2,3})?$/.test(token)) return base64Decode(token);
+  throw invalidPageToken(token);
+}
+
+export function decodePageToken(token: Uint8Array): string | undefined {
+  return token.length > 0 ? base64Encode(token, "url") : undefined;
+}
+
+export function invalidPageToken(token: string): Error {
+  return invalid("INVALID_TOKEN", "page_token", JSON.stringify(token), "the `next` of an earlier page");
+}

@@ -1,0 +1,193 @@
+import type {
+  DescMessage,
+  DescMethodServerStreaming,
+  DescMethodUnary,
+  MessageInitShape,
+  MessageShape,
+} from "@bufbuild/protobuf";
+import { invalid, TidelineError } from "../errors.js";
+import { Attempt } from "./attempt.js";
+import { type CallKind, maybeWritten } from "./failures.js";
+import type { TlsOptions } from "./link.js";
+import { Nodes } from "./nodes.js";
+import { keepByteOrderMarks } from "./text-encoding.js";
+import { Tokens, type TokenSource } from "./tokens.js";
+import { forward, sleep, within } from "./waits.js";
+
+export interface ClientOptions {
+  /** Node.js only: `true` trusts the usual CAs. In a browser, the address chooses TLS. */
+  tls?: boolean | TlsOptions;
+  /** An account's or an end user's token. It needs TLS. */
+  token?: TokenSource;
+  /** The time for a call, including its retries. By default 10 seconds. */
+  timeoutMs?: number;
+  /** The only cluster to use. By default the first that answers. */
+  clusterId?: string;
+  /** Hears of each failure that the client goes on to retry, for logs or a "reconnecting" sign. */
+  onRetry?: (error: TidelineError) => void;
+}
+
+export interface CallOptions {
+  /** Ends the call with the signal's reason. A write may still happen. */
+  signal?: AbortSignal;
+  /** Overrides the client's timeout. An iterator has it for each page. */
+  timeoutMs?: number;
+}
+
+const BACKOFF_MS = { first: 20, max: 1000 };
+
+/** gRPC's header has eight digits. */
+const TIMEOUT_MS_MAX = 99_999_999;
+
+/** Sends calls and repeats them where that is safe: after a backoff, on the next node, or with a new token. */
+export class Caller {
+  readonly #nodes: Nodes;
+  readonly #tokens: Tokens | undefined;
+  readonly #timeoutMs: number;
+  readonly #onRetry: ClientOptions["onRetry"];
+  readonly #running = new Set<AbortController>();
+  #isClosed = false;
+
+  constructor(addresses: readonly string[], { tls, token, timeoutMs = 10_000, clusterId, onRetry }: ClientOptions) {
+    this.#nodes = new Nodes(addresses, tls === true ? {} : tls === false ? undefined : tls, clusterId);
+    if (token !== undefined && !this.#nodes.links.every((link) => link.isEncrypted)) {
+      throw invalid("REQUIRED", "tls", "off", "on for a token, which anyone who listens could take");
+    }
+    this.#tokens = token === undefined ? undefined : new Tokens(token);
+    this.#timeoutMs = checkTimeout(timeoutMs);
+    this.#onRetry = onRetry;
+    keepByteOrderMarks();
+  }
+
+  call<I extends DescMessage, O extends DescMessage>(
+    kind: CallKind,
+    method: DescMethodUnary<I, O>,
+    request: MessageInitShape<I>,
+    options: CallOptions,
+  ): Promise<MessageShape<O>> {
+    return this.retry(kind, options, (attempt) => attempt.send(method, request));
+  }
+
+  /** Runs `work` until it succeeds, fails for good or runs out of time. Only reads may send several requests each time. */
+  async retry<T>(kind: CallKind, options: CallOptions, work: (attempt: Attempt) => Promise<T>): Promise<T> {
+    const timeoutMs = checkTimeout(options.timeoutMs ?? this.#timeoutMs);
+    const deadline = performance.now() + timeoutMs;
+    const { signal, end } = this.#begin(options.signal);
+    const failures: Failures = { count: 0, hasRenewed: false };
+    // A node may hang. The first attempt that runs out of time leaves two thirds of it to the other nodes.
+    let isPatient = kind === "single";
+    let isUnknown = false;
+    try {
+      for (;;) {
+        const connecting = this.#nodes.links.length > 1 ? performance.now() + timeoutMs / 3 : deadline;
+        const endsAt = Math.min(connecting, deadline);
+        const attempt = this.#attempt(kind, signal, endsAt, isPatient ? deadline : endsAt);
+        try {
+          return await work(attempt);
+        } catch (error) {
+          if (!(error instanceof TidelineError)) throw error;
+          isUnknown ||= signal.aborted ? attempt.isSent && kind !== "read" : error.outcomeUnknown;
+          isPatient ||= error.reason === "DEADLINE_EXCEEDED";
+          await this.#recover(error, attempt, failures, deadline, signal);
+        }
+      }
+    } catch (error) {
+      throw isUnknown && error instanceof TidelineError ? maybeWritten(error) : error;
+    } finally {
+      end();
+    }
+  }
+
+  /**
+   * Yields the messages of a stream, and opens it again for as long as its failures are temporary. It ends when the
+   * client is closed.
+   *
+   * @param request asked for each stream, after the last message was handled
+   */
+  async *follow<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodServerStreaming<I, O>,
+    request: () => MessageInitShape<I>,
+    silenceMs: number,
+    outer: AbortSignal | undefined,
+  ): AsyncGenerator<MessageShape<O>, void> {
+    const { signal, end } = this.#begin(outer);
+    let failures: Failures = { count: 0, hasRenewed: false };
+    try {
+      for (;;) {
+        const endsAt = performance.now() + this.#timeoutMs;
+        const attempt = this.#attempt("read", signal, endsAt, endsAt);
+        try {
+          for await (const message of attempt.stream(method, request(), silenceMs)) {
+            failures = { count: 0, hasRenewed: false };
+            yield message;
+          }
+        } catch (error) {
+          if (!(error instanceof TidelineError)) throw error;
+          await this.#recover(error, attempt, failures, Infinity, signal);
+        }
+      }
+    } catch (error) {
+      if (!this.#isClosed) throw error;
+    } finally {
+      end();
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const call of this.#running) call.abort(closed());
+    for (const link of this.#nodes.links) link.close();
+  }
+
+  #begin(outer: AbortSignal | undefined) {
+    if (this.#isClosed) throw closed();
+    outer?.throwIfAborted();
+    const controller = new AbortController();
+    const detach = forward(outer, controller);
+    this.#running.add(controller);
+    const end = () => {
+      detach();
+      this.#running.delete(controller);
+    };
+    return { signal: controller.signal, end };
+  }
+
+  #attempt(kind: CallKind, signal: AbortSignal, connecting: number, call: number): Attempt {
+    return new Attempt(this.#nodes, this.#tokens?.current(), kind, signal, { connecting, call });
+  }
+
+  /** Returns when the next attempt is due, or throws if there is none. */
+  async #recover(error: TidelineError, attempt: Attempt, failures: Failures, deadline: number, signal: AbortSignal) {
+    signal.throwIfAborted();
+    const leftMs = deadline - performance.now();
+    if (error.reason === "UNAUTHENTICATED" || error.reason === "CREDENTIAL_EXPIRED") {
+      // Once only: a signer with the wrong key has another token each time.
+      if (!this.#tokens || !attempt.token || !attempt.isSent || failures.hasRenewed) throw error;
+      failures.hasRenewed = true;
+      const renewing = this.#tokens.renew(attempt.token);
+      if (!(await within(renewing, Math.min(leftMs, this.#timeoutMs), signal, () => error))) throw error;
+      return;
+    }
+    if (error.retryable || error.outcomeUnknown) this.#nodes.leave(attempt.link);
+    const backoffMs = Math.random() * Math.min(BACKOFF_MS.max, BACKOFF_MS.first * 2 ** failures.count++);
+    const waitMs = Math.max(backoffMs, error.retryAfterMs);
+    if (!error.retryable || waitMs >= leftMs) throw error;
+    this.#onRetry?.(error);
+    await sleep(waitMs, signal);
+  }
+}
+
+/** What has gone wrong since a call began, or since a stream's last message. */
+interface Failures {
+  count: number;
+  hasRenewed: boolean;
+}
+
+function closed(): TidelineError {
+  return new TidelineError("CLIENT_CLOSED", "the client is closed");
+}
+
+function checkTimeout(timeoutMs: number): number {
+  if (timeoutMs >= 1 && timeoutMs <= TIMEOUT_MS_MAX) return timeoutMs;
+  throw invalid("OUT_OF_RANGE", "timeoutMs", String(timeoutMs), `1..${TIMEOUT_MS_MAX}`);
+}

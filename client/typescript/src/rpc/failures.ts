@@ -1,0 +1,79 @@
+// Decides of a failed attempt whether it may have written, and whether another attempt is safe.
+import { Code, type ConnectError } from "@connectrpc/connect";
+import { type Reason, TidelineError } from "../errors.js";
+import { type ErrorDetail, ErrorDetailSchema, ErrorReason } from "../gen/tideline/v1/error_pb.js";
+import type { ItemError } from "../gen/tideline/v1/types_pb.js";
+
+/** A repeatable write has no second effect when it is sent twice; a single one might. */
+export type CallKind = "read" | "repeatable" | "single";
+
+/** Nothing was written, and any call may be sent again. */
+const TEMPORARY: ReadonlySet<Reason> = new Set<Reason>([
+  "NOT_LEADER",
+  "STALE_EPOCH",
+  "PARTITION_UNAVAILABLE",
+  "SHUTTING_DOWN",
+  "IN_FLIGHT_BYTES",
+  "MEMTABLE_MEMORY",
+  "COMPACTION_BACKLOG",
+  "LOG_BACKLOG",
+  "DISK_FULL",
+  "TOO_MANY_TAILS",
+  "WRONG_CLUSTER",
+  "HOT_TIMELINE",
+  "INDEX_LAG",
+  "SEARCH_BUSY",
+  "INDEX_REBUILDING",
+  "RATE_LIMITED",
+]);
+
+const UNCONFIRMED: readonly number[] = [Code.Unavailable, Code.DeadlineExceeded, Code.Unknown];
+const FATAL: readonly number[] = [Code.Internal, Code.DataLoss];
+
+/** Other failures without a detail are broken connections, to which Connect gives many codes. */
+const WITHOUT_DETAIL: Partial<Record<Code, Reason>> = {
+  [Code.DeadlineExceeded]: "DEADLINE_EXCEEDED",
+  [Code.Unauthenticated]: "UNAUTHENTICATED",
+  [Code.PermissionDenied]: "PERMISSION_DENIED",
+  [Code.Unimplemented]: "NOT_IMPLEMENTED",
+};
+
+/** The error of an attempt that may have reached the node. */
+export function ofCall(error: ConnectError, kind: CallKind, address: string): TidelineError {
+  const [detail] = error.findDetails(ErrorDetailSchema);
+  if (detail) return ofDetail(detail, error.code, error.rawMessage, kind);
+  if (error.rawMessage.startsWith("serialize binary")) {
+    return new TidelineError("MALFORMED_REQUEST", error.rawMessage, { cause: error });
+  }
+  const reason = WITHOUT_DETAIL[error.code] ?? "UNAVAILABLE";
+  const code = reason === "UNAVAILABLE" ? Code.Unavailable : error.code;
+  return new TidelineError(reason, `${address}: ${error.rawMessage}`, { ...verdict(reason, code, kind), cause: error });
+}
+
+/** The error of one item in a reply about several. */
+export function ofItem({ code, detail }: ItemError, kind: CallKind): TidelineError {
+  if (!detail) return new TidelineError("OTHER", `gRPC status ${code}`, verdict("OTHER", code, kind));
+  const facts = (["store", "field", "value", "limit"] as const).filter((name) => detail[name]);
+  return ofDetail(detail, code, facts.map((name) => `${name} ${detail[name]}`).join("; "), kind);
+}
+
+function ofDetail(detail: ErrorDetail, code: number, message: string, kind: CallKind): TidelineError {
+  const { field, value, limit } = detail;
+  const isKnown = detail.reason !== ErrorReason.UNSPECIFIED && detail.reason in ErrorReason;
+  const reason = isKnown ? (ErrorReason[detail.reason] as Reason) : "OTHER";
+  const retryAfterMs = Number(detail.retryAfterMs);
+  return new TidelineError(reason, message, { field, value, limit, retryAfterMs, ...verdict(reason, code, kind) });
+}
+
+function verdict(reason: Reason, code: number, kind: CallKind) {
+  if (TEMPORARY.has(reason)) return { retryable: true };
+  if (UNCONFIRMED.includes(code)) return { retryable: kind !== "single", outcomeUnknown: kind !== "read" };
+  return { outcomeUnknown: FATAL.includes(code) && kind !== "read" };
+}
+
+/** Notes that an earlier attempt may have written, whatever this one was told. */
+export function maybeWritten(error: TidelineError): TidelineError {
+  const { reason, message, field, value, limit, retryAfterMs, retryable, cause } = error;
+  const facts = { field, value, limit, retryAfterMs, retryable, cause, outcomeUnknown: true };
+  return Object.assign(new TidelineError(reason, "", facts), { message });
+}

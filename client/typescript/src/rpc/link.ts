@@ -1,0 +1,20 @@
+import type { Transport } from "@connectrpc/connect";
+
+/** Certificates and keys in PEM form: their contents, not their paths. Browsers use their own. */
+export interface TlsOptions {
+  /** The CAs to trust. By default those of Node.js. */
+  ca?: string | Uint8Array;
+  /** An account's certificate, with its `key`. */
+  cert?: string | Uint8Array;
+  key?: string | Uint8Array;
+}
+
+/** The way to one node. `#link` in package.json chooses the implementation for Node.js or for browsers. */
+export interface Link {
+  readonly address: string;
+  readonly isEncrypted: boolean;
+  readonly transport: Transport;
+  /** Rejects if the node is known to be unreachable. No request has been sent then. */
+  connect(): Promise<void>;
+  close(): void;
+}

@@ -1,0 +1,37 @@
+import { createGrpcTransport, Http2SessionManager } from "@connectrpc/connect-node";
+import { invalid } from "../errors.js";
+import type { Link, TlsOptions } from "./link.js";
+
+const ADDRESS = /^(\[[\da-f:.]+\]|[\w.-]+)(?::(\d{1,5}))?$/i;
+
+/** Finds a vanished host within 25 seconds. Nodes allow a ping every 10. */
+const KEEPALIVE = { pingIntervalMs: 15_000, pingTimeoutMs: 10_000 };
+
+/** In megabytes. At Node's default of 10, three large requests at once would reset their streams. */
+const SESSION_MEMORY_MAX = 1024;
+
+/** gRPC over one HTTP/2 connection, which does not keep the process alive while it is idle. */
+export function openLink(address: string, tls: TlsOptions | undefined): Link {
+  const [, host, port = "7420"] = ADDRESS.exec(address) ?? [];
+  const baseUrl = `${tls ? "https" : "http"}://${host ?? ""}:${port}`;
+  if (!URL.canParse(baseUrl)) throw invalid("INVALID_NAME", "address", address, "host:port of a node's gRPC port");
+
+  const [ca, cert, key] = [tls?.ca, tls?.cert, tls?.key].map((pem) => (pem === undefined ? pem : Buffer.from(pem)));
+  const sessionManager = new Http2SessionManager(baseUrl, KEEPALIVE, {
+    ca,
+    cert,
+    key,
+    maxSessionMemory: SESSION_MEMORY_MAX,
+  });
+  return {
+    address,
+    isEncrypted: tls !== undefined,
+    transport: createGrpcTransport({ baseUrl, sessionManager }),
+    async connect() {
+      if ((await sessionManager.connect()) === "error") throw sessionManager.error();
+    },
+    close() {
+      sessionManager.abort();
+    },
+  };
+}

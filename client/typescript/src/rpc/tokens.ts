@@ -1,0 +1,38 @@
+import { TidelineError } from "../errors.js";
+
+/** A token, or a function that gets one. The function is called at the first call, and after each refusal. */
+export type TokenSource = string | (() => string | Promise<string>);
+
+/** What RFC 6750 allows. */
+const FORM = /^[\w.~+/=-]+$/;
+
+/** Keeps the token until a node refuses it. Concurrent calls share one request to the application. */
+export class Tokens {
+  #token: Promise<string> | undefined;
+
+  constructor(private readonly source: TokenSource) {}
+
+  current(): Promise<string> {
+    return (this.#token ??= this.#ask().catch((error: unknown) => {
+      this.#token = undefined;
+      throw error;
+    }));
+  }
+
+  /** Whether there is another token than the refused one, which `current` has returned. */
+  async renew(refused: Promise<string>): Promise<boolean> {
+    if (this.#token === refused) this.#token = undefined;
+    return (await this.current()) !== (await refused);
+  }
+
+  async #ask(): Promise<string> {
+    let token;
+    try {
+      token = (typeof this.source === "string" ? this.source : await this.source()).trim();
+    } catch (cause) {
+      throw new TidelineError("UNAUTHENTICATED", `the token function failed: ${String(cause)}`, { cause });
+    }
+    if (FORM.test(token)) return token;
+    throw new TidelineError("UNAUTHENTICATED", "the token is empty, or has characters that no token has");
+  }
+}

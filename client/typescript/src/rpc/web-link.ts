@@ -1,0 +1,17 @@
+import { createConnectTransport } from "@connectrpc/connect-web";
+import { invalid } from "../errors.js";
+import type { Link } from "./link.js";
+
+/** The Connect protocol over `fetch`, which does not tell whether a failed request was sent. */
+export function openLink(address: string): Link {
+  if (!/^https?:\/\/./.test(address)) {
+    throw invalid("INVALID_NAME", "address", address, "the URL of a node's HTTP port, like https://node-1:7422");
+  }
+  return {
+    address,
+    isEncrypted: address.startsWith("https:"),
+    transport: createConnectTransport({ baseUrl: address, useBinaryFormat: true }),
+    connect: () => Promise.resolve(),
+    close: () => undefined,
+  };
+}

@@ -1,0 +1,147 @@
+import * as appends from "./calls/appends.js";
+import { type Conversation, type ConversationOptions, conversations } from "./calls/conversations.js";
+import { CursorCalls } from "./calls/cursors.js";
+import * as edits from "./calls/edits.js";
+import { MetaCalls } from "./calls/meta.js";
+import * as reads from "./calls/reads.js";
+import { scan, type ScanOptions } from "./calls/scan.js";
+import { search, searchMeta, type SearchOptions } from "./calls/search.js";
+import { tail, type TailOptions } from "./calls/tail.js";
+import type { Target } from "./calls/target.js";
+import type { Changes } from "./data/changes.js";
+import { decodeEntry, type Entry, type Head } from "./data/entries.js";
+import type { Query } from "./data/queries.js";
+import { encodeInt64, type Int64 } from "./data/scalars.js";
+import { decodeTimeline, encodeTimeline, type Timeline } from "./data/timelines.js";
+import { encodeMessage, encodeProjection, type Fields, type Projection } from "./data/values.js";
+import { promised, unless } from "./errors.js";
+import { TimelineService } from "./gen/tideline/v1/timeline_pb.js";
+import type { Pages } from "./pages.js";
+import type { CallOptions } from "./rpc/caller.js";
+
+const { method } = TimelineService;
+
+/**
+ * The timelines of one store. Calls about many timelines throw a BatchError if some of them fail.
+ *
+ * @typeParam M the shape of its messages, which nothing checks at run time
+ */
+export class Store<M extends object = Fields> {
+  readonly name: string;
+  readonly meta: MetaCalls;
+  readonly cursors: CursorCalls;
+  readonly #target: Target;
+
+  constructor(target: Target) {
+    this.name = target.store;
+    this.meta = new MetaCalls(target);
+    this.cursors = new CursorCalls(target);
+    this.#target = target;
+  }
+
+  /** Writes the message once, however often the client has to send it. */
+  append(timeline: Timeline, message: M, options: appends.AppendOptions & CallOptions = {}): Promise<appends.Appended> {
+    const { key, expectedLastId } = options;
+    return appends.append(this.#target, { timeline, message, key, expectedLastId }, options);
+  }
+
+  /** Appends up to 1,000 messages of 4 MiB in all. Those of one timeline keep their order. */
+  appendAll(items: readonly appends.AppendItem<M>[], options: CallOptions = {}): Promise<appends.Appended[]> {
+    return appends.appendAll(this.#target, items, options);
+  }
+
+  /** Appends one message to any number of this store's timelines. After a failure, repeat it with the error's `key`. */
+  fanOut(inboxes: readonly Timeline[], message: M, options: appends.FanOutOptions = {}): Promise<appends.FannedOut> {
+    return appends.fanOut(this.#target, inboxes, message, options);
+  }
+
+  /** Writes at a chosen id, in a MANUAL store. It is not repeated after an unknown outcome. */
+  async put(timeline: Timeline, id: Int64, message: M, options: CallOptions & { overwrite?: boolean } = {}) {
+    const request = { ...this.#entry(timeline, id), message: encodeMessage(message, "message") };
+    const reply = await this.#target.caller.call(
+      "single",
+      method.put,
+      { ...request, overwrite: options.overwrite },
+      options,
+    );
+    return { replaced: reply.replaced };
+  }
+
+  update(timeline: Timeline, id: Int64, changes: Changes, options: edits.UpdateOptions = {}): Promise<edits.Updated> {
+    return edits.update(this.#target, timeline, id, changes, options);
+  }
+
+  /** Removes the content of an entry. Its id stays. */
+  recall(timeline: Timeline, id: Int64, options: edits.EditOptions = {}): Promise<edits.Edited> {
+    return edits.remove(this.#target, "recall", timeline, id, options);
+  }
+
+  delete(timeline: Timeline, id: Int64, options: edits.EditOptions = {}): Promise<edits.Edited> {
+    return edits.remove(this.#target, "delete", timeline, id, options);
+  }
+
+  /** Removes all entries up to and including an id. */
+  async trim(timeline: Timeline, through: Int64, options: CallOptions = {}): Promise<void> {
+    const { sequenceId, ...request } = this.#entry(timeline, through);
+    await this.#target.caller.call("repeatable", method.trim, { ...request, throughSequenceId: sequenceId }, options);
+  }
+
+  /** Removes the entries, meta and cursors. It is not repeated after an unknown outcome. */
+  async deleteTimeline(timeline: Timeline, options: CallOptions = {}): Promise<void> {
+    const request = { store: this.name, timeline: encodeTimeline(timeline) };
+    await this.#target.caller.call("single", method.deleteTimeline, request, options);
+  }
+
+  /** Undefined if the id is unused or deleted. An entry that has expired or was trimmed fails with NOT_RETAINED. */
+  async get(timeline: Timeline, id: Int64, options: CallOptions & Projection = {}): Promise<Entry<M> | undefined> {
+    const request = { ...this.#entry(timeline, id), projection: encodeProjection(options.fields) };
+    const reply = await unless("ENTRY_NOT_FOUND", this.#target.caller.call("read", method.get, request, options));
+    return reply && decodeEntry<M>(decodeTimeline(request.timeline), promised(reply.entry));
+  }
+
+  /** The entries of one timeline, in either direction. */
+  scan(timeline: Timeline, options: ScanOptions = {}) {
+    return scan<M>(this.#target, timeline, options);
+  }
+
+  /** The entries after up to 1,000 positions, within one budget. Pass the result again while any `hasMore`. */
+  sync(positions: readonly reads.Position[], options: reads.SyncOptions = {}): Promise<reads.Synced<M>[]> {
+    return reads.sync<M>(this.#target, positions, options);
+  }
+
+  /**
+   * The entries after up to 1,000 positions, then new ones as they come: each once, and in order within its timeline.
+   * It resumes on any node for as long as failures are temporary. Leave the loop, or close the client, to end it.
+   */
+  tail(positions: readonly reads.Position[], options: TailOptions = {}): AsyncGenerator<Entry<M>, void> {
+    return tail<M>(this.#target, positions, options);
+  }
+
+  /** The heads of any number of timelines, in their order. */
+  heads(timelines: readonly Timeline[], options: CallOptions = {}): Promise<Head[]> {
+    return reads.heads(this.#target, timelines, options);
+  }
+
+  /** The heads of all timelines that have had an entry, in the order of their identifiers. */
+  timelines(options: reads.ListOptions = {}): Pages<Head> {
+    return reads.timelines(this.#target, options);
+  }
+
+  /** Timelines with their last message, unread count and meta; the newest last message first. */
+  conversations(options: ConversationOptions = {}): Pages<Conversation<M>> {
+    return conversations<M>(this.#target, options);
+  }
+
+  search(query: Query, options: SearchOptions = {}) {
+    return search<M>(this.#target, query, options);
+  }
+
+  /** Finds timelines by their meta. */
+  searchMeta(query: Query, options: SearchOptions = {}) {
+    return searchMeta(this.#target, query, options);
+  }
+
+  #entry(timeline: Timeline, id: Int64) {
+    return { store: this.name, timeline: encodeTimeline(timeline), sequenceId: encodeInt64(id, "sequence_id") };
+  }
+}

@@ -1,0 +1,40 @@
+import { createStore, dropStore, type StoreOptions } from "./calls/stores.js";
+import type { Fields } from "./data/values.js";
+import type { InboxOptions } from "./inbox/events.js";
+import { InboxSync } from "./inbox/sync.js";
+import { Caller, type CallOptions, type ClientOptions } from "./rpc/caller.js";
+import { Store } from "./store.js";
+
+/** A client of one cluster. It connects at the first call and reconnects by itself, so one serves a whole process. */
+export class Tideline {
+  readonly #caller: Caller;
+
+  /** @param addresses in Node.js, `host:port` of the nodes' gRPC ports; in a browser, the URLs of their HTTP ports */
+  constructor(addresses: string | readonly string[], options: ClientOptions = {}) {
+    this.#caller = new Caller(typeof addresses === "string" ? addresses.split(",") : addresses, options);
+  }
+
+  /** Makes no call, so a missing store shows at the first one. */
+  store<M extends object = Fields>(name: string): Store<M> {
+    return new Store({ caller: this.#caller, store: name });
+  }
+
+  async createStore<M extends object = Fields>(name: string, options: StoreOptions): Promise<Store<M>> {
+    await createStore({ caller: this.#caller, store: name }, options);
+    return this.store(name);
+  }
+
+  dropStore(name: string, options: CallOptions = {}): Promise<void> {
+    return dropStore({ caller: this.#caller, store: name }, options);
+  }
+
+  /** Brings one device of a user up to date. */
+  inboxSync(options: InboxOptions): InboxSync {
+    return new InboxSync(this.#caller, options);
+  }
+
+  /** Ends the tails, and fails running calls with CLIENT_CLOSED. */
+  close(): void {
+    this.#caller.close();
+  }
+}

@@ -1,0 +1,214 @@
+// The retry rules where the table of ClientBehavioursIT does not reach.
+import assert from "node:assert/strict";
+import { EventEmitter, once } from "node:events";
+import { test } from "node:test";
+import { Code, ConnectError } from "@connectrpc/connect";
+import { BatchError, Tideline, TidelineError } from "@tideline/client";
+import { ErrorReason } from "../dist/gen/tideline/v1/error_pb.js";
+import { connect, fakeNode, forEver, refusal } from "./fake-node.js";
+
+const written = (sequenceId: bigint) => ({ result: { case: "ok" as const, value: { sequenceId } } });
+const failed = (code: Code, reason: ErrorReason) => ({
+  result: { case: "error" as const, value: { code, detail: { reason } } },
+});
+
+test("a refusal after a lost answer leaves the outcome unknown, and names the key", async (t) => {
+  const sent: { messageKey: string; firstAttemptTimeMs: bigint }[] = [];
+  const node = await fakeNode(t, {
+    append({ messageKey, firstAttemptTimeMs }) {
+      if (sent.push({ messageKey, firstAttemptTimeMs }) === 1) throw new ConnectError("lost", Code.Unavailable);
+      throw refusal(Code.NotFound, ErrorReason.STORE_NOT_FOUND);
+    },
+  });
+  const retried: string[] = [];
+  const rooms = connect(t, node, { onRetry: ({ reason }) => retried.push(reason) }).store("rooms");
+
+  const error = await rooms.append("team", { text: "hi" }).catch((failure: unknown) => failure);
+
+  assert.ok(error instanceof TidelineError);
+  assert.deepEqual([error.reason, error.outcomeUnknown, error.key], ["STORE_NOT_FOUND", true, sent[0]?.messageKey]);
+  assert.deepEqual(sent[1], sent[0]);
+  assert.deepEqual(retried, ["UNAVAILABLE"]);
+});
+
+test("a safe write leaves a node that hangs", async (t) => {
+  const events = new EventEmitter();
+  const hanging = await fakeNode(t, { append: () => (events.emit("call"), forEver) });
+  const healthy = await fakeNode(t, { append: () => ({ sequenceId: 7n }) });
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const onRetry = () => {
+    t.mock.timers.reset();
+  };
+  const appending = connect(t, [hanging, healthy], { onRetry }).store("rooms").append("team", { text: "hi" });
+
+  await once(events, "call");
+  t.mock.timers.tick(40_001);
+
+  assert.equal((await appending).id, 7n);
+});
+
+test("a batch repeats an item unless a later one of its timeline is written", async (t) => {
+  const keys: string[][] = [];
+  const busy = failed(Code.ResourceExhausted, ErrorReason.HOT_TIMELINE);
+  const node = await fakeNode(t, {
+    batchAppend({ items }) {
+      const isFirst = keys.push(items.map((item) => item.messageKey)) === 1;
+      const unknown = failed(Code.Unknown, ErrorReason.OUTCOME_UNKNOWN);
+      const reused = failed(Code.Aborted, ErrorReason.MESSAGE_KEY_REUSED);
+      return { results: isFirst ? [busy, written(1n), busy, unknown] : [written(5n), reused] };
+    },
+  });
+  const items = ["a", "a", "b", "c"].map((timeline, index) => ({ timeline, key: `k${index}`, message: { index } }));
+
+  const error = await connect(t, node)
+    .store("rooms")
+    .appendAll(items)
+    .catch((failure: unknown) => failure);
+
+  assert.ok(error instanceof BatchError);
+  assert.deepEqual(keys, [
+    ["k0", "k1", "k2", "k3"],
+    ["k2", "k3"],
+  ]);
+  assert.deepEqual(
+    error.outcomes.map((one) =>
+      one instanceof TidelineError ? [one.reason, one.outcomeUnknown] : (one as { id: bigint }).id,
+    ),
+    [["HOT_TIMELINE", false], 1n, 5n, ["MESSAGE_KEY_REUSED", true]],
+  );
+  assert.deepEqual([error.reason, error.outcomeUnknown], ["HOT_TIMELINE", true]);
+});
+
+test("a large fan-out is divided, and a conversation that is left over is appended alone", async (t) => {
+  const calls: unknown[] = [];
+  const node = await fakeNode(t, {
+    fanOut({ conversation, inboxes, messageKey }) {
+      calls.push([conversation?.store, inboxes.length, messageKey]);
+      const busy = failed(Code.Unavailable, ErrorReason.NOT_LEADER);
+      return { conversation: conversation && busy, inboxes: inboxes.map(() => written(1n)) };
+    },
+    batchAppend({ store, items }) {
+      calls.push([store, items[0]?.messageKey]);
+      return { results: [written(9n)] };
+    },
+  });
+  const users = Array.from({ length: 10_001 }, (_, user) => user);
+  const options = { key: "k", conversation: { store: "rooms", timeline: "team" } };
+
+  const sent = await connect(t, node).store("inboxes").fanOut(users, { text: "hi" }, options);
+
+  assert.deepEqual([sent.conversation?.id, sent.inboxes.length], [9n, 10_001]);
+  assert.deepEqual(calls, [
+    ["rooms", 9999, "k"],
+    ["rooms", "k"],
+    [undefined, 2, "k"],
+  ]);
+});
+
+test("a signal ends a call with its reason, and closing with an unknown outcome", async (t) => {
+  const events = new EventEmitter();
+  const node = await fakeNode(t, { append: () => (events.emit("call"), forEver) });
+  const tideline = connect(t, node);
+  const rooms = tideline.store("rooms");
+  const stop = new AbortController();
+
+  const aborted = rooms.append("team", { n: 1 }, { signal: stop.signal });
+  await once(events, "call");
+  stop.abort(new RangeError("enough"));
+  await assert.rejects(aborted, RangeError);
+
+  const running = rooms.append("team", { n: 2 });
+  await once(events, "call");
+  tideline.close();
+  await assert.rejects(running, { reason: "CLIENT_CLOSED", outcomeUnknown: true });
+  await assert.rejects(rooms.append("team", { n: 3 }), { reason: "CLIENT_CLOSED", outcomeUnknown: false });
+});
+
+test("calls name the first cluster and the highest generation", async (t) => {
+  const named: (string | null)[][] = [];
+  const node = await fakeNode(t, {
+    append(_, { requestHeader, responseHeader }) {
+      const count = named.push(["tideline-cluster-id", "tideline-generation"].map((name) => requestHeader.get(name)));
+      responseHeader.set("tideline-cluster-id", `cluster-${count}`);
+      responseHeader.set("tideline-generation", count === 1 ? "10" : "9");
+      return {};
+    },
+  });
+  const rooms = connect(t, node).store("rooms");
+
+  for (const n of [1, 2, 3]) await rooms.append("team", { n });
+
+  assert.deepEqual(named, [
+    [null, null],
+    ["cluster-1", "10"],
+    ["cluster-1", "10"],
+  ]);
+});
+
+test("a tail resumes after a reset and after silence, and ends at damage", async (t) => {
+  const asked: (bigint | undefined)[] = [];
+  const node = await fakeNode(t, {
+    async *tail({ positions: [position] }) {
+      asked.push(position?.afterSequenceId);
+      const id = (position?.afterSequenceId ?? 0n) + 1n;
+      const damage = { error: { code: Code.DataLoss, detail: { reason: ErrorReason.CORRUPTION } } };
+      const news = { entries: [{ sequenceId: id }], coverage: { nextSequenceId: id + 1n } };
+      yield { event: { case: "entries", value: { timeline: position?.timeline, ...(id < 3n ? news : damage) } } };
+      if (id === 1n) throw new ConnectError("reset", Code.Canceled);
+      await forEver;
+    },
+  });
+  const ids: bigint[] = [];
+
+  await assert.rejects(
+    async () => {
+      for await (const { id } of connect(t, node)
+        .store("rooms")
+        .tail([{ timeline: "team" }], { heartbeatMs: 1000 }))
+        ids.push(id);
+    },
+    { reason: "CORRUPTION" },
+  );
+
+  assert.deepEqual(ids, [1n, 2n]);
+  assert.deepEqual([...new Set(asked)], [undefined, 1n, 2n]);
+});
+
+test("a node that does not know operations is named as such", async (t) => {
+  const node = await fakeNode(t, {
+    update() {
+      throw refusal(Code.InvalidArgument, ErrorReason.REQUIRED, "set_fields");
+    },
+  });
+  const rooms = connect(t, node).store("rooms");
+
+  await assert.rejects(rooms.update("team", 1, { increment: { n: 1 } }), { reason: "FEATURE_NOT_ACTIVE" });
+  await assert.rejects(rooms.update("team", 1, {}), { reason: "REQUIRED" });
+});
+
+test("arguments that would be changed or misread are refused before they are sent", async (t) => {
+  const rooms = connect(t, await fakeNode(t, {})).store("rooms");
+  const cycle: unknown[] = [];
+  cycle.push(cycle);
+  const append = (value: unknown) => rooms.append("team", { value });
+  const field = 'message.fields["value"]';
+
+  await assert.rejects(append({ inner: NaN }), { reason: "NOT_FINITE", field });
+  await assert.rejects(append(new Date(NaN)), { reason: "NOT_FINITE", field });
+  await assert.rejects(append(2n ** 63n), { reason: "OUT_OF_RANGE", field });
+  await assert.rejects(append(["\ud800"]), { reason: "INVALID_UTF8", field: `${field}[0]` });
+  await assert.rejects(append(new Map([[1, 2]])), { reason: "MALFORMED_REQUEST", value: "an instance of Map" });
+  await assert.rejects(append({ bytes: Buffer.of(1) }), { reason: "MALFORMED_REQUEST", field });
+  await assert.rejects(append(cycle), { reason: "TOO_DEEP", limit: "64 levels" });
+  await assert.rejects(rooms.append(2 ** 53, { n: 1 }), { reason: "OUT_OF_RANGE", field: "timeline.fields[0]" });
+  await assert.rejects(rooms.append("team", { n: 1 }, { key: "" }), { reason: "REQUIRED", field: "message_key" });
+  await assert.rejects(rooms.get("team", 1.5), { reason: "OUT_OF_RANGE", field: "sequence_id" });
+  await assert.rejects(rooms.get("team", 1, { timeoutMs: 0 }), { reason: "OUT_OF_RANGE", field: "timeoutMs" });
+  await assert.rejects(rooms.scan("team", { pageSize: 1.5 }).page(), { reason: "MALFORMED_REQUEST" });
+  await assert.rejects(rooms.scan("team").page("x"), { reason: "INVALID_TOKEN" });
+  await assert.rejects(rooms.meta.list().page("a b"), { reason: "INVALID_TOKEN" });
+  await assert.rejects(rooms.update("team", 1, { set: { n: 1 }, increment: { n: 1 } }), { value: "n" });
+  await assert.rejects(rooms.update("team", 1, { set: { n: 1 }, add: { m: 1 } } as object), { value: "add" });
+  assert.throws(() => new Tideline("http://localhost:7422"), { reason: "INVALID_NAME", field: "address" });
+  assert.throws(() => new Tideline("localhost", { token: "secret" }), { reason: "REQUIRED", field: "tls" });
+});

@@ -51,6 +51,7 @@ final class ArchiveMaker {
         fields { name: 'n' type: INDEX_FIELD_TYPE_LONG }
         fields { name: 'tags' type: INDEX_FIELD_TYPE_KEYWORD suffixes: true }
         fields { name: 'share' type: INDEX_FIELD_TYPE_DOUBLE }
+        fields { name: 'call.n' type: INDEX_FIELD_TYPE_LONG }
         fields { name: 'seen' type: INDEX_FIELD_TYPE_BOOL }
         fields { name: 'place' type: INDEX_FIELD_TYPE_GEO_POINT } }
       """;
@@ -66,6 +67,7 @@ final class ArchiveMaker {
           "terms { field: 'tags' values { string_value: 'tag-5' } }",
           "terms { field: 'seen' values { bool_value: true } }",
           "range { field: 'n' from { int64_value: 5 } }",
+          "range { field: 'call.n' from { int64_value: 6 } }",
           "range { field: 'share' from { double_value: 5.25 } }",
           "geo_distance { field: 'place' center { latitude: 6 longitude: 10 } meters: 1000 }");
 
@@ -417,6 +419,7 @@ final class ArchiveMaker {
           fields { key: 'tags' value { string_list_value { values: 'all' values: 'tag-%1$d' } } }
           fields { key: 'share' value { double_value: %1$d.5 } }
           fields { key: 'seen' value { bool_value: %2$b } }
+          fields { key: 'call' value { json_value: '{"n":[%1$d,null]}' } }
           fields { key: 'raw' value { bytes_value: '\\000\\001' } }
           fields { key: 'place' value { geo_point_value { latitude: %1$d longitude: 10 } } } }
         """

@@ -13,19 +13,25 @@ import static io.tideline.server.node.TestNode.timeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Iterators;
 import io.grpc.Channel;
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import io.tideline.lsm.testing.Seeds;
+import io.tideline.proto.v1.BatchGetMetaRequest;
 import io.tideline.proto.v1.CommitCursorsRequest;
 import io.tideline.proto.v1.Cursor;
 import io.tideline.proto.v1.CursorResult;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.HeadsRequest;
+import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.RevokeUserResponse;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.proto.v1.TailCursorsRequest;
+import io.tideline.proto.v1.TailCursorsResponse;
 import io.tideline.proto.v1.TailResponse;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.node.TestCluster;
@@ -140,6 +146,44 @@ final class UserClusterTest {
     assertThat(cluster.nodes())
         .anyMatch(node -> trailers(node.channel(), commit).contains("tideline-route-bin"));
     assertThat(everywhere("e")).allMatch(user -> trailers(user, commit).isEmpty());
+  }
+
+  @Test
+  void everyNodeServesAUserTheirTailOfCursorsAndBatchOfMeta() throws Exception {
+    cluster.node(0).append(INBOXES, "g", "hello");
+    TestIssuer.putMeta(cluster.node(0), INBOXES, timeline("g"), TestNode.message("title"));
+    var _ =
+        CursorServiceGrpc.newBlockingStub(cluster.node(0).channel())
+            .commitCursors(
+                CommitCursorsRequest.newBuilder()
+                    .setStore(INBOXES)
+                    .addCursors(
+                        Cursor.newBuilder()
+                            .setTimeline(timeline("g"))
+                            .setReader("g")
+                            .setSequenceId(1))
+                    .build());
+    var tail =
+        TailCursorsRequest.newBuilder()
+            .setStore(INBOXES)
+            .addTimelines(timeline("g"))
+            .setReader("g")
+            .build();
+    var get =
+        BatchGetMetaRequest.newBuilder().setStore(INBOXES).addTimelines(timeline("g")).build();
+
+    for (Channel user : everywhere("g")) {
+      assertThat(MetaServiceGrpc.newBlockingStub(user).batchGetMeta(get).getResults(0).hasMeta())
+          .isTrue();
+      try (Context.CancellableContext call = Context.current().withCancellation()) {
+        Iterator<TailCursorsResponse> events =
+            call.call(() -> CursorServiceGrpc.newBlockingStub(user).tailCursors(tail));
+        TailCursorsResponse first = Iterators.find(events, TailCursorsResponse::hasMoved);
+        assertThat(first.getMoved().getCursorsList())
+            .extracting(Cursor::getSequenceId)
+            .containsExactly(1L);
+      }
+    }
   }
 
   private static Set<String> trailers(Channel channel, CommitCursorsRequest commit) {

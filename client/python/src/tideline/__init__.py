@@ -1,0 +1,86 @@
+"""The client of Tideline. `Client` blocks, and `tideline.aio.Client` is its twin for asyncio."""
+
+from tideline import aio, inbox, query
+from tideline._changes import AddToSet, Increment, Remove, RemoveFromSet, SetIfAbsent
+from tideline._errors import (
+    AccessError,
+    AlreadyExistsError,
+    ConflictError,
+    InvalidRequestError,
+    NotFoundError,
+    TidelineError,
+    UnavailableError,
+)
+from tideline._filters import Field, Filter
+from tideline._model import (
+    Appended,
+    Conversation,
+    Coverage,
+    Cursor,
+    CursorsReset,
+    Damaged,
+    Entry,
+    FannedOut,
+    Gap,
+    Head,
+    Heartbeat,
+    Hit,
+    Meta,
+    Page,
+    Synced,
+    Updated,
+)
+from tideline._nodes import Tls
+from tideline._sync.client import Client
+from tideline._sync.inbox import InboxSync
+from tideline._sync.pages import Listing, Scan
+from tideline._sync.store import Store
+from tideline._sync.tails import CursorTail, Tail
+from tideline._values import GeoPoint, Json, TimelineId
+
+__all__ = [
+    "AccessError",
+    "AddToSet",
+    "AlreadyExistsError",
+    "Appended",
+    "Client",
+    "ConflictError",
+    "Conversation",
+    "Coverage",
+    "Cursor",
+    "CursorTail",
+    "CursorsReset",
+    "Damaged",
+    "Entry",
+    "FannedOut",
+    "Field",
+    "Filter",
+    "Gap",
+    "GeoPoint",
+    "Head",
+    "Heartbeat",
+    "Hit",
+    "InboxSync",
+    "Increment",
+    "InvalidRequestError",
+    "Json",
+    "Listing",
+    "Meta",
+    "NotFoundError",
+    "Page",
+    "Remove",
+    "RemoveFromSet",
+    "Scan",
+    "SetIfAbsent",
+    "Store",
+    "Synced",
+    "Tail",
+    "TidelineError",
+    "TimelineId",
+    "Tls",
+    "UnavailableError",
+    "Updated",
+    "aio",
+    "inbox",
+    "query",
+]

@@ -1,0 +1,1 @@
+"""The calls. They are written for asyncio, and the build derives the blocking client from them."""

@@ -1,0 +1,112 @@
+"""Sends requests to the nodes, and repeats them where that is safe."""
+
+import math
+from collections.abc import Callable, Iterable
+from typing import TypeAlias, TypeVar
+
+import grpc
+from google.protobuf.message import Message
+
+from tideline import _errors
+from tideline._attempts import RENEWALS_MAX, Attempts
+from tideline._errors import Kind, TidelineError
+from tideline._io_async import Channel, Supplied, resolve, sleep
+from tideline._nodes import Nodes, Tls, credentials
+from tideline.v1 import cursor_pb2, meta_pb2, search_pb2, store_pb2, timeline_pb2
+
+R = TypeVar("R", bound=Message)
+
+Token: TypeAlias = str | Callable[[], Supplied[str]]
+
+# Each method has a type of request of its own.
+METHODS = {
+    method.input_type.full_name: f"/{service.full_name}/{method.name}"
+    for module in (cursor_pb2, meta_pb2, search_pb2, store_pb2, timeline_pb2)
+    for service in module.DESCRIPTOR.services_by_name.values()
+    for method in service.methods
+}
+
+
+class Caller:
+    def __init__(
+        self,
+        addresses: Iterable[str],
+        tls: Tls | None,
+        token: Token | None,
+        timeout: float,
+        cluster_id: str | None,
+    ) -> None:
+        if token is not None and tls is None:
+            raise ValueError("a token needs tls: in plain text, whoever listens could take it")
+        if not 0 < timeout < math.inf:
+            raise ValueError(f"timeout {timeout} must be a positive number of seconds")
+        self.nodes = Nodes(addresses, cluster_id)
+        self.timeout = timeout
+        self.is_closed = False
+        self._token = token
+        trust = None if tls is None else credentials(tls)
+        self.channels = {address: Channel(address, trust) for address in self.nodes.addresses}
+
+    async def close(self) -> None:
+        self.is_closed = True
+        for channel in self.channels.values():
+            await channel.close()
+
+    async def call(
+        self,
+        request: Message | Callable[[Attempts], Message],
+        reply_type: type[R],
+        kind: Kind = Kind.READ,
+        key: str | None = None,
+    ) -> R:
+        """Tries until the timeout. `request` may be a function that makes each attempt's."""
+        attempts = Attempts(kind, self.timeout)
+        maybe_written = False
+        while True:
+            try:
+                sent = request if isinstance(request, Message) else request(attempts)
+                return await self.attempt(sent, reply_type, attempts)
+            except TidelineError as error:
+                # A later refusal does not prove that an earlier attempt failed.
+                maybe_written |= error.outcome_unknown
+                error.outcome_unknown, error.key = maybe_written, key
+                pause = attempts.pause_after(error)
+                if pause is None:
+                    raise
+            await sleep(pause)
+
+    async def attempt(self, request: Message, reply_type: type[R], attempts: Attempts) -> R:
+        token = await self.token()
+        if self.is_closed:
+            raise _errors.closed()
+        address = self.nodes.current
+        try:
+            reply, headers = await self.channels[address].unary(
+                METHODS[request.DESCRIPTOR.full_name],
+                request.SerializeToString(),
+                self.nodes.headers(token),
+                attempts.limit(len(self.channels)),
+            )
+        except grpc.RpcError as failure:
+            raise await self.judge(failure, address, token, attempts) from None
+        self.nodes.answered(headers)
+        return reply_type.FromString(reply)
+
+    async def token(self) -> str | None:
+        if self._token is None or isinstance(self._token, str):
+            return self._token
+        token: object = await resolve(self._token())
+        if not isinstance(token, str):
+            raise TypeError(f"the token function must return a str, not {type(token).__name__}")
+        return token
+
+    async def judge(
+        self, failure: grpc.RpcError, address: str, token: str | None, attempts: Attempts
+    ) -> TidelineError:
+        """The error of a failed attempt. A refused token is no refusal if there is a new one."""
+        error = _errors.of_call(failure, attempts.kind)
+        self.nodes.failed(address, error)
+        if error.status == "UNAUTHENTICATED" and attempts.renewals < RENEWALS_MAX:
+            attempts.renewals += 1
+            error.retryable = await self.token() != token
+        return error

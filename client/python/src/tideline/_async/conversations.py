@@ -1,0 +1,83 @@
+"""The conversation list."""
+
+from collections.abc import Iterable, Sequence
+
+from tideline import _replies
+from tideline._async.calls import StoreCalls
+from tideline._async.pages import PAGE_SIZE_MAX, Listing
+from tideline._filters import Where, encode_filter
+from tideline._model import Conversation
+from tideline._values import TimelineId, encode_id, encode_ids, encode_projection, encode_text
+from tideline.v1 import conversation_pb2 as wire
+from tideline.v1 import types_pb2
+
+
+class Conversations(StoreCalls):
+    def conversations(
+        self,
+        timelines: Iterable[TimelineId] | None = None,
+        *,
+        prefix: TimelineId | None = None,
+        memberships: tuple[str, TimelineId] | None = None,
+        reader: str = "",
+        where: Where | None = None,
+        unread_where: Where | None = None,
+        unread_limit: int | None = None,
+        membership_where: Where | None = None,
+        fields: Sequence[str] | None = None,
+        meta: Sequence[str] | bool = False,
+        membership_fields: Sequence[str] | bool = False,
+        page_size: int = PAGE_SIZE_MAX,
+    ) -> Listing[Conversation]:
+        """Timelines by their last message, newest first, with the unread count of `reader`.
+
+        Choose named `timelines`, those with a `prefix`, or the `memberships` (store, user).
+        Only entries that match `where` are messages, and only messages that match `unread_where`
+        are unread. `meta` and `membership_fields` name the fields to return, or are True for all.
+        """
+        if [timelines, prefix, memberships].count(None) != 2:
+            raise ValueError("give exactly one of timelines, prefix and memberships")
+        request = wire.ListConversationsRequest(
+            store=self._store,
+            reader=encode_text(reader, "reader"),
+            message_filter=encode_filter(where),
+            unread_filter=encode_filter(unread_where),
+            unread_limit=unread_limit,
+            projection=encode_projection(fields),
+            meta=_wanted(meta),
+            limit=page_size,
+        )
+        if timelines is not None:
+            request.named.CopyFrom(wire.NamedTimelines(timelines=encode_ids(timelines)))
+        if prefix is not None:
+            request.prefix.CopyFrom(wire.TimelinePrefix(fields=encode_id(prefix).fields))
+        if memberships is not None:
+            records = wire.UserMemberships(
+                store=memberships[0],
+                prefix=encode_id(memberships[1]).fields,
+                filter=encode_filter(membership_where),
+                projection=_wanted(membership_fields),
+            )
+            request.memberships.CopyFrom(records)
+        elif membership_where is not None or membership_fields:
+            raise ValueError("membership_where and membership_fields need memberships")
+
+        def with_token(token: bytes) -> wire.ListConversationsRequest | None:
+            if request.HasField("named") and not request.named.timelines:
+                return None
+            paged = wire.ListConversationsRequest(page_token=token)
+            paged.MergeFrom(request)
+            return paged
+
+        return Listing(
+            self._caller,
+            with_token,
+            wire.ListConversationsResponse,
+            lambda reply: map(_replies.conversation, reply.conversations),
+        )
+
+
+def _wanted(fields: Sequence[str] | bool) -> types_pb2.Projection | None:
+    if isinstance(fields, bool):
+        return encode_projection(None) if fields else None
+    return encode_projection(fields) if fields else None

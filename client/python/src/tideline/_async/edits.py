@@ -1,0 +1,111 @@
+"""Writes that change or remove entries."""
+
+from collections.abc import Mapping
+
+from tideline import _changes
+from tideline._async.appends import key_or_new
+from tideline._async.calls import StoreCalls
+from tideline._attempts import new_key
+from tideline._errors import InvalidRequestError, Kind
+from tideline._filters import Where, encode_filter
+from tideline._model import Updated
+from tideline._values import TimelineId, decode_message, encode_id, encode_message
+from tideline.v1 import timeline_pb2 as wire
+
+
+class Edits(StoreCalls):
+    async def put(
+        self,
+        timeline: TimelineId,
+        entry_id: int,
+        message: Mapping[str, object],
+        *,
+        overwrite: bool = False,
+    ) -> None:
+        """Writes at a chosen id, in a MANUAL store. It is not repeated after an unknown outcome."""
+        request = wire.PutRequest(
+            store=self._store,
+            timeline=encode_id(timeline),
+            sequence_id=entry_id,
+            message=encode_message(message),
+            overwrite=overwrite,
+        )
+        await self._caller.call(request, wire.PutResponse, Kind.ONCE)
+
+    async def update(
+        self,
+        timeline: TimelineId,
+        entry_id: int,
+        changes: Mapping[str, object],
+        *,
+        where: Where | None = None,
+        expected_revision: int | None = None,
+        announce: bool = False,
+        key: str | None = None,
+    ) -> Updated:
+        """Gives each field a new value or a change, such as `Increment(1)`: all of them or none.
+
+        `announce` also appends a CHANGE entry, so that tails and syncs learn of the edit.
+        """
+        request = wire.UpdateRequest(
+            store=self._store,
+            timeline=encode_id(timeline),
+            sequence_id=entry_id,
+            condition=encode_filter(where),
+            expected_revision=expected_revision,
+            announce=announce,
+            request_id=key_or_new(key),
+        )
+        if _changes.needs_operations(changes):
+            _changes.add_operations(request, changes)
+        else:
+            _changes.add_plain(request, changes)
+        try:
+            reply = await self._caller.call(
+                request, wire.UpdateResponse, Kind.REPEATABLE, request.request_id
+            )
+        except InvalidRequestError as error:
+            _changes.explain_old_node(request, error)
+            raise
+        change_id = reply.change_sequence_id or None
+        return Updated(reply.revision, decode_message(reply.values), change_id)
+
+    async def recall(
+        self, timeline: TimelineId, entry_id: int, *, announce: bool = False
+    ) -> int | None:
+        """Removes the content and keeps the id. Returns the id of the CHANGE entry, if any."""
+        request = wire.RecallRequest(
+            store=self._store,
+            timeline=encode_id(timeline),
+            sequence_id=entry_id,
+            announce=announce,
+            request_id=new_key(),
+        )
+        reply = await self._caller.call(request, wire.RecallResponse, Kind.REPEATABLE)
+        return reply.change_sequence_id or None
+
+    async def delete(
+        self, timeline: TimelineId, entry_id: int, *, announce: bool = False
+    ) -> int | None:
+        """Removes the entry. Returns the id of the CHANGE entry, if any."""
+        request = wire.DeleteRequest(
+            store=self._store,
+            timeline=encode_id(timeline),
+            sequence_id=entry_id,
+            announce=announce,
+            request_id=new_key(),
+        )
+        reply = await self._caller.call(request, wire.DeleteResponse, Kind.REPEATABLE)
+        return reply.change_sequence_id or None
+
+    async def trim(self, timeline: TimelineId, through: int) -> None:
+        """Removes all entries up to and including an id."""
+        request = wire.TrimRequest(
+            store=self._store, timeline=encode_id(timeline), through_sequence_id=through
+        )
+        await self._caller.call(request, wire.TrimResponse, Kind.REPEATABLE)
+
+    async def delete_timeline(self, timeline: TimelineId) -> None:
+        """Removes entries, meta and cursors. It is not repeated after an unknown outcome."""
+        request = wire.DeleteTimelineRequest(store=self._store, timeline=encode_id(timeline))
+        await self._caller.call(request, wire.DeleteTimelineResponse, Kind.ONCE)

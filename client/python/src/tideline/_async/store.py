@@ -1,0 +1,46 @@
+"""One store, with all calls about it."""
+
+from collections.abc import Callable
+
+from tideline._async.appends import Appends
+from tideline._async.caller import Caller
+from tideline._async.conversations import Conversations
+from tideline._async.cursors import Cursors
+from tideline._async.edits import Edits
+from tideline._async.inbox import InboxSync, Memberships
+from tideline._async.meta import Metas
+from tideline._async.reads import Reads
+from tideline._async.search import Searches
+from tideline._model import Entry
+from tideline._values import TimelineId
+from tideline.inbox import Reference, State
+
+
+class Store(Appends, Edits, Reads, Conversations, Searches):
+    """The timelines of one store. Get it from `Client.store`."""
+
+    def __init__(self, caller: Caller, name: str) -> None:
+        super().__init__(caller, name)
+        self.name = name
+        self.meta = Metas(caller, name)
+        self.cursors = Cursors(caller, name)
+
+    def inbox_sync(
+        self,
+        inbox: TimelineId,
+        *,
+        conversations: "Store",
+        reference: Callable[[Entry], Reference | None],
+        memberships: Memberships,
+        state: State | None = None,
+        limit: int = 200,
+    ) -> InboxSync:
+        """Brings one device up to date from an inbox in this store.
+
+        `reference` tells which entry of which conversation an inbox entry stands for, if any.
+        `memberships` returns the user's conversations, each with the id after which they joined
+        or a `Membership`. It must not lack one that has reached the inbox, so do not cache it.
+        """
+        return InboxSync(
+            self, inbox, conversations, reference, memberships, state or State(), limit
+        )

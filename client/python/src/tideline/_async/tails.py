@@ -1,0 +1,224 @@
+"""Streams that resume by themselves, on any node."""
+
+import logging
+import math
+from abc import ABC, abstractmethod
+from collections import deque
+from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
+from typing import Generic, Self, TypeAlias, TypeVar
+
+import grpc
+from google.protobuf.message import Message
+
+from tideline import _errors, _replies
+from tideline._async.caller import METHODS, Caller
+from tideline._attempts import Attempts
+from tideline._errors import Kind
+from tideline._io_async import Replies, sleep
+from tideline._model import Cursor, CursorsReset, Damaged, Entry, Gap, Heartbeat
+from tideline._values import TimelineId, canonical, decode_id, decode_time, encode_id
+from tideline.v1 import cursor_pb2, timeline_pb2, types_pb2
+
+Event = TypeVar("Event")
+
+TailEvent: TypeAlias = Entry | Gap | Damaged | Heartbeat
+CursorEvent: TypeAlias = Cursor | CursorsReset | Damaged | Heartbeat
+
+_LOG = logging.getLogger("tideline")
+
+# After so many failures in a row, which take about a second, a tail logs that it is waiting.
+_FAILURES_TO_LOG = 7
+
+
+class _Stream(ABC, Generic[Event]):
+    """It opens at the first read. One thread or task reads, and any may close it."""
+
+    def __init__(self, caller: Caller) -> None:
+        self._caller = caller
+        self._events: deque[Event] = deque()
+        self._replies: Replies | None = None
+        self._is_closed = False
+        self._address = ""
+        self._token: str | None = None
+
+    @abstractmethod
+    def _request(self) -> Message:
+        """Asked only when all fetched events were handed out."""
+
+    @abstractmethod
+    def _decode(self, reply: bytes) -> Iterable[Event]: ...
+
+    def close(self) -> None:
+        """Ends the stream, and with it the loop that reads it."""
+        self._is_closed = True
+        self._hang_up()
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        self.close()
+
+    def __aiter__(self) -> Self:
+        return self
+
+    async def events(self) -> AsyncIterator[Event]:
+        """All events, including heartbeats and damage."""
+        while (event := await self._next_event()) is not None:
+            yield event
+
+    async def _next_event(self) -> Event | None:
+        attempts = Attempts(Kind.READ, math.inf)
+        while self._is_open():
+            if self._events:
+                return self._events.popleft()
+            try:
+                reply = await self._read()
+            except grpc.RpcError as failure:
+                if self._is_open():
+                    await self._recover(failure, attempts)
+            else:
+                self._events.extend(() if reply is None else self._decode(reply))
+        return None
+
+    def _is_open(self) -> bool:
+        return not self._is_closed and not self._caller.is_closed
+
+    async def _read(self) -> bytes | None:
+        caller, replies, reply = self._caller, self._replies, None
+        is_new = replies is None
+        try:
+            if replies is None:
+                self._address, self._token = caller.nodes.current, await caller.token()
+                request = self._request()
+                replies = self._replies = caller.channels[self._address].stream(
+                    METHODS[request.DESCRIPTOR.full_name],
+                    request.SerializeToString(),
+                    caller.nodes.headers(self._token),
+                )
+            # Asked after the stream is known, so that `close` either finds it or is seen here.
+            reply = await replies.read() if self._is_open() else None
+            if is_new and reply is not None:
+                caller.nodes.answered(await replies.headers())
+            return reply
+        finally:
+            if reply is None:
+                self._hang_up()
+
+    async def _recover(self, failure: grpc.RpcError, attempts: Attempts) -> None:
+        error = await self._caller.judge(failure, self._address, self._token, attempts)
+        pause = attempts.pause_after(error)
+        if pause is None:
+            raise error from None
+        if attempts.failures == _FAILURES_TO_LOG:
+            _LOG.warning("A tail is waiting for a node: %s", error)
+        await sleep(pause)
+
+    def _hang_up(self) -> None:
+        replies, self._replies = self._replies, None
+        if replies is not None:
+            replies.cancel()
+
+
+class Tail(_Stream[TailEvent]):
+    """Yields each entry once and in order. It raises for a damaged timeline, and can go on."""
+
+    def __init__(
+        self,
+        caller: Caller,
+        store: str,
+        positions: Mapping[TimelineId, int | None],
+        projection: types_pb2.Projection,
+    ) -> None:
+        super().__init__(caller)
+        self.positions = {canonical(timeline): after for timeline, after in positions.items()}
+        """The last id that was handed out, by timeline. Save it to resume after a restart."""
+        self.gaps: list[Gap] = []
+        """What the loop has passed over because it had expired or was trimmed."""
+        self._store = store
+        self._projection = projection
+
+    async def __anext__(self) -> Entry:
+        while (event := await self._next_event()) is not None:
+            match event:
+                case Entry():
+                    return event
+                case Gap():
+                    self.gaps.append(event)
+                case Damaged():
+                    raise event.error
+        raise StopAsyncIteration
+
+    async def _next_event(self) -> TailEvent | None:
+        event = await super()._next_event()
+        if isinstance(event, Entry):
+            self.positions[event.timeline] = event.id
+        return event
+
+    def _request(self) -> Message:
+        return timeline_pb2.TailRequest(
+            store=self._store,
+            positions=encode_positions(self.positions),
+            projection=self._projection,
+        )
+
+    def _decode(self, reply: bytes) -> Iterable[TailEvent]:
+        wire = timeline_pb2.TailResponse.FromString(reply)
+        if wire.HasField("heartbeat"):
+            statuses = [coverage.status for coverage in wire.heartbeat.coverages]
+            yield _heartbeat(wire.heartbeat.time_ms, self.positions, statuses)
+        elif wire.HasField("entries"):
+            news = _replies.synced(wire.entries, self.positions[decode_id(wire.entries.timeline)])
+            if news.error is not None:
+                yield Damaged(news.timeline, news.error)
+            elif news.coverage.trimmed:
+                yield Gap(news.timeline, news.coverage.first_retained_id)
+            if not news.entries:
+                self.positions[news.timeline] = news.position
+            yield from news.entries
+
+
+class CursorTail(_Stream[CursorEvent]):
+    """Yields the present cursors, then each that moves. A cursor may come again unchanged."""
+
+    def __init__(self, caller: Caller, request: cursor_pb2.TailCursorsRequest) -> None:
+        super().__init__(caller)
+        self._wire = request
+
+    async def __anext__(self) -> Cursor:
+        while (event := await self._next_event()) is not None:
+            match event:
+                case Cursor():
+                    return event
+                case Damaged():
+                    raise event.error
+        raise StopAsyncIteration
+
+    def _request(self) -> Message:
+        return self._wire
+
+    def _decode(self, reply: bytes) -> Iterable[CursorEvent]:
+        wire = cursor_pb2.TailCursorsResponse.FromString(reply)
+        if wire.HasField("heartbeat"):
+            timelines = map(decode_id, self._wire.timelines)
+            yield _heartbeat(wire.heartbeat.time_ms, timelines, wire.heartbeat.statuses)
+        elif wire.HasField("moved"):
+            timeline = decode_id(wire.moved.timeline)
+            if wire.moved.HasField("error"):
+                yield Damaged(timeline, _errors.of_item(wire.moved.error, Kind.READ))
+            if wire.moved.reset:
+                yield CursorsReset(timeline)
+            yield from (_replies.cursor(timeline, cursor) for cursor in wire.moved.cursors)
+
+
+def encode_positions(positions: Mapping[TimelineId, int | None]) -> list[timeline_pb2.SyncPosition]:
+    return [
+        timeline_pb2.SyncPosition(timeline=encode_id(timeline), after_sequence_id=after)
+        for timeline, after in positions.items()
+    ]
+
+
+def _heartbeat(time_ms: int, timelines: Iterable[TimelineId], statuses: Sequence[int]) -> Heartbeat:
+    pairs = zip(timelines, statuses, strict=False)
+    away = [timeline for timeline, status in pairs if status == types_pb2.COVERAGE_STATUS_ERROR]
+    return Heartbeat(decode_time(time_ms), away)

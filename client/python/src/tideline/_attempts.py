@@ -1,0 +1,64 @@
+"""When a call is tried again."""
+
+import random
+import secrets
+import time
+from dataclasses import dataclass, field
+
+from tideline._errors import Kind, TidelineError
+
+_BACKOFF_FIRST = 0.02
+_BACKOFF_MAX = 1.0
+
+# An attempt that begins after this share of the timeout would only hide the real error.
+_LAST_START = 0.95
+
+# A signer with a wrong key has a new token every time.
+RENEWALS_MAX = 3
+
+# Jitter must not draw from the application's seeded generator.
+_JITTER = random.SystemRandom()
+
+
+def new_key() -> str:
+    """A message key or request id that differs in forked processes too."""
+    return secrets.token_urlsafe(16)
+
+
+def now_ms() -> int:
+    return time.time_ns() // 1_000_000
+
+
+@dataclass
+class Attempts:
+    """The attempts of one call, within its timeout. All durations are in seconds."""
+
+    kind: Kind
+    timeout: float
+    failures: int = 0
+    renewals: int = 0
+    timed_out: bool = False
+    first_ms: int = field(default_factory=now_ms)
+    _begun: float = field(default_factory=time.monotonic)
+
+    def age(self) -> float:
+        return time.monotonic() - self._begun
+
+    def send_ms(self) -> int:
+        """The time of this attempt, by a clock that agrees with `first_ms` and is never set."""
+        return self.first_ms + int(self.age() * 1000)
+
+    def limit(self, node_count: int) -> float:
+        """A silent node costs a third of the timeout. The rest is left to a call that is slow."""
+        left = max(0.0, self.timeout - self.age())
+        may_move = node_count > 1 and self.kind is not Kind.ONCE and not self.timed_out
+        return min(left, self.timeout / 3) if may_move else left
+
+    def pause_after(self, error: TidelineError) -> float | None:
+        """How long to wait before the next attempt, or None if there is to be none."""
+        self.timed_out |= error.status == "DEADLINE_EXCEEDED"
+        ceiling = min(_BACKOFF_MAX, _BACKOFF_FIRST * 2 ** min(self.failures, 16))
+        self.failures += 1
+        pause = max(error.retry_after, _JITTER.uniform(0, ceiling))
+        in_time = self.age() + pause < self.timeout * _LAST_START
+        return pause if error.retryable and in_time else None

@@ -1,0 +1,92 @@
+"""The input and output of the asyncio client. `_io_sync` has the same names."""
+
+import asyncio
+import inspect
+from collections.abc import Awaitable
+from typing import Any, TypeAlias, TypeVar
+
+import grpc
+
+from tideline._nodes import CHANNEL_OPTIONS
+
+T = TypeVar("T")
+
+Pending: TypeAlias = Awaitable[T]
+"""What a function of the client returns."""
+
+Supplied: TypeAlias = T | Awaitable[T]
+"""What a function of the application may return."""
+
+Headers: TypeAlias = tuple[tuple[str, str], ...]
+
+sleep = asyncio.sleep
+
+
+async def resolve(supplied: Supplied[T]) -> T:
+    return await supplied if inspect.isawaitable(supplied) else supplied
+
+
+class Replies:
+    """The replies of one streaming call."""
+
+    def __init__(self, call: Any) -> None:
+        self._call = call
+
+    async def headers(self) -> dict[str, str]:
+        return dict(tuple(await self._call.initial_metadata()))
+
+    async def read(self) -> bytes | None:
+        """None at the end, and after `cancel`."""
+        try:
+            reply = await self._call.read()
+        except asyncio.CancelledError:
+            if _is_task_cancelled():
+                raise
+            return None
+        return reply if isinstance(reply, bytes) else None
+
+    def cancel(self) -> None:
+        self._call.cancel()
+
+
+class Channel:
+    """A connection to one node. It belongs to the event loop of its first call."""
+
+    def __init__(self, address: str, credentials: grpc.ChannelCredentials | None) -> None:
+        self._target = f"dns:///{address}"
+        self._credentials = credentials
+        self._channel: grpc.aio.Channel | None = None
+
+    async def unary(
+        self, method: str, request: bytes, headers: Headers, seconds: float
+    ) -> tuple[bytes, dict[str, str]]:
+        call: Any = self._open().unary_unary(method)(request, metadata=headers, timeout=seconds)
+        try:
+            return await call, dict(tuple(await call.initial_metadata()))
+        except asyncio.CancelledError:
+            if _is_task_cancelled():
+                raise
+            # Closing the channel cancels its calls, which must not look like a cancelled task.
+            none = grpc.aio.Metadata()
+            raise grpc.aio.AioRpcError(grpc.StatusCode.CANCELLED, none, none, "closed") from None
+
+    def stream(self, method: str, request: bytes, headers: Headers) -> Replies:
+        return Replies(self._open().unary_stream(method)(request, metadata=headers))
+
+    async def close(self) -> None:
+        if self._channel is not None:
+            await self._channel.close(None)
+
+    def _open(self) -> grpc.aio.Channel:
+        if self._channel is None:
+            self._channel = (
+                grpc.aio.insecure_channel(self._target, CHANNEL_OPTIONS)
+                if self._credentials is None
+                else grpc.aio.secure_channel(self._target, self._credentials, CHANNEL_OPTIONS)
+            )
+        return self._channel
+
+
+def _is_task_cancelled() -> bool:
+    task = asyncio.current_task()
+    return task is None or task.cancelling() > 0

@@ -1,0 +1,171 @@
+"""What calls return. All times are in UTC."""
+
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Any, Generic, Literal, TypeVar
+
+from tideline._errors import TidelineError
+from tideline._values import TimelineId
+
+T = TypeVar("T")
+
+
+@dataclass(frozen=True, slots=True)
+class Entry:
+    """A message, or a CHANGE entry that announces an edit of the entry `target_id`."""
+
+    timeline: TimelineId
+    id: int
+    time: datetime
+    message: dict[str, Any]
+    """Empty in a recalled entry and in a CHANGE entry."""
+    revision: int = 0
+    recalled: bool = False
+    change: Literal["updated", "recalled", "deleted"] | None = None
+    target_id: int | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Coverage:
+    """How completely a read of one timeline was answered."""
+
+    last_id: int
+    first_retained_id: int
+    next_id: int
+    """Where to read on, in the direction of the read."""
+    has_more: bool
+    trimmed: bool
+    """Whether requested entries below `first_retained_id` are gone."""
+    epoch: int
+    """If it changes, the timeline was deleted or restored: discard what you cached of it."""
+    rewound: bool
+    """Whether the read began after an id that a restore has undone."""
+
+
+@dataclass(frozen=True, slots=True)
+class Gap:
+    """Requested entries below `first_retained_id` have expired or were trimmed."""
+
+    timeline: TimelineId
+    first_retained_id: int
+
+
+@dataclass(frozen=True, slots=True)
+class Synced:
+    """The new entries of one timeline. Pass `position` to the next sync."""
+
+    timeline: TimelineId
+    entries: list[Entry]
+    position: int | None
+    coverage: Coverage
+    error: TidelineError | None
+    """If it is set, there are no entries and the coverage means nothing."""
+
+
+@dataclass(frozen=True, slots=True)
+class Head:
+    """The summary of a timeline. Its last id is 0 if it never had an entry."""
+
+    timeline: TimelineId
+    last_id: int
+    first_retained_id: int
+    last_time: datetime | None
+    epoch: int
+
+
+@dataclass(frozen=True, slots=True)
+class Appended:
+    id: int
+    time: datetime
+    duplicate: bool
+    """Whether an earlier attempt with this key had stored the message."""
+
+
+@dataclass(frozen=True, slots=True)
+class FannedOut:
+    conversation: Appended | None
+    inboxes: list[Appended]
+
+
+@dataclass(frozen=True, slots=True)
+class Updated:
+    revision: int
+    values: dict[str, Any]
+    """The new values of the fields that were incremented, changed as sets or set if absent."""
+    change_id: int | None = None
+    """The id of the CHANGE entry, if the update was announced."""
+
+
+@dataclass(frozen=True, slots=True)
+class Meta:
+    timeline: TimelineId
+    fields: dict[str, Any]
+    revision: int
+    time: datetime
+
+
+@dataclass(frozen=True, slots=True)
+class Cursor:
+    """The last id that a reader has read, or 0."""
+
+    timeline: TimelineId
+    reader: str
+    id: int
+
+
+@dataclass(frozen=True, slots=True)
+class Conversation:
+    """A timeline in a conversation list. If `error` is set, only `timeline` counts besides."""
+
+    timeline: TimelineId
+    last: Entry | None
+    unread: int
+    unread_capped: bool
+    """Whether counting stopped early, so that there may be more."""
+    cursor: int
+    meta: dict[str, Any]
+    membership: dict[str, Any]
+    coverage: Coverage
+    error: TidelineError | None
+
+
+@dataclass(frozen=True, slots=True)
+class Hit(Generic[T]):
+    """An entry or a meta that a search has found."""
+
+    item: T
+    score: float
+    """Only if the hits are sorted by "_score"."""
+    highlights: dict[str, list[list[tuple[str, bool]]]]
+    """By field: fragments, each a list of (text, whether it matched). Nothing is escaped."""
+
+
+@dataclass(frozen=True, slots=True)
+class Page(Generic[T]):
+    items: list[T]
+    next_token: bytes
+    """Empty after the last page."""
+
+
+@dataclass(frozen=True, slots=True)
+class Heartbeat:
+    """A tail has nothing else that is new. The first heartbeat ends the backlog."""
+
+    time: datetime
+    unavailable: list[TimelineId]
+    """Timelines that cannot be read now. They resume by themselves."""
+
+
+@dataclass(frozen=True, slots=True)
+class Damaged:
+    """A followed timeline cannot be read until it is repaired. The others go on."""
+
+    timeline: TimelineId
+    error: TidelineError
+
+
+@dataclass(frozen=True, slots=True)
+class CursorsReset:
+    """Forget the timeline's cursors. Those that exist follow."""
+
+    timeline: TimelineId

@@ -1,0 +1,106 @@
+"""Which node to call, and what each call tells it."""
+
+import re
+import threading
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from os import PathLike
+from pathlib import Path
+from typing import Self
+
+import grpc
+
+from tideline._errors import TidelineError
+
+CHANNEL_OPTIONS = (
+    # These notice a vanished host after 25 seconds, also under a tail that sends nothing.
+    ("grpc.keepalive_time_ms", 20_000),
+    ("grpc.keepalive_timeout_ms", 5_000),
+    ("grpc.http2.ping_timeout_ms", 5_000),
+    ("grpc.http2.max_pings_without_data", 0),
+    # By default, gRPC waits up to two minutes before it connects again.
+    ("grpc.initial_reconnect_backoff_ms", 100),
+    ("grpc.max_reconnect_backoff_ms", 1_000),
+    # Despite its name, this is how long connecting may take.
+    ("grpc.min_reconnect_backoff_ms", 5_000),
+    ("grpc.use_local_subchannel_pool", 1),
+    # A retry policy from DNS could repeat a write that must not be repeated.
+    ("grpc.service_config_disable_resolution", 1),
+    ("grpc.primary_user_agent", "tideline-python"),
+)
+
+_PORT_DEFAULT = 7420
+_ADDRESS = re.compile(r"(\[[^\[\]\s]+]|[^\[\]:/,\s]+)(?::([0-9]{1,5}))?")
+_TOKEN = re.compile(r"[A-Za-z0-9._~+/=-]+")  # RFC 6750
+_CLUSTER_ID = "tideline-cluster-id"
+_GENERATION = "tideline-generation"
+
+
+@dataclass(frozen=True, slots=True)
+class Tls:
+    """PEM files, read when the client is made. Without `ca`, public authorities are trusted."""
+
+    ca: str | PathLike[str] | None = None
+    certificate: str | PathLike[str] | None = None
+    key: str | PathLike[str] | None = None
+
+    @classmethod
+    def folder(cls, folder: str | PathLike[str]) -> Self:
+        """A folder that `tideline certs` has made, such as certs/accounts/admin."""
+        ca, certificate, key = (Path(folder, name) for name in ("ca.crt", "tls.crt", "tls.key"))
+        return cls(ca, certificate, key) if certificate.exists() else cls(ca)
+
+
+def credentials(tls: Tls) -> grpc.ChannelCredentials:
+    if (tls.certificate is None) != (tls.key is None):
+        raise ValueError("Tls needs both a certificate and its key, or neither")
+    files = (tls.ca, tls.key, tls.certificate)
+    ca, key, certificate = (None if file is None else Path(file).read_bytes() for file in files)
+    if ca == b"":
+        raise ValueError(f"{tls.ca} is empty; it must hold the certificate of an authority")
+    return grpc.ssl_channel_credentials(ca, key, certificate)
+
+
+class Nodes:
+    """Stays with one node until it fails, and with the cluster that answered first. Thread-safe."""
+
+    def __init__(self, addresses: Iterable[str], cluster_id: str | None) -> None:
+        self.addresses = list(dict.fromkeys(_with_port(address) for address in addresses))
+        self.current = self.addresses[0]
+        self._cluster_id = cluster_id
+        self._generation = 0
+        self._lock = threading.Lock()  # Guards changes of the three fields above.
+
+    def headers(self, token: str | None) -> tuple[tuple[str, str], ...]:
+        if token is not None and not _TOKEN.fullmatch(token.strip()):
+            raise ValueError(
+                "the token is empty or has characters that no token has; copy it again"
+            )
+        headers = {
+            "authorization": token and f"Bearer {token.strip()}",
+            _CLUSTER_ID: self._cluster_id,
+            _GENERATION: self._generation,
+        }
+        return tuple((name, str(value)) for name, value in headers.items() if value)
+
+    def answered(self, headers: Mapping[str, str]) -> None:
+        with self._lock:
+            self._cluster_id = self._cluster_id or headers.get(_CLUSTER_ID)
+            self._generation = max(self._generation, int(headers.get(_GENERATION, 0)))
+
+    def failed(self, address: str, error: TidelineError) -> None:
+        is_away = error.status in {"UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED"}
+        if is_away or error.reason in {"WRONG_CLUSTER", "TOO_MANY_TAILS"}:
+            with self._lock:
+                if self.current == address:  # Else another call has moved on already.
+                    following = self.addresses.index(address) + 1
+                    self.current = self.addresses[following % len(self.addresses)]
+
+
+def _with_port(address: str) -> str:
+    if not isinstance(address, str):
+        raise TypeError(f"each address is an argument of its own and a str, not {address!r}")
+    parts = _ADDRESS.fullmatch(address.strip())
+    if parts is None or not 0 < int(parts[2] or _PORT_DEFAULT) < 2**16:
+        raise ValueError(f"address {address!r} must be like host, host:7420 or [::1]:7420")
+    return f"{parts[1]}:{parts[2] or _PORT_DEFAULT}"

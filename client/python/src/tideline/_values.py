@@ -1,0 +1,188 @@
+"""Python values and identifiers, to and from their protobuf forms."""
+
+import json
+import math
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
+from typing import Any, TypeAlias
+
+from tideline._errors import invalid
+from tideline.v1 import identifier_pb2, types_pb2
+
+TimelineId: TypeAlias = str | int | bytes | tuple[str | int | bytes, ...]
+"""The identifier of a timeline: its only field, or a tuple of its fields."""
+
+_JSON_DEPTH_MAX = 64
+_EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
+_MILLISECOND = timedelta(milliseconds=1)
+
+
+@dataclass(frozen=True, slots=True)
+class GeoPoint:
+    """A place on the earth, in degrees."""
+
+    latitude: float
+    longitude: float
+
+
+@dataclass(frozen=True, slots=True)
+class Json:
+    """Stores a string, number, boolean or list of strings as JSON instead of its own type."""
+
+    value: object
+
+
+def encode_text(text: str, field: str) -> str:
+    if not isinstance(text, str):
+        raise TypeError(f"{field} must be a str, not {type(text).__name__}")
+    try:
+        text.encode()
+    except UnicodeEncodeError as error:
+        surrogate = text[error.start]
+        raise invalid("INVALID_UTF8", field, surrogate, "text without lone surrogates") from None
+    return text
+
+
+def encode_int(number: int, field: str) -> int:
+    if not -(2**63) <= number < 2**63:
+        shown = number if number.bit_length() < 400 else f"{number.bit_length()} bits"
+        raise invalid("OUT_OF_RANGE", field, shown, f"{-(2**63)}..{2**63 - 1}")
+    return number
+
+
+def _encode_float(number: float, field: str) -> float:
+    if not math.isfinite(number):
+        raise invalid("NOT_FINITE", field, number, "a finite number")
+    return number
+
+
+def encode_value(value: object, field: str) -> types_pb2.Value:
+    match value:
+        case str():
+            return types_pb2.Value(string_value=encode_text(value, field))
+        case bool():
+            return types_pb2.Value(bool_value=value)
+        case int():
+            return types_pb2.Value(int64_value=encode_int(value, field))
+        case float():
+            return types_pb2.Value(double_value=_encode_float(value, field))
+        case bytes() | bytearray() | memoryview():
+            return types_pb2.Value(bytes_value=bytes(value))
+        case GeoPoint():
+            return types_pb2.Value(geo_point_value=encode_point(value))
+        case list() | tuple() if all(isinstance(element, str) for element in value):
+            return types_pb2.Value(string_list_value=encode_strings(value, field))
+        case _:
+            text = json.dumps(_plain(value, field, 0), ensure_ascii=False, separators=(",", ":"))
+            return types_pb2.Value(json_value=encode_text(text, field))
+
+
+def _plain(value: object, field: str, depth: int) -> object:
+    """Refuses what `json.dumps` would change or write wrongly, such as the name 1 or NaN."""
+    match value:
+        case None | str() | int():
+            return value
+        case float():
+            return _encode_float(value, field)
+        case Json():
+            return _plain(value.value, field, depth)
+        case Mapping() | list() | tuple() if depth == _JSON_DEPTH_MAX:
+            raise invalid("TOO_DEEP", field, depth + 1, f"{_JSON_DEPTH_MAX} levels")
+        case Mapping():
+            return {
+                encode_text(name, f"each name in {field}"): _plain(member, field, depth + 1)
+                for name, member in value.items()
+            }
+        case list() | tuple():
+            return [_plain(element, field, depth + 1) for element in value]
+        case _:
+            kind = type(value).__name__
+            raise TypeError(f"{field} cannot hold this {kind}; convert it to a string or a number")
+
+
+def decode_value(value: types_pb2.Value) -> Any:
+    match value.WhichOneof("kind"):
+        case "string_value" if value.is_json:
+            return json.loads(value.string_value)
+        case "string_list_value":
+            return list(value.string_list_value.values)
+        case "geo_point_value":
+            return GeoPoint(value.geo_point_value.latitude, value.geo_point_value.longitude)
+        case None:
+            raise ValueError("a value has a type that this client does not know; upgrade it")
+        case kind:
+            return getattr(value, kind)
+
+
+def encode_point(point: GeoPoint) -> types_pb2.GeoPoint:
+    return types_pb2.GeoPoint(latitude=point.latitude, longitude=point.longitude)
+
+
+def encode_strings(strings: Iterable[str], field: str) -> types_pb2.StringList:
+    return types_pb2.StringList(values=[encode_text(string, field) for string in strings])
+
+
+def encode_fields(fields: Mapping[str, object], path: str) -> dict[str, types_pb2.Value]:
+    if not isinstance(fields, Mapping):
+        raise TypeError(f"{path} must be a dict, not {type(fields).__name__}")
+    return {
+        encode_text(name, f"each name in {path}"): encode_value(value, f'{path}["{name}"]')
+        for name, value in fields.items()
+    }
+
+
+def encode_message(message: Mapping[str, object], path: str = "message") -> types_pb2.Message:
+    return types_pb2.Message(fields=encode_fields(message, f"{path}.fields"))
+
+
+def decode_message(message: types_pb2.Message) -> dict[str, Any]:
+    """The fields by name: protobuf's own order changes from one process to the next."""
+    return {name: decode_value(message.fields[name]) for name in sorted(message.fields)}
+
+
+def encode_id(timeline: TimelineId) -> identifier_pb2.TimelineId:
+    fields = timeline if isinstance(timeline, tuple) else (timeline,)
+    return identifier_pb2.TimelineId(fields=[_encode_id_field(field) for field in fields])
+
+
+def _encode_id_field(field: object) -> identifier_pb2.IdentifierValue:
+    match field:
+        case str():
+            return identifier_pb2.IdentifierValue(string_value=encode_text(field, "timeline"))
+        case int() if not isinstance(field, bool):
+            return identifier_pb2.IdentifierValue(int64_value=encode_int(field, "timeline"))
+        case bytes():
+            return identifier_pb2.IdentifierValue(bytes_value=field)
+        case _:
+            kind = type(field).__name__
+            raise TypeError(f"a timeline is a str, int, bytes or a tuple of these, not {kind}")
+
+
+def encode_ids(timelines: Iterable[TimelineId]) -> list[identifier_pb2.TimelineId]:
+    if isinstance(timelines, str | bytes):
+        raise TypeError(f"timelines must be a list, such as [{timelines!r}]")
+    return [encode_id(timeline) for timeline in timelines]
+
+
+def decode_id(timeline: identifier_pb2.TimelineId) -> TimelineId:
+    return canonical(tuple(getattr(f, f.WhichOneof("kind") or "") for f in timeline.fields))
+
+
+def canonical(timeline: TimelineId) -> TimelineId:
+    """The form that replies have, in which a single field stands without a tuple."""
+    return timeline[0] if isinstance(timeline, tuple) and len(timeline) == 1 else timeline
+
+
+def encode_projection(fields: Sequence[str] | None) -> types_pb2.Projection:
+    if isinstance(fields, str):
+        raise TypeError(f"fields must be a list, such as [{fields!r}]")
+    return types_pb2.Projection(field_names=fields, ids_only=fields is not None and not fields)
+
+
+def encode_time(time: datetime) -> int:
+    return (time.astimezone(UTC) - _EPOCH) // _MILLISECOND
+
+
+def decode_time(milliseconds: int) -> datetime:
+    return _EPOCH + milliseconds * _MILLISECOND

@@ -1,0 +1,86 @@
+import pickle
+from datetime import UTC, datetime, timedelta
+
+import pytest
+
+import tideline
+from tideline import Field, InvalidRequestError, inbox, query
+
+
+@pytest.mark.parametrize(
+    "value", [{1: "a"}, {"a": b"x"}, {"a"}, [datetime.now(UTC)], tideline.Increment()]
+)
+def test_a_value_without_a_stored_form_is_refused_by_field(store, room, value):
+    with pytest.raises(TypeError, match=r'message\.fields\["odd"\]'):
+        store.append(room, {"odd": value})
+
+
+def test_a_value_that_contains_itself_is_too_deep(store, room):
+    loop = [1]
+    loop.append(loop)
+    with pytest.raises(InvalidRequestError, match=r"TOO_DEEP.*limit 64 levels"):
+        store.append(room, {"loop": loop})
+
+
+def test_values_keep_their_python_types(store, room):
+    message = {"a": 1, "b": 1.0, "c": True, "d": {"a": 1, "b": 1.0, "c": True}}
+    read = store.get(room, store.append(room, message).id)
+    assert repr(read.message) == repr(message)
+
+
+def test_a_string_is_not_taken_for_a_list_of_its_letters(store, room):
+    with pytest.raises(TypeError, match="timelines must be a list"):
+        store.heads("room")
+    with pytest.raises(TypeError, match="fields must be a list"):
+        store.get(room, 1, fields="text")
+
+
+def test_conditions_refuse_the_keywords_that_would_drop_one_side():
+    with pytest.raises(TypeError, match="combine filters"):
+        _ = 1 < Field("n") < 3
+    with pytest.raises(TypeError, match="combine queries"):
+        _ = query.exists("a") and query.exists("b")
+
+
+@pytest.mark.parametrize("address", ["", "http://localhost", "::1", "a:0", "a:65536", "a:1,b:2"])
+def test_a_malformed_address_is_refused(address):
+    with pytest.raises(ValueError, match="must be like host"):
+        tideline.Client(address)
+
+
+def test_a_token_is_never_sent_in_plain_text_or_shown(address):
+    with pytest.raises(ValueError, match="a token needs tls"):
+        tideline.Client(address, token="secret")
+    with (
+        tideline.Client(address, tls=tideline.Tls(), token="sec\nret") as client,
+        pytest.raises(ValueError, match="copy it again") as refusal,
+    ):
+        client.store("any").get("room", 1)
+    assert "sec" not in str(refusal.value)
+
+
+def test_a_ttl_that_would_mean_for_ever_is_refused(client):
+    with pytest.raises(ValueError, match="at least a second"):
+        client.create_store("never", {"name": str}, ttl=timedelta(0))
+
+
+def test_an_error_has_its_class_and_key_and_survives_pickling(store, room):
+    with pytest.raises(tideline.ConflictError) as refusal:
+        store.append(room, {"text": "a"}, expected_last_id=7)
+    error = pickle.loads(pickle.dumps(refusal.value))
+    assert (error.reason, error.limit) == ("CONDITION_FAILED", "7")
+    assert store.append(room, {"text": "a"}, key=error.key).id == 1
+    assert store.append(room, {"text": "a"}, key=error.key).duplicate
+
+
+def test_a_closed_client_says_so(address):
+    client = tideline.Client(address)
+    client.close()
+    with pytest.raises(tideline.TidelineError, match="CLIENT_CLOSED"):
+        client.store("any").get("room", 1)
+
+
+def test_an_inbox_state_keeps_every_kind_of_identifier():
+    timelines = ["a", 2**62 + 1, b"\xff", ("a", 1, b"\x00")]
+    state = inbox.State(3, dict.fromkeys(timelines, 2**60 + 1), 0, frozenset(timelines))
+    assert inbox.State.from_json(state.to_json()) == state

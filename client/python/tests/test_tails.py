@@ -1,0 +1,74 @@
+import asyncio
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+import tideline
+from tideline import Cursor, CursorsReset, Entry, Gap, Heartbeat
+
+
+def test_events_tell_the_gap_and_the_end_of_the_backlog(store, room):
+    store.append_all([(room, {"text": "a"})] * 4)
+    store.trim(room, 2)
+    with store.tail({room: 0}) as tail:
+        events = tail.events()
+        assert next(events) == Gap(room, 3)
+        assert isinstance(next(events), Entry)
+        assert tail.positions == {room: 3}
+        assert next(events).id == 4
+        assert isinstance(next(events), Heartbeat)
+
+
+def test_cursor_events_begin_with_a_reset(store, room):
+    store.append(room, {"text": "a"})
+    store.cursors.commit(room, "ana", 1)
+    with store.cursors.tail([room]) as tail:
+        events = tail.events()
+        assert [next(events), next(events)] == [CursorsReset(room), Cursor(room, "ana", 1)]
+
+
+@pytest.mark.parametrize("closed", ["tail", "client"])
+def test_closing_ends_the_loop_of_another_thread(address, store, room, closed):
+    store.append(room, {"text": "a"})
+    with ThreadPoolExecutor() as pool, tideline.Client(address, timeout=120) as client:
+        tail = client.store(store.name).tail({room: 0})
+        assert next(tail).id == 1
+        rest = pool.submit(list, tail)
+        store.heads([room])  # Gives the thread time to wait for an entry.
+        (tail if closed == "tail" else client).close()
+        assert rest.result() == []
+
+
+@pytest.mark.parametrize("closed", ["tail", "client"])
+def test_closing_ends_the_loop_of_another_task(address, store, room, closed):
+    async def read(tail):
+        return [entry async for entry in tail]
+
+    async def main():
+        async with tideline.aio.Client(address, timeout=120) as client:
+            rooms = client.store(store.name)
+            tail = rooms.tail({room: 0})
+            rest = asyncio.create_task(read(tail))
+            await rooms.heads([room])
+            if closed == "tail":
+                tail.close()
+            else:
+                await client.close()
+            assert await rest == []
+
+    asyncio.run(main())
+
+
+def test_a_tail_goes_on_after_a_wait_for_it_was_cancelled(address, store, room):
+    store.append(room, {"text": "a"})
+    client = tideline.aio.Client(address, timeout=120)  # Made outside the event loop.
+
+    async def main():
+        async with client, client.store(store.name).tail({room: 0}) as tail:
+            assert (await anext(tail)).id == 1
+            with pytest.raises(TimeoutError):
+                await asyncio.wait_for(anext(tail), 0.05)
+            await client.store(store.name).append(room, {"text": "b"})
+            assert (await anext(tail)).id == 2
+
+    asyncio.run(main())

@@ -3,6 +3,7 @@ package io.tideline.it.guides;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.it.harness.Nodes;
+import io.tideline.it.harness.PythonPackage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.UnaryOperator;
@@ -73,6 +74,21 @@ class GuidesIT {
   void nodeJs(@TempDir Path outsideTheCheckout) throws IOException {
     try (Reader reader = new Reader(outsideTheCheckout, TALLY)) {
       reader.follow("nodejs.md");
+    }
+  }
+
+  /** It installs the packed wheel, and takes the dependencies from the tests' Python. */
+  @Test
+  void agentMemoryInPython(@TempDir Path outsideTheCheckout) throws IOException {
+    String wheel = "--no-index '" + PythonPackage.wheel() + "'";
+    try (Reader reader = new Reader(outsideTheCheckout, TALLY)) {
+      reader.follow(
+          "agent-memory.md",
+          page ->
+              changed(
+                  changed(page, "python3 -m venv", PythonPackage.newVenv()),
+                  "\"$TIDELINE_CHECKOUT/client/python\"",
+                  wheel));
     }
   }
 

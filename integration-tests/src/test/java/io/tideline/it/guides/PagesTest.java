@@ -55,7 +55,7 @@ class PagesTest {
 
   /** Other blocks would be written into a file that nothing reads. */
   private static final Set<String> GUIDE_FILES =
-      Set.of("csv", "html", "java", "js", "json", "properties", "txt", "xml", "yaml");
+      Set.of("csv", "html", "java", "js", "json", "properties", "python", "txt", "xml", "yaml");
 
   private final Tideline tideline = new Tideline(Map.of());
   private final List<Executable> checks = new ArrayList<>();

@@ -57,7 +57,7 @@ final class ArchitectureTest {
           .layer("metrics")
           .layer("search")
           .layer("command", "log", "projection")
-          .layer("identifier", "receipt")
+          .layer("fields", "identifier", "receipt")
           .layer("clock", "failpoint", "json", "text");
 
   private static final PackageOrder SERVICE =

@@ -215,6 +215,11 @@ public final class RoutedPartition implements Partition {
   }
 
   @Override
+  public CompletableFuture<WriteOutcome<CommandResult.FieldsUpdated>> updateFields(Command.UpdateFields update) {
+    return write(update, CommandResult.FieldsUpdated.class);
+  }
+
+  @Override
   public CompletableFuture<WriteOutcome<DeleteMetaResult>> deleteMeta(Command.DeleteMeta delete) {
     return write(delete, DeleteMetaResult.class);
   }

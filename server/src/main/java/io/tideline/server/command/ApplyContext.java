@@ -1,5 +1,6 @@
 package io.tideline.server.command;
 
+import io.tideline.proto.internal.v1.RememberedUpdate;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.ReadView;
@@ -133,6 +134,7 @@ final class ApplyContext implements AutoCloseable {
 
   private final Map<ByteKey, Timeline> timelines;
   private final Map<ByteKey, DedupRecord> dedups = new HashMap<>();
+  private final Map<ByteKey, RememberedUpdate> updates = new HashMap<>();
   private final Map<ByteKey, Optional<MetaRecord>> metas = new HashMap<>();
   private final Map<ByteKey, CursorRecord> cursors = new HashMap<>();
   private final Map<ByteKey, InsertCount> inserts = new HashMap<>();
@@ -416,12 +418,44 @@ final class ApplyContext implements AutoCloseable {
     out.putRecord(RecordTables.DEDUP, dedupKey, dedup.encode(), dedup.expiresAtMillis());
   }
 
+  /** As {@link #dedup}, of an update of fields. */
+  @Nullable RememberedUpdate rememberedUpdate(byte[] key) throws IOException {
+    RememberedUpdate known = updates.get(new ByteKey(key));
+    if (known == null) {
+      byte[] stored = view.record(RecordTables.DEDUP, key).orElse(null);
+      known =
+          stored == null
+              ? null
+              : ProtoFormat.parse(RememberedUpdate.parser(), stored, "a remembered update");
+    }
+    return known != null && now < known.getExpiresAtMs() ? known : null;
+  }
+
+  void putRememberedUpdate(byte[] key, RememberedUpdate update) {
+    updates.put(new ByteKey(key), update);
+    out.putRecord(RecordTables.DEDUP, key, ProtoFormat.encode(update), update.getExpiresAtMs());
+  }
+
   @Nullable MetaRecord meta(byte[] timeline) throws IOException {
     Optional<MetaRecord> overlaid = metas.get(new ByteKey(timeline));
     if (overlaid != null) {
       return overlaid.orElse(null);
     }
     return view.record(RecordTables.META, timeline).map(MetaRecord::decode).orElse(null);
+  }
+
+  /**
+   * Writes the next revision of a timeline's meta.
+   *
+   * @param present the meta that the timeline has; null for none
+   */
+  MetaRecord putNextMeta(byte[] timeline, @Nullable MetaRecord present, byte[] value)
+      throws IOException {
+    long before = present == null ? deletedMetas().revision() : present.revision();
+    long revision = 1 + Math.max(before, floor.throughRevision());
+    MetaRecord meta = new MetaRecord(revision, commandNumber(), stamp, value);
+    putMeta(timeline, meta);
+    return meta;
   }
 
   void putMeta(byte[] timeline, MetaRecord meta) {

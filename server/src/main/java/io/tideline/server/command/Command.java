@@ -259,6 +259,25 @@ public sealed interface Command {
     }
   }
 
+  /**
+   * Applies operations to the fields of an entry or of meta, whatever they are by then. Answers a
+   * {@link CommandResult.FieldsUpdated}.
+   *
+   * @param sequenceId of the entry; empty for the timeline's meta
+   * @param roomBytes the most that it may decode or write. A small command rewrites a whole value,
+   *     so admission and batching count this. A command that needs more says so and writes nothing
+   * @param update an encoded {@code FieldUpdate}, without an announcement in a MANUAL store
+   */
+  record UpdateFields(byte[] timeline, OptionalLong sequenceId, int roomBytes, byte[] update)
+      implements Command {
+
+    public UpdateFields {
+      Objects.requireNonNull(timeline, "timeline");
+      Objects.requireNonNull(sequenceId, "sequenceId");
+      Objects.requireNonNull(update, "update");
+    }
+  }
+
   /** Removes the meta of a timeline, if any. Answers a {@link DeleteMetaResult}. */
   record DeleteMeta(byte[] timeline) implements Command {
 

@@ -40,6 +40,7 @@ public final class CommandFormat {
   private static final int RAISE_ID_FLOOR = 19;
   private static final int ERASE = 20;
   private static final int LOAD = 23;
+  private static final int UPDATE_FIELDS = 24;
   private static final int PUT_META_ONCE = 25;
   private static final int COMMIT_CURSORS_AGAIN = 26;
   private static final int SET_CURSORS = 27;
@@ -101,6 +102,9 @@ public final class CommandFormat {
     if (command instanceof Command.Load load) {
       return FIXED_BYTES + load.pieces().stream().mapToLong(LoadedPiece::sizeBound).sum();
     }
+    if (command instanceof Command.UpdateFields update) {
+      return (long) encodedBound(update) + update.roomBytes();
+    }
     return command instanceof Command.FanOut fanOut
         ? fanOut.timelines().size()
                 * (FIXED_BYTES + (long) fanOut.messageKey().length + fanOut.value().length)
@@ -145,6 +149,7 @@ public final class CommandFormat {
       case Command.DeleteEntry c ->
           fixed + c.timeline().length + size(c.announcement()) + c.requestId().length;
       case Command.DeleteTimeline c -> fixed + c.timeline().length;
+      case Command.UpdateFields c -> fixed + c.timeline().length + c.update().length;
       case Command.DeleteMeta c -> fixed + c.timeline().length;
       case Command.AdvanceTime c -> fixed;
       case Command.Flush c -> fixed;
@@ -281,6 +286,12 @@ public final class CommandFormat {
         writeEditEnd(out, c.announcement(), c.requestId());
       }
       case Command.DeleteTimeline c -> out.putByte(DELETE_TIMELINE).putBytes(c.timeline());
+      case Command.UpdateFields c -> {
+        out.putByte(UPDATE_FIELDS).putBytes(c.timeline());
+        out.putByte(c.sequenceId().isPresent() ? 1 : 0);
+        c.sequenceId().ifPresent(out::putLong);
+        out.putLength(c.roomBytes()).putBytes(c.update());
+      }
       case Command.DeleteMeta c -> out.putByte(DELETE_META).putBytes(c.timeline());
       case Command.AdvanceTime c -> out.putByte(ADVANCE_TIME);
       case Command.Flush c -> out.putByte(FLUSH);
@@ -408,6 +419,12 @@ public final class CommandFormat {
       case REPLACE_ENTRY -> readReplaceEntry(in);
       case DELETE_ENTRY -> readDeleteEntry(in);
       case DELETE_TIMELINE -> new Command.DeleteTimeline(in.readBytes());
+      case UPDATE_FIELDS ->
+          new Command.UpdateFields(
+              in.readBytes(),
+              readBoolean(in) ? OptionalLong.of(in.readLong()) : OptionalLong.empty(),
+              in.readLength(),
+              in.readBytes());
       case DELETE_META -> new Command.DeleteMeta(in.readBytes());
       case ADVANCE_TIME -> new Command.AdvanceTime();
       case FLUSH -> new Command.Flush();

@@ -1,5 +1,7 @@
 package io.tideline.server.command;
 
+import io.tideline.proto.internal.v1.FieldUpdateOutcome;
+
 /** What applying a {@link Command} gave: the same on every replica. Refusals are results, too. */
 public sealed interface CommandResult
     permits AppendResult,
@@ -8,10 +10,12 @@ public sealed interface CommandResult
         TrimResult,
         EditResult,
         DeleteTimelineResult,
-        MetaResult,
+        PutMetaResult,
+        DeleteMetaResult,
         CursorsResult,
         LoadResult,
         CommandResult.Done,
+        CommandResult.FieldsUpdated,
         CommandResult.NotSealed,
         CommandResult.CatalogChanged {
 
@@ -19,6 +23,9 @@ public sealed interface CommandResult
   record Done() implements CommandResult {
     public static final Done INSTANCE = new Done();
   }
+
+  /** What a {@link Command.UpdateFields} gave. */
+  record FieldsUpdated(FieldUpdateOutcome outcome) implements CommandResult {}
 
   /**
    * The partition takes writes as before.

@@ -44,6 +44,11 @@ record DedupRecord(
 
   static final int EDIT_DELETED = 2;
 
+  /** The records under these two marks are a {@code RememberedUpdate} instead. */
+  static final int EDIT_ENTRY_FIELDS = 3;
+
+  static final int EDIT_META_FIELDS = 4;
+
   /** A request has put a meta. */
   static final int META_PUT = 5;
 

@@ -5,4 +5,4 @@ package io.tideline.server.command;
  *
  * @param existed whether there was any
  */
-public record DeleteMetaResult(boolean existed) implements MetaResult {}
+public record DeleteMetaResult(boolean existed) implements CommandResult {}

@@ -178,9 +178,13 @@ final class Edits {
 
   static void remember(
       ApplyContext context, byte[] key, long sequenceId, long previous, long fingerprint) {
-    // Still known when exactly the window has passed.
-    long expiresAt = context.stamp + context.state().options().store().getDedupWindowMs() + 1;
+    long expiresAt = forgottenAtMillis(context);
     context.putDedup(
         key, new DedupRecord(sequenceId, previous, context.stamp, expiresAt, fingerprint));
+  }
+
+  /** When an edit of now is forgotten. It is still known when exactly the window has passed. */
+  static long forgottenAtMillis(ApplyContext context) {
+    return context.stamp + context.state().options().store().getDedupWindowMs() + 1;
   }
 }

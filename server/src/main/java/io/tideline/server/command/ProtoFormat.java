@@ -1,5 +1,8 @@
 package io.tideline.server.command;
 
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.MessageLite;
+import java.io.IOException;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
@@ -7,12 +10,26 @@ import com.google.protobuf.Parser;
 import java.util.Collection;
 
 /**
- * Reads protobuf messages that the log and records hold. Unlike a request, such a message must be
+ * Reads and writes protobuf messages that the log and records hold. Unlike a request, such a message must be
  * understood whole: a member that overlooked a part of it would come to another state than others.
  */
 public final class ProtoFormat {
 
   private ProtoFormat() {}
+
+  /** The same bytes for the same content: the entries of maps are in key order. */
+  public static byte[] encode(MessageLite message) {
+    byte[] bytes = new byte[message.getSerializedSize()];
+    CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+    out.useDeterministicSerialization();
+    try {
+      message.writeTo(out);
+    } catch (IOException e) {
+      throw new AssertionError("writing to memory failed", e);
+    }
+    out.checkNoSpaceLeft();
+    return bytes;
+  }
 
   /**
    * Reads a message.

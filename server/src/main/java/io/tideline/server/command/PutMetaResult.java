@@ -1,7 +1,7 @@
 package io.tideline.server.command;
 
 /** What a {@link Command.PutMeta} gave. */
-public sealed interface PutMetaResult extends MetaResult {
+public sealed interface PutMetaResult extends CommandResult {
 
   /** The meta is what was put. */
   record Done(long revision, long version, long updateTimeMillis) implements PutMetaResult {}

@@ -1,5 +1,6 @@
 package io.tideline.server.command;
 
+import io.tideline.proto.internal.v1.FieldUpdateOutcome;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -46,6 +47,7 @@ public final class ResultFormat {
   private static final int NOT_SEALED = 29;
   private static final int TIME_EXPIRED = 30;
   private static final int LOADED = 32;
+  private static final int FIELDS_UPDATED = 33;
 
   private ResultFormat() {}
 
@@ -91,7 +93,10 @@ public final class ResultFormat {
       case EditResult r -> writeEdit(out, r);
       case DeleteTimelineResult.Done r -> out.putByte(TIMELINE_DELETED).putLong(r.lastSequenceId());
       case DeleteTimelineResult.TimelineNotFound r -> out.putByte(DELETED_TIMELINE_NOT_FOUND);
-      case MetaResult r -> writeMeta(out, r);
+      case PutMetaResult r -> writeMeta(out, r);
+      case DeleteMetaResult r -> out.putByte(META_DELETED).putByte(r.existed() ? 1 : 0);
+      case CommandResult.FieldsUpdated r ->
+          out.putByte(FIELDS_UPDATED).putBytes(r.outcome().toByteArray());
       case CursorsResult r -> writeCursors(out, r);
       case LoadResult r ->
           out.putByte(LOADED)
@@ -190,7 +195,7 @@ public final class ResultFormat {
     return new CursorsResult(moves);
   }
 
-  private static void writeMeta(BinaryWriter out, MetaResult result) {
+  private static void writeMeta(BinaryWriter out, PutMetaResult result) {
     switch (result) {
       case PutMetaResult.Done r ->
           out.putByte(META_PUT)
@@ -199,7 +204,6 @@ public final class ResultFormat {
               .putLong(r.updateTimeMillis());
       case PutMetaResult.Conflict r ->
           out.putByte(META_CONFLICT).putLong(r.version()).putLong(r.revision());
-      case DeleteMetaResult r -> out.putByte(META_DELETED).putByte(r.existed() ? 1 : 0);
     }
   }
 
@@ -232,6 +236,9 @@ public final class ResultFormat {
       case TIMELINE_NOT_FOUND -> new TrimResult.TimelineNotFound();
       case META_PUT -> new PutMetaResult.Done(in.readLong(), in.readLong(), in.readLong());
       case META_CONFLICT -> new PutMetaResult.Conflict(in.readLong(), in.readLong());
+      case FIELDS_UPDATED ->
+          new CommandResult.FieldsUpdated(
+              ProtoFormat.parse(FieldUpdateOutcome.parser(), in.readBytes(), "an update's result"));
       case META_DELETED -> new DeleteMetaResult(readBoolean(in));
       case EDIT_DONE -> new EditResult.Done(in.readLong());
       case EDIT_MISSING -> new EditResult.Missing();

@@ -260,6 +260,7 @@ public final class TimelineStateMachine implements StateMachine {
       case Command.DeleteTimeline delete -> Edits.deleteTimeline(context, delete);
       case Command.PutMeta put when put.requestId().length > 0 -> putMetaOnce(context, put);
       case Command.PutMeta put -> putMeta(context, put);
+      case Command.UpdateFields update -> FieldUpdates.apply(context, update);
       case Command.DeleteMeta delete -> deleteMeta(context, delete);
       case Command.CommitCursors commit -> Cursors.commit(context, commit);
       case Command.SetCursors set -> Cursors.set(context, set);
@@ -372,11 +373,8 @@ public final class TimelineStateMachine implements StateMachine {
     if (put.expectedVersion() != Command.PutMeta.ANY_VERSION && put.expectedVersion() != version) {
       return new PutMetaResult.Conflict(version, present == null ? 0 : present.revision());
     }
-    long before = present == null ? context.deletedMetas().revision() : present.revision();
-    long revision = 1 + Math.max(before, context.floor().throughRevision());
-    MetaRecord meta = new MetaRecord(revision, context.commandNumber(), context.stamp, put.value());
-    context.putMeta(put.timeline(), meta);
-    return new PutMetaResult.Done(revision, meta.version(), context.stamp);
+    MetaRecord meta = context.putNextMeta(put.timeline(), present, put.value());
+    return new PutMetaResult.Done(meta.revision(), meta.version(), context.stamp);
   }
 
   private static PutMetaResult putMetaOnce(ApplyContext context, Command.PutMeta put)

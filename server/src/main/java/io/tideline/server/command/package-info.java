@@ -57,6 +57,8 @@
  *            [ trimmedUntil i64 if flags &amp; 2 ] | SKIPPED_IDS bytes  if flags &amp; 1 ]
  *          [ revision i64 | updateTime i64 | meta bytes  if flags &amp; 4; flags &amp; 8 deletes it ]
  *          | count varint | (reader bytes | sequenceId i64 | updateTime i64) * count
+ * 24 UPDATE_FIELDS   := timeline bytes | ofEntry u8 [ sequenceId i64 if ofEntry ] | room varint
+ *                       | FieldUpdate bytes, of field_update.proto
  * 25 PUT_META_ONCE        := the body of PUT_META | requestId bytes
  * 26 COMMIT_CURSORS_AGAIN := the body of COMMIT_CURSORS | retryAge i64
  * 27 SET_CURSORS          := the body of COMMIT_CURSORS | requestId bytes
@@ -97,6 +99,8 @@
  *                  meta's revision and version
  *            of a SET_CURSORS: FE | 6 | sequenceId i64 | reader | 00 | requestId; and, with the time
  *                  of the cursor's last one, FE | 7 | 0 i64 | reader
+ *            of UPDATE_FIELDS: key as of an edit, with 3 for an entry, or 4 and the id 0 for meta
+ *                  value RememberedUpdate of field_update.proto
  * CURSOR     key timeline | reader | length of reader u16                                         (big-endian)
  *            value format u8 | epoch i64 | sequenceId i64 | updateTime i64                        (big-endian)
  * PARTITION  key 01

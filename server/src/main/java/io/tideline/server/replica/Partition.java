@@ -1,5 +1,6 @@
 package io.tideline.server.replica;
 
+import io.tideline.server.command.CommandResult;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
@@ -76,6 +77,8 @@ public interface Partition {
       Command.DeleteTimeline delete);
 
   CompletableFuture<WriteOutcome<PutMetaResult>> putMeta(Command.PutMeta put);
+
+  CompletableFuture<WriteOutcome<CommandResult.FieldsUpdated>> updateFields(Command.UpdateFields update);
 
   CompletableFuture<WriteOutcome<DeleteMetaResult>> deleteMeta(Command.DeleteMeta delete);
 

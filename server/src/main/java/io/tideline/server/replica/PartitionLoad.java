@@ -79,6 +79,7 @@ public final class PartitionLoad {
         case Command.Trim c -> wrote(c.timeline(), 0);
         case Command.DeleteTimeline c -> wrote(c.timeline(), 0);
         case Command.PutMeta c -> wrote(c.timeline(), c.value().length);
+        case Command.UpdateFields c -> wrote(c.timeline(), c.update().length);
         case Command.DeleteMeta c -> wrote(c.timeline(), 0);
         case Command.CommitCursors c -> c.moves().forEach(move -> wrote(move.timeline(), 0));
         case Command.SetCursors c -> c.moves().forEach(move -> wrote(move.timeline(), 0));

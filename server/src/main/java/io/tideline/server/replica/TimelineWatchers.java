@@ -228,6 +228,8 @@ public final class TimelineWatchers implements ChangeListener {
         case Command.FanOut c -> c.timelines().forEach(timeline -> changed(partitionId, timeline));
         case Command.Put c -> changed(partitionId, c.timeline());
         case Command.ReplaceEntry c -> changed(partitionId, c.timeline());
+        case Command.UpdateFields c ->
+            c.sequenceId().ifPresent(_ -> changed(partitionId, c.timeline()));
         case Command.DeleteEntry c -> changed(partitionId, c.timeline());
         case Command.Trim c -> changed(partitionId, c.timeline());
         case Command.DeleteTimeline c -> {

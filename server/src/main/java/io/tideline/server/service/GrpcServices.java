@@ -1,5 +1,6 @@
 package io.tideline.server.service;
 
+import io.tideline.server.service.write.OperationWrites;
 import io.grpc.ServerServiceDefinition;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.CursorPageServiceGrpc;
@@ -289,6 +290,7 @@ public final class GrpcServices {
         new AccessCalls(catalog, controller, members, stores, calls, door, node, messageBytesMax);
     TimelineReads reads = new TimelineReads(stores, forwarding, validator);
     BatchReads batchReads = new BatchReads(stores, reads, sync);
+    OperationWrites operations = new OperationWrites(new VersionGate(catalog, stores), messages.bytesMax());
     AppendTimes times = new AppendTimes(new VersionGate(catalog, stores), clock);
     Multiplexer multiplexer =
         new Multiplexer(
@@ -358,6 +360,7 @@ public final class GrpcServices {
                 messages,
                 validator,
                 times,
+                operations,
                 clock,
                 sync,
                 tails,
@@ -366,7 +369,7 @@ public final class GrpcServices {
                 gate,
                 runner),
             metaService(
-                new MetaCalls(stores, forwarding, messages),
+                new MetaCalls(stores, forwarding, messages, operations),
                 metas,
                 new MetaBatches(
                     stores,
@@ -417,6 +420,7 @@ public final class GrpcServices {
       MessageValidator messages,
       TimelineValidator validator,
       AppendTimes times,
+      OperationWrites operations,
       InstantSource clock,
       SyncReads sync,
       Tails tails,
@@ -425,7 +429,7 @@ public final class GrpcServices {
       UserGate gate,
       CallRunner runner) {
     TimelineWrites writes = new TimelineWrites(stores, validator, times, clock);
-    TimelineEdits edits = new TimelineEdits(stores, forwarding, validator, messages);
+    TimelineEdits edits = new TimelineEdits(stores, forwarding, validator, messages, operations);
     BatchWrites batches = new BatchWrites(stores, validator, times, clock);
     FanOutWrites fanOuts = new FanOutWrites(stores, validator, times, clock);
     TimelineReads reads = new TimelineReads(stores, forwarding, validator);

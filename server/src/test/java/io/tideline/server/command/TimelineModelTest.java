@@ -383,6 +383,7 @@ final class TimelineModelTest {
         case Command.Flush flush -> throw new AssertionError(flush);
         case Command.Split split -> throw new AssertionError(split);
         case Command.Erase erase -> throw new AssertionError(erase);
+        case Command.UpdateFields update -> throw new AssertionError(update);
         case Command.Load load -> throw new AssertionError(load);
         case Command.Seal seal -> throw new AssertionError(seal);
         case Command.Unseal unseal -> throw new AssertionError(unseal);

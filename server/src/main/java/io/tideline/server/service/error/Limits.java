@@ -53,6 +53,9 @@ public final class Limits {
   /** Fields of a message or meta: decoding and indexing cost per field must stay bounded. */
   public static final int FIELDS_MAX = 1_024;
 
+  /** Strings that one operation adds to a set or removes: as many as a batch has items. */
+  public static final int OPERATION_ELEMENTS_MAX = 1_000;
+
   /** One length byte in future index and column formats. */
   public static final int FIELD_NAME_BYTES_MAX = 255;
 

@@ -1,5 +1,6 @@
 package io.tideline.server.service.read;
 
+import io.tideline.server.command.ProtoFormat;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
@@ -58,16 +59,7 @@ public final class StoredEntry {
           case Entry entry -> stored(entry);
           default -> content;
         };
-    byte[] bytes = new byte[message.getSerializedSize()];
-    CodedOutputStream out = CodedOutputStream.newInstance(bytes);
-    out.useDeterministicSerialization();
-    try {
-      message.writeTo(out);
-    } catch (IOException e) {
-      throw new AssertionError("writing to memory failed", e);
-    }
-    out.checkNoSpaceLeft();
-    return bytes;
+    return ProtoFormat.encode(message);
   }
 
   private static Entry stored(Entry entry) {

@@ -1,5 +1,8 @@
 package io.tideline.server.service.records;
 
+import io.tideline.proto.internal.v1.FieldUpdate;
+import java.util.OptionalLong;
+import io.tideline.server.service.write.OperationWrites;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_META_ALREADY_EXISTS;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_META_NOT_FOUND;
@@ -78,15 +81,17 @@ public final class MetaCalls {
   private final Forwarding forwarding;
   private final MetaValidator validator;
   private final MessageValidator messages;
+  private final OperationWrites operations;
 
   /** That no update is lost does not depend on it but on the version each put names. */
   private final UpdateLocks updating = new UpdateLocks();
 
-  public MetaCalls(Stores stores, Forwarding forwarding, MessageValidator messages) {
+  public MetaCalls(Stores stores, Forwarding forwarding, MessageValidator messages, OperationWrites operations) {
     this.stores = stores;
     this.forwarding = forwarding;
     this.validator = new MetaValidator(messages);
     this.messages = messages;
+    this.operations = operations;
   }
 
   public Reply put(PutMetaRequest request, CallContext context) throws Exception {
@@ -126,8 +131,15 @@ public final class MetaCalls {
         .withTimeline(timeline);
   }
 
-  public Reply update(UpdateMetaRequest request, CallContext context) throws Exception {
-    validator.validate(request);
+  public Reply update(UpdateMetaRequest sent, CallContext context) throws Exception {
+    validator.validate(sent);
+    UpdateMetaRequest request = sent;
+    if (sent.getOperationsCount() > 0) {
+      operations.requireActive();
+      if (!OperationWrites.maySeeValues(sent.getStore(), context)) {
+        request = sent.toBuilder().setOmitValues(true).build();
+      }
+    }
     StoreDescriptor store = stores.requireWritable(request.getStore(), context);
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
@@ -139,6 +151,9 @@ public final class MetaCalls {
     if (elsewhere.isPresent()) {
       return elsewhere.get();
     }
+    if (request.getOperationsCount() > 0) {
+      return operate(request, store, partition, key, context);
+    }
     Lock lock = updating.of(partition.partitionId(), key);
     context.awaitLock(lock);
     try {
@@ -146,6 +161,44 @@ public final class MetaCalls {
     } finally {
       lock.unlock();
     }
+  }
+
+  private Reply operate(
+      UpdateMetaRequest request,
+      StoreDescriptor store,
+      Partition partition,
+      byte[] key,
+      CallContext context)
+      throws Exception {
+    FieldUpdate.Builder update =
+        FieldUpdate.newBuilder()
+            .putAllOperations(request.getOperationsMap())
+            .setRequestId(request.getRequestId())
+            .setCreateIfAbsent(request.getCreateIfAbsent())
+            .setOmitValues(request.getOmitValues());
+    OperationWrites.Subject subject =
+        new OperationWrites.Subject(
+            store.name(),
+            request.getTimeline(),
+            key,
+            OptionalLong.empty(),
+            partition,
+            request.hasCondition() || request.hasExpectedRevision(),
+            view -> {
+              MetaRecord present = present(request, store, view, key, context);
+              // Damaged fields are a conflict to the partition, and are reported here.
+              var _ = decode(present);
+              return present.version();
+            });
+    OperationWrites.Updated updated = operations.apply(subject, update, updating, context);
+    return updated.reply(
+        UpdateMetaResponse.newBuilder()
+            .setRevision(updated.done().getRevision())
+            .setDuplicate(updated.done().getDuplicate())
+            .setSessionToken(updated.sessionToken())
+            .build(),
+        UpdateMetaResponse.VALUES_FIELD_NUMBER,
+        context);
   }
 
   private Reply update(
@@ -156,7 +209,10 @@ public final class MetaCalls {
       CallContext context)
       throws Exception {
     for (int round = 0; round < UPDATE_ROUNDS_MAX; round++) {
-      MetaRecord present = present(request, store, partition, key, context);
+      MetaRecord present;
+      try (ReadView view = new Reads(ReadOptions.getDefaultInstance(), context).view(partition)) {
+        present = present(request, store, view, key, context);
+      }
       Message merged =
           messages.changed(
               decode(present),
@@ -190,15 +246,12 @@ public final class MetaCalls {
   private static MetaRecord present(
       UpdateMetaRequest request,
       StoreDescriptor store,
-      Partition partition,
+      ReadView view,
       byte[] key,
       CallContext context)
       throws Exception {
-    MetaRecord present;
-    try (ReadView view = new Reads(ReadOptions.getDefaultInstance(), context).view(partition)) {
-      present =
-          read(view, key).orElseThrow(() -> notFound(store, request.getTimeline()).toException());
-    }
+    MetaRecord present =
+        read(view, key).orElseThrow(() -> notFound(store, request.getTimeline()).toException());
     context.reserve(heapBytes(present));
     if (request.hasExpectedRevision() && request.getExpectedRevision() != present.revision()) {
       throw Failure.of(

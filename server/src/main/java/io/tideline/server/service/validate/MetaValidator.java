@@ -27,7 +27,7 @@ public final class MetaValidator {
   }
 
   public void validate(UpdateMetaRequest request) {
-    messages.validateChange(request.getSetFieldsMap(), request.getRemoveFieldsList());
+    OperationValidator.validate(messages, request);
     FilterValidator.validate(
         FieldPath.of("condition"), request.hasCondition(), request.getCondition());
     Check.range(

@@ -1,5 +1,7 @@
 package io.tideline.server.service.write;
 
+import io.tideline.proto.internal.v1.FieldUpdate;
+import java.util.OptionalLong;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SEQUENCE_MODE;
@@ -62,7 +64,7 @@ import org.jspecify.annotations.Nullable;
  * The writes of TimelineService that change what a timeline has.
  *
  * <p>Update and Recall read the entry, decide what it becomes, and put that on condition that the
- * entry still is what was read; if it is not they start over.
+ * entry still is what was read; if it is not they start over. An Update with operations goes to {@link OperationWrites} instead.
  */
 public final class TimelineEdits {
 
@@ -82,6 +84,7 @@ public final class TimelineEdits {
   private final Forwarding forwarding;
   private final TimelineValidator validator;
   private final MessageValidator messages;
+  private final OperationWrites operations;
 
   /** That no edit is lost does not depend on it but on the fingerprint each replacement names. */
   private final UpdateLocks locks = new UpdateLocks();
@@ -90,11 +93,13 @@ public final class TimelineEdits {
       Stores stores,
       Forwarding forwarding,
       TimelineValidator validator,
-      MessageValidator messages) {
+      MessageValidator messages,
+      OperationWrites operations) {
     this.stores = stores;
     this.forwarding = forwarding;
     this.validator = validator;
     this.messages = messages;
+    this.operations = operations;
   }
 
   /** What the requests about one entry have in common. */
@@ -139,20 +144,7 @@ public final class TimelineEdits {
 
   /** Answers a call where the entry's partition is led. */
   private interface Here {
-    Reply answer(Target target) throws Exception;
-  }
-
-  /** The entry that a call is about, and where it is. */
-  private record Target(
-      StoreDescriptor store, TimelineId timeline, byte[] key, Partition partition, long id) {
-
-    Failure about(Failure failure) {
-      return failure.withStore(store.name()).withTimeline(timeline);
-    }
-
-    ByteString token(long position) {
-      return SessionToken.of(partition.partitionId(), position);
-    }
+    Reply answer(EditTarget target) throws Exception;
   }
 
   /** An entry as it was read. */
@@ -168,6 +160,19 @@ public final class TimelineEdits {
 
   public Reply update(UpdateRequest request, CallContext context) throws Exception {
     validator.validate(request);
+    if (request.getOperationsCount() > 0) {
+      operations.requireActive();
+      UpdateRequest allowed =
+          OperationWrites.maySeeValues(request.getStore(), context)
+              ? request
+              : request.toBuilder().setOmitValues(true).build();
+      return whereItIsLed(
+          EntryCall.of(allowed),
+          TimelineServiceGrpc.getUpdateMethod(),
+          allowed,
+          context,
+          target -> operate(allowed, target, context));
+    }
     return whereItIsLed(
         EntryCall.of(request),
         TimelineServiceGrpc.getUpdateMethod(),
@@ -176,7 +181,7 @@ public final class TimelineEdits {
         target -> update(request, target, context));
   }
 
-  private Reply update(UpdateRequest request, Target target, CallContext context) throws Exception {
+  private Reply update(UpdateRequest request, EditTarget target, CallContext context) throws Exception {
     Edited edited =
         edit(
             target,
@@ -193,53 +198,45 @@ public final class TimelineEdits {
             .build());
   }
 
-  private Entry updated(UpdateRequest request, Target target, Entry present, CallContext context)
+  private Reply operate(UpdateRequest request, EditTarget target, CallContext context)
+      throws Exception {
+    FieldUpdate.Builder update =
+        FieldUpdate.newBuilder()
+            .putAllOperations(request.getOperationsMap())
+            .setRequestId(request.getRequestId())
+            .setOmitValues(request.getOmitValues());
+    if (request.getAnnounce()) {
+      update.setAnnouncement(
+          ByteString.copyFrom(StoredEntry.ofChange(target.id(), ChangeType.CHANGE_TYPE_UPDATED)));
+    }
+    OperationWrites.Subject subject =
+        new OperationWrites.Subject(
+            target.store().name(),
+            target.timeline(),
+            target.key(),
+            OptionalLong.of(target.id()),
+            target.partition(),
+            request.hasCondition() || request.hasExpectedRevision(),
+            view -> {
+              Present present = present(view, target, context);
+              target.requireUpdatable(request, present.entry(), context);
+              return Command.ReplaceEntry.fingerprint(present.kind(), present.value());
+            });
+    OperationWrites.Updated updated = operations.apply(subject, update, locks, context);
+    return updated.reply(
+        UpdateResponse.newBuilder()
+            .setRevision((int) updated.done().getRevision())
+            .setChangeSequenceId(updated.done().getChangeSequenceId())
+            .setDuplicate(updated.done().getDuplicate())
+            .setSessionToken(updated.sessionToken())
+            .build(),
+        UpdateResponse.VALUES_FIELD_NUMBER,
+        context);
+  }
+
+  private Entry updated(UpdateRequest request, EditTarget target, Entry present, CallContext context)
       throws InterruptedException {
-    requireMessage(target, present, "updated");
-    if (present.getRecalled()) {
-      throw target
-          .about(
-              Failure.of(
-                      ERROR_REASON_CONDITION_FAILED,
-                      "entry " + target.id() + " was recalled; it has no content to update")
-                  .withField("sequence_id")
-                  .withValue("recalled")
-                  .withLimit("an entry that is not recalled"))
-          .toException();
-    }
-    long revision = Integer.toUnsignedLong(present.getRevision());
-    long expected = Integer.toUnsignedLong(request.getExpectedRevision());
-    if (request.hasExpectedRevision() && expected != revision) {
-      throw target
-          .about(
-              Failure.of(
-                      ERROR_REASON_CONDITION_FAILED,
-                      "entry "
-                          + target.id()
-                          + " is at revision "
-                          + revision
-                          + ", not the expected "
-                          + expected
-                          + "; read it and decide again")
-                  .withField("expected_revision")
-                  .withValue(Long.toString(revision))
-                  .withLimit(Long.toString(expected)))
-          .toException();
-    }
-    if (request.hasCondition() && !meets(request.getCondition(), present.getMessage(), context)) {
-      throw target
-          .about(
-              Failure.of(
-                      ERROR_REASON_CONDITION_FAILED,
-                      "entry "
-                          + target.id()
-                          + ", revision "
-                          + revision
-                          + ", does not match the condition; read it and decide again")
-                  .withField("condition")
-                  .withValue("revision " + revision))
-          .toException();
-    }
+    target.requireUpdatable(request, present, context);
     Message message =
         messages.changed(
             present.getMessage(),
@@ -259,7 +256,7 @@ public final class TimelineEdits {
         target -> recall(request, target, context));
   }
 
-  private Reply recall(RecallRequest request, Target target, CallContext context) throws Exception {
+  private Reply recall(RecallRequest request, EditTarget target, CallContext context) throws Exception {
     Edited edited =
         edit(
             target,
@@ -275,8 +272,8 @@ public final class TimelineEdits {
             .build());
   }
 
-  private static Entry recalled(Target target, Entry present) {
-    requireMessage(target, present, "recalled");
+  private static Entry recalled(EditTarget target, Entry present) {
+    target.requireMessage(present, "recalled");
     return present.getRecalled()
         ? present
         : Entry.newBuilder()
@@ -296,7 +293,7 @@ public final class TimelineEdits {
         target -> delete(request, target, context));
   }
 
-  private Reply delete(DeleteRequest request, Target target, CallContext context) throws Exception {
+  private Reply delete(DeleteRequest request, EditTarget target, CallContext context) throws Exception {
     Command.DeleteEntry command =
         new Command.DeleteEntry(
             target.key(),
@@ -356,19 +353,19 @@ public final class TimelineEdits {
   private <Q extends com.google.protobuf.Message> Reply whereItIsLed(
       EntryCall call, MethodDescriptor<Q, ?> method, Q request, CallContext context, Here here)
       throws Exception {
-    Target target = target(call, context);
+    EditTarget target = target(call, context);
     Optional<Reply> elsewhere =
         forwarding.write(target.store().partitionOf(target.key()), method, request, context);
     return elsewhere.isPresent() ? elsewhere.get() : here.answer(target);
   }
 
-  private Target target(EntryCall call, CallContext context) {
+  private EditTarget target(EntryCall call, CallContext context) {
     StoreDescriptor store = stores.requireWritable(call.store(), context);
     byte[] key = Identifiers.encode(TIMELINE, call.hasTimeline(), call.timeline(), store.schema());
     TimelineValidator.validateEntryId(
         SEQUENCE_ID, call.sequenceId(), store.options().getSequenceMode());
-    Target target =
-        new Target(
+    EditTarget target =
+        new EditTarget(
             store,
             call.timeline(),
             key,
@@ -384,7 +381,7 @@ public final class TimelineEdits {
    * @param requestId empty if a repetition is not to be known
    */
   private Edited edit(
-      Target target,
+      EditTarget target,
       Change change,
       Command.@Nullable Announcement announcement,
       boolean announceOnce,
@@ -437,22 +434,15 @@ public final class TimelineEdits {
     throw contended(target).toException();
   }
 
-  private static boolean meets(Filter condition, Message present, CallContext context)
-      throws InterruptedException {
-    try (Pace pace = new Pace(context)) {
-      return FilterEvaluator.matches(condition, present, pace);
-    }
-  }
-
   /** What an earlier attempt of a request has done; empty for a request without an id. */
-  private static Optional<RememberedEdit> doneBefore(ReadView view, Target target, byte[] request)
+  private static Optional<RememberedEdit> doneBefore(ReadView view, EditTarget target, byte[] request)
       throws IOException {
     return request.length == 0
         ? Optional.empty()
         : RememberedEdit.find(view, target.key(), target.id(), request);
   }
 
-  private static void requirePresent(Target target, CallContext context) throws Exception {
+  private static void requirePresent(EditTarget target, CallContext context) throws Exception {
     try (ReadView view =
         new Reads(ReadOptions.getDefaultInstance(), context).view(target.partition())) {
       var _ = present(view, target, context);
@@ -460,7 +450,7 @@ public final class TimelineEdits {
   }
 
   /** The entry as every write acknowledged before left it; throws if there is none. */
-  private static Present present(ReadView view, Target target, CallContext context)
+  private static Present present(ReadView view, EditTarget target, CallContext context)
       throws Exception {
     try (RowCursor rows =
         view.scan(target.key(), target.id(), target.id() + 1, Direction.FORWARD)) {
@@ -476,33 +466,13 @@ public final class TimelineEdits {
   }
 
   private static Command.@Nullable Announcement announcement(
-      boolean announce, Target target, ChangeType type) {
+      boolean announce, EditTarget target, ChangeType type) {
     return announce
         ? new Command.Announcement(StoredEntry.KIND_CHANGE, StoredEntry.ofChange(target.id(), type))
         : null;
   }
 
-  private static void requireMessage(Target target, Entry present, String edited) {
-    if (present.getKind() != EntryKind.ENTRY_KIND_MESSAGE) {
-      throw target
-          .about(
-              Failure.of(
-                      ERROR_REASON_CONDITION_FAILED,
-                      "entry "
-                          + target.id()
-                          + " records a change to entry "
-                          + present.getTargetSequenceId()
-                          + " and cannot be "
-                          + edited
-                          + "; use that entry")
-                  .withField("sequence_id")
-                  .withValue("CHANGE")
-                  .withLimit("MESSAGE"))
-          .toException();
-    }
-  }
-
-  private static Failure cannotAnnounce(Target target) {
+  private static Failure cannotAnnounce(EditTarget target) {
     return target.about(
         Failure.of(
                 ERROR_REASON_SEQUENCE_MODE,
@@ -514,7 +484,7 @@ public final class TimelineEdits {
             .withLimit("DENSE or MONOTONIC stores"));
   }
 
-  private static Failure contended(Target target) {
+  private static Failure contended(EditTarget target) {
     return target.about(
         Failure.of(
                 ERROR_REASON_PARTITION_UNAVAILABLE,

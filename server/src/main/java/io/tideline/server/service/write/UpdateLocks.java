@@ -1,5 +1,7 @@
 package io.tideline.server.service.write;
 
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -20,15 +22,23 @@ public final class UpdateLocks {
   /** Of a partition: enough that updates of different timelines seldom share one. */
   private static final int LOCKS = 64;
 
-  private final Map<Long, Lock[]> byPartition = new ConcurrentHashMap<>();
+  private final Map<Long, ReadWriteLock[]> byPartition = new ConcurrentHashMap<>();
 
   /** The lock for the updates of a timeline. */
   public Lock of(long partitionId, byte[] timeline) {
-    Lock[] locks = byPartition.computeIfAbsent(partitionId, id -> make());
+    return both(partitionId, timeline).writeLock();
+  }
+
+  /**
+   * That lock as the write lock. Operations that read nothing share the read lock, because a stream
+   * of them would overtake an edit or a recall every time.
+   */
+  ReadWriteLock both(long partitionId, byte[] timeline) {
+    ReadWriteLock[] locks = byPartition.computeIfAbsent(partitionId, id -> make());
     return locks[Math.floorMod(Arrays.hashCode(timeline), LOCKS)];
   }
 
-  private static Lock[] make() {
-    return Stream.generate(() -> new ReentrantLock(true)).limit(LOCKS).toArray(Lock[]::new);
+  private static ReadWriteLock[] make() {
+    return Stream.generate(() -> new ReentrantReadWriteLock(true)).limit(LOCKS).toArray(ReadWriteLock[]::new);
   }
 }

@@ -1,0 +1,107 @@
+package io.tideline.server.service.validate;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FIELD_TYPE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
+
+import io.tideline.proto.v1.FieldOperation;
+import io.tideline.proto.v1.UpdateMetaRequest;
+import io.tideline.proto.v1.Value;
+import io.tideline.server.fields.FieldOperations;
+import io.tideline.server.service.error.Check;
+import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.error.Limits;
+import java.util.List;
+import java.util.Map;
+
+/** Rules for what an update changes, as far as they hold whatever the fields are. */
+final class OperationValidator {
+
+  private static final FieldPath OPERATIONS = FieldPath.of("operations");
+
+  private OperationValidator() {}
+
+  static void validate(MessageValidator messages, UpdateMetaRequest request) {
+    // An older node would ignore these two beside set_fields.
+    Check.required(
+        request.getOperationsCount() > 0
+            || (!request.getCreateIfAbsent() && request.getRequestId().isEmpty()),
+        OPERATIONS,
+        "with create_if_absent or request_id, give the changes as operations");
+    validate(
+        messages, request.getOperationsMap(), request.getSetFieldsMap(), request.getRemoveFieldsList());
+    StoreValidator.validateRequestId(request.getRequestId());
+    if (request.getCreateIfAbsent() && (request.hasCondition() || request.hasExpectedRevision())) {
+      throw Check.refuse(
+          ERROR_REASON_OUT_OF_RANGE,
+          FieldPath.of("create_if_absent"),
+          true,
+          "false in a conditional update",
+          "is set beside condition or expected_revision, which need present meta; leave one out");
+    }
+  }
+
+  /** Either operations, or fields to set and to remove. */
+  static void validate(
+      MessageValidator messages,
+      Map<String, FieldOperation> operations,
+      Map<String, Value> setFields,
+      List<String> removeFields) {
+    if (operations.isEmpty()) {
+      messages.validateChange(setFields, removeFields);
+      return;
+    }
+    // An older node would carry these out, and ignore the operations.
+    requireEmpty("set_fields", setFields.size(), "set");
+    requireEmpty("remove_fields", removeFields.size(), "remove");
+    Check.countAtMost(OPERATIONS, operations.size(), Limits.FIELDS_MAX, "change fewer fields");
+    long bytes = operations.values().stream().mapToLong(FieldOperation::getSerializedSize).sum();
+    Check.bytes(OPERATIONS, bytes, messages.bytesMax(), "shorten their values");
+    operations.forEach((name, operation) -> validate(messages, name, operation));
+  }
+
+  private static void requireEmpty(String field, int count, String operation) {
+    if (count > 0) {
+      throw Check.refuse(
+          ERROR_REASON_OUT_OF_RANGE,
+          FieldPath.of(field),
+          count,
+          "0 beside operations",
+          "must be empty beside operations; use the operation " + operation);
+    }
+  }
+
+  private static void validate(MessageValidator messages, String name, FieldOperation operation) {
+    Check.fieldName(OPERATIONS, name);
+    FieldPath path = OPERATIONS.key(name);
+    switch (operation.getOperationCase()) {
+      case SET -> messages.validateFields(OPERATIONS, Map.of(name, operation.getSet()));
+      case SET_IF_ABSENT ->
+          messages.validateFields(OPERATIONS, Map.of(name, operation.getSetIfAbsent()));
+      case REMOVE -> Check.required(operation.getRemove(), path.field("remove"), "set it to true");
+      case INCREMENT -> validateAmount(path.field("increment"), operation.getIncrement());
+      case ADD_TO_SET ->
+          validateElements(path.field("add_to_set"), operation.getAddToSet().getValuesCount());
+      case REMOVE_FROM_SET ->
+          validateElements(
+              path.field("remove_from_set"), operation.getRemoveFromSet().getValuesCount());
+      case OPERATION_NOT_SET -> Check.required(false, path, "set exactly one operation");
+    }
+  }
+
+  private static void validateAmount(FieldPath path, Value amount) {
+    MessageValidator.validateOperand(path, amount);
+    if (!amount.hasInt64Value() && !amount.hasDoubleValue()) {
+      String type = FieldOperations.typeOf(amount);
+      throw Check.refuse(
+          ERROR_REASON_FIELD_TYPE,
+          path,
+          type,
+          "int64 or double",
+          "has the type " + type + "; give an int64 or a double");
+    }
+  }
+
+  private static void validateElements(FieldPath path, int count) {
+    Check.count(path, count, Limits.OPERATION_ELEMENTS_MAX, "send several updates");
+  }
+}

@@ -1,0 +1,105 @@
+package io.tideline.server.service.write;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
+
+import com.google.protobuf.ByteString;
+import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.EntryKind;
+import io.tideline.proto.v1.Filter;
+import io.tideline.proto.v1.Message;
+import io.tideline.proto.v1.TimelineId;
+import io.tideline.proto.v1.UpdateRequest;
+import io.tideline.server.replica.Partition;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Pace;
+import io.tideline.server.service.call.SessionToken;
+import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.read.FilterEvaluator;
+
+/** The entry that an edit is about: where it is, and what it must be like. */
+record EditTarget(
+    StoreDescriptor store, TimelineId timeline, byte[] key, Partition partition, long id) {
+
+  Failure about(Failure failure) {
+    return failure.withStore(store.name()).withTimeline(timeline);
+  }
+
+  ByteString token(long position) {
+    return SessionToken.of(partition.partitionId(), position);
+  }
+
+  /** Throws unless the entry has fields, and meets the conditions of the request. */
+  void requireUpdatable(UpdateRequest request, Entry present, CallContext context)
+      throws InterruptedException {
+    requireMessage(present, "updated");
+    if (present.getRecalled()) {
+      throw about(
+              Failure.of(
+                      ERROR_REASON_CONDITION_FAILED,
+                      "entry " + id + " was recalled; it has no content to update")
+                  .withField("sequence_id")
+                  .withValue("recalled")
+                  .withLimit("an entry that is not recalled"))
+          .toException();
+    }
+    long revision = Integer.toUnsignedLong(present.getRevision());
+    long expected = Integer.toUnsignedLong(request.getExpectedRevision());
+    if (request.hasExpectedRevision() && expected != revision) {
+      throw about(
+              Failure.of(
+                      ERROR_REASON_CONDITION_FAILED,
+                      "entry "
+                          + id
+                          + " is at revision "
+                          + revision
+                          + ", not the expected "
+                          + expected
+                          + "; read it and decide again")
+                  .withField("expected_revision")
+                  .withValue(Long.toString(revision))
+                  .withLimit(Long.toString(expected)))
+          .toException();
+    }
+    if (request.hasCondition() && !meets(request.getCondition(), present.getMessage(), context)) {
+      throw about(
+              Failure.of(
+                      ERROR_REASON_CONDITION_FAILED,
+                      "entry "
+                          + id
+                          + ", revision "
+                          + revision
+                          + ", does not match the condition; read it and decide again")
+                  .withField("condition")
+                  .withValue("revision " + revision))
+          .toException();
+    }
+  }
+
+  void requireMessage(Entry present, String edited) {
+    if (present.getKind() != EntryKind.ENTRY_KIND_MESSAGE) {
+      throw about(
+              Failure.of(
+                      ERROR_REASON_CONDITION_FAILED,
+                      "entry "
+                          + id
+                          + " records a change to entry "
+                          + present.getTargetSequenceId()
+                          + " and cannot be "
+                          + edited
+                          + "; use that entry")
+                  .withField("sequence_id")
+                  .withValue("CHANGE")
+                  .withLimit("MESSAGE"))
+          .toException();
+    }
+  }
+
+  private static boolean meets(Filter condition, Message present, CallContext context)
+      throws InterruptedException {
+    try (Pace pace = new Pace(context)) {
+      return FilterEvaluator.matches(condition, present, pace);
+    }
+  }
+
+}

@@ -1,0 +1,61 @@
+package io.tideline.server.service.write;
+
+import static java.util.Objects.requireNonNull;
+
+import io.tideline.proto.internal.v1.FieldUpdateOutcome.Refusal;
+import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.FieldOperation;
+import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.error.FieldPath;
+import java.util.Locale;
+import java.util.Map;
+
+/** Words for the refusals of operations that only the partition can find. */
+final class OperationRefusals {
+
+  private OperationRefusals() {}
+
+  static Failure of(Refusal refusal, Map<String, FieldOperation> operations) {
+    FieldPath path = path(refusal, operations);
+    return Failure.of(refusal.getReason(), path + " " + problem(refusal))
+        .withField(path.toString())
+        .withValue(refusal.getValue())
+        .withLimit(refusal.getLimit());
+  }
+
+  private static FieldPath path(Refusal refusal, Map<String, FieldOperation> operations) {
+    if (refusal.getReason() == ErrorReason.ERROR_REASON_MESSAGE_KEY_REUSED) {
+      return FieldPath.of("request_id");
+    }
+    FieldPath all = FieldPath.of("operations");
+    String name = refusal.getFieldName();
+    if (name.isEmpty()) {
+      return all;
+    }
+    String operation = requireNonNull(operations.get(name)).getOperationCase().name();
+    return all.key(name).field(operation.toLowerCase(Locale.ROOT));
+  }
+
+  private static String problem(Refusal refusal) {
+    String value = refusal.getValue();
+    String limit = refusal.getLimit();
+    return switch (refusal.getReason()) {
+      case ERROR_REASON_FIELD_TYPE ->
+          "needs a field of type %s, but it has the type %s; set the field first, or use another"
+              .formatted(limit, value);
+      case ERROR_REASON_OUT_OF_RANGE ->
+          "is %s, which gives a sum outside %s; add less, or set the field".formatted(value, limit);
+      case ERROR_REASON_TOO_MANY ->
+          refusal.getFieldName().isEmpty()
+              ? "would give %s fields, more than %s; remove some".formatted(value, limit)
+              : "would give %s elements, more than %s; keep a larger set as one meta per element"
+                  .formatted(value, limit);
+      case ERROR_REASON_TOO_LARGE ->
+          "would give %s, more than %s; remove or shorten some values".formatted(value, limit);
+      case ERROR_REASON_REQUIRED -> "would leave no field; keep one, or delete the entry or meta";
+      case ERROR_REASON_MESSAGE_KEY_REUSED ->
+          "was used for other operations; give each update an id of its own";
+      default -> throw new IllegalArgumentException("a refusal as " + refusal.getReason());
+    };
+  }
+}

@@ -1,0 +1,209 @@
+package io.tideline.server.service.write;
+
+import java.util.Map;
+import com.google.common.collect.Maps;
+import io.tideline.server.service.error.FailureException;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import io.tideline.lsm.ReadView;
+import io.tideline.manager.ClusterVersion;
+import io.tideline.proto.internal.v1.FieldUpdate;
+import io.tideline.proto.internal.v1.FieldUpdateOutcome;
+import io.tideline.proto.v1.FieldOperation;
+import io.tideline.proto.v1.Need;
+import io.tideline.proto.v1.ReadOptions;
+import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.command.Command;
+import io.tideline.server.command.CommandResult;
+import io.tideline.server.command.FieldUpdates;
+import io.tideline.server.command.ProtoFormat;
+import io.tideline.server.json.JsonValues;
+import io.tideline.server.replica.Partition;
+import io.tideline.server.replica.WriteOutcome;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.call.ReplyBuffer;
+import io.tideline.server.service.call.SessionToken;
+import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.routing.Reads;
+import io.tideline.server.service.routing.VersionGate;
+import java.util.OptionalLong;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReadWriteLock;
+
+/**
+ * Sends the operations of Update and UpdateMeta through the log.
+ *
+ * <p>An update without a condition reads nothing, and shares its log entry with concurrent ones. A
+ * condition may be long work, so it is checked here, and the command names the state that met it.
+ *
+ * <p>Threading: safe for many threads.
+ */
+public final class OperationWrites {
+
+  /** Most messages fit, and so do a hundred commands into one log entry. */
+  private static final int FIRST_ROOM_BYTES = 8 << 10;
+
+  /** No meta has this version, and an entry has it as its fingerprint once in 2^64. */
+  private static final long NO_STATE = -1;
+
+  /** Enough to double the first room to the largest message, with rounds left for conflicts. */
+  private static final int ROUNDS_MAX = 24;
+
+  /** By then the writes that came in between are through. */
+  private static final long CONTENTION_RETRY_AFTER_MILLIS = 100;
+
+  /** Reads the entry or meta, and throws unless the request may update it. */
+  public interface Inspection {
+    /** Returns the entry's fingerprint, or the meta's version. */
+    long stateIn(ReadView view) throws Exception;
+  }
+
+  /**
+   * What is updated.
+   *
+   * @param sequenceId of the entry; empty for the timeline's meta
+   * @param isConditional whether the request has a condition or an expected revision
+   */
+  public record Subject(
+      String store,
+      TimelineId timeline,
+      byte[] key,
+      OptionalLong sequenceId,
+      Partition partition,
+      boolean isConditional,
+      Inspection inspection) {}
+
+  /** What an update gave, and the session token that tells of it. */
+  public record Updated(FieldUpdateOutcome.Done done, ByteString sessionToken) {
+
+    /** A reply of {@code head} and the values, which are not decoded. */
+    public Reply reply(MessageLite head, int valuesField, CallContext context) {
+      ReplyBuffer reply = new ReplyBuffer(context);
+      reply.append(head);
+      if (!done.getValues().isEmpty()) {
+        reply.encoded(valuesField, done.getValues().toByteArray());
+      }
+      return reply.toReply();
+    }
+  }
+
+  private final VersionGate versions;
+  private final int bytesMax;
+
+  /**
+   * @param bytesMax limit of an encoded message
+   */
+  public OperationWrites(VersionGate versions, int bytesMax) {
+    this.versions = versions;
+    this.bytesMax = bytesMax;
+  }
+
+  public void requireActive() {
+    versions.require(ClusterVersion.V0_4, "an update with operations");
+  }
+
+  /** Only the node that the client called can tell, so ask before the call is passed on. */
+  public static boolean maySeeValues(String store, CallContext context) {
+    return context.permit().allows(Need.NEED_READ, store);
+  }
+
+  /**
+   * @param update with what the request gives
+   * @param locks those of the other writes that read the subject first
+   */
+  public Updated apply(
+      Subject subject, FieldUpdate.Builder update, UpdateLocks locks, CallContext context)
+      throws Exception {
+    update
+        .putAllOperations(
+            Map.copyOf(Maps.transformValues(update.getOperationsMap(), OperationWrites::stored)))
+        .setBytesMax(bytesMax);
+    ReadWriteLock both = locks.both(subject.partition().partitionId(), subject.key());
+    Lock lock = subject.isConditional() ? both.writeLock() : both.readLock();
+    context.awaitLock(lock);
+    try {
+      return applyLocked(subject, update, context);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private static FieldOperation stored(FieldOperation operation) {
+    if (operation.hasSet()) {
+      return operation.toBuilder().setSet(JsonValues.stored(operation.getSet())).build();
+    }
+    return operation.hasSetIfAbsent()
+        ? operation.toBuilder().setSetIfAbsent(JsonValues.stored(operation.getSetIfAbsent())).build()
+        : operation;
+  }
+
+  private Updated applyLocked(Subject subject, FieldUpdate.Builder update, CallContext context)
+      throws Exception {
+    Partition partition = subject.partition();
+    int updateBytes = update.build().getSerializedSize();
+    int roomBytes = FIRST_ROOM_BYTES + updateBytes;
+    // The command, and the values of its result with a copy.
+    context.reserve(updateBytes + 2L * roomBytes);
+    boolean inspects = subject.isConditional();
+    for (int round = 0; round < ROUNDS_MAX; round++) {
+      if (inspects) {
+        inspect(subject, update, context);
+      }
+      WriteOutcome.Applied<CommandResult.FieldsUpdated> applied =
+          context.awaitApplied(
+              partition.updateFields(
+                  new Command.UpdateFields(
+                      subject.key(),
+                      subject.sequenceId(),
+                      roomBytes,
+                      ProtoFormat.encode(update.build()))));
+      FieldUpdateOutcome outcome = applied.result().outcome();
+      if (outcome.hasDone()) {
+        return new Updated(
+            outcome.getDone(), SessionToken.of(partition.partitionId(), applied.position()));
+      }
+      if (outcome.hasRefusal()) {
+        throw about(subject, OperationRefusals.of(outcome.getRefusal(), update.getOperationsMap()));
+      }
+      inspects = outcome.hasConflict();
+      if (outcome.hasRoomBytes()) {
+        // Twice as much, because concurrent updates may make the value grow.
+        int needed = outcome.getRoomBytes();
+        int larger = Math.min(2 * needed, Math.max(needed, bytesMax) + FIRST_ROOM_BYTES);
+        context.reserve(2L * (larger - roomBytes));
+        roomBytes = larger;
+      }
+    }
+    throw about(
+        subject,
+        Failure.of(
+                ERROR_REASON_PARTITION_UNAVAILABLE,
+                "other writes came between the condition and the update "
+                    + ROUNDS_MAX
+                    + " times; nothing was written, retry")
+            .withRetryAfterMillis(CONTENTION_RETRY_AFTER_MILLIS));
+  }
+
+  /** Throws why the subject cannot be updated, or has the update name the state that it needs. */
+  private static void inspect(Subject subject, FieldUpdate.Builder update, CallContext context)
+      throws Exception {
+    try (ReadView view =
+        new Reads(ReadOptions.getDefaultInstance(), context).view(subject.partition())) {
+      // A repetition need not meet the condition. It must not write if it is forgotten meanwhile.
+      boolean isRepeated =
+          FieldUpdates.isRemembered(
+              view, subject.key(), subject.sequenceId(), update.getRequestId());
+      long state = isRepeated ? NO_STATE : subject.inspection().stateIn(view);
+      if (subject.isConditional()) {
+        update.setExpectedState(state);
+      }
+    }
+  }
+
+  private static FailureException about(Subject subject, Failure failure) {
+    return failure.withStore(subject.store()).withTimeline(subject.timeline()).toException();
+  }
+}

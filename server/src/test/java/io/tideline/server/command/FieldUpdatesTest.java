@@ -1,0 +1,186 @@
+package io.tideline.server.command;
+
+import static io.tideline.server.command.MachineFixture.bytes;
+import static io.tideline.server.command.MachineFixture.options;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.TextFormat;
+import io.tideline.lsm.Direction;
+import io.tideline.lsm.ReadView;
+import io.tideline.lsm.RowCursor;
+import io.tideline.proto.internal.v1.FieldUpdate;
+import io.tideline.proto.internal.v1.FieldUpdateOutcome;
+import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.ErrorReason;
+import io.tideline.proto.v1.Message;
+import io.tideline.proto.v1.SequenceMode;
+import java.io.IOException;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Operations on the fields of entries and meta, as a partition applies them. */
+final class FieldUpdatesTest {
+
+  private static final HexFormat HEX = HexFormat.of();
+  private static final long WINDOW = 1_000;
+  private static final int ROOM = 200;
+  private static final byte[] TIMELINE = bytes("a");
+  private static final OptionalLong ENTRY = OptionalLong.of(1);
+  private static final OptionalLong META = OptionalLong.empty();
+  private static final String ADD_ONE =
+      "operations { key: 'n' value { increment { int64_value: 1 } } } ";
+
+  private MachineFixture fixture;
+
+  @BeforeEach
+  void start() throws IOException {
+    fixture = new MachineFixture();
+    fixture.apply(
+        1,
+        options(SequenceMode.SEQUENCE_MODE_DENSE, 0, WINDOW),
+        append("kind: ENTRY_KIND_MESSAGE message { fields { key: 'n' value { int64_value: 0 } } }"));
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    fixture.close();
+  }
+
+  @Test
+  void commandsOfOneLogEntrySeeEachOtherAndTheirRepetitions() throws IOException {
+    for (OptionalLong subject : List.of(ENTRY, META)) {
+      String create = subject.isEmpty() ? "create_if_absent: true " : "";
+      Command first = update(subject, ADD_ONE + create + "request_id: 'x'");
+      Command second = update(subject, ADD_ONE + create + "request_id: 'y'");
+
+      List<FieldUpdateOutcome> outcomes = apply(2, first, second, first);
+
+      assertThat(outcomes).extracting(FieldUpdatesTest::sum).containsExactly(1L, 2L, 1L);
+      assertThat(outcomes).extracting(o -> o.getDone().getRevision()).containsExactly(1L, 2L, 1L);
+      assertThat(outcomes)
+          .extracting(o -> o.getDone().getDuplicate())
+          .containsExactly(false, false, true);
+    }
+  }
+
+  @Test
+  void aRequestIsRememberedForExactlyTheWindow() throws IOException {
+    Command update = update(ENTRY, ADD_ONE + "request_id: 'x'");
+
+    assertThat(sum(apply(10, update).getFirst())).isEqualTo(1);
+    assertThat(sum(apply(10 + WINDOW, update).getFirst())).isEqualTo(1);
+    assertThat(sum(apply(11 + WINDOW, update).getFirst())).isEqualTo(2);
+  }
+
+  @Test
+  void aRepetitionDoesNotBringDeletedMetaBack() throws IOException {
+    Command update = update(META, ADD_ONE + "create_if_absent: true request_id: 'x'");
+    fixture.apply(2, update, new Command.DeleteTimeline(TIMELINE));
+
+    assertThat(apply(3, update).getFirst().getDone().getDuplicate()).isTrue();
+    assertThat(apply(3, update(META, ADD_ONE)).getFirst().hasConflict()).isTrue();
+  }
+
+  @Test
+  void whatIsNotDoneWritesNothing() throws IOException {
+    fixture.apply(
+        2,
+        append("kind: ENTRY_KIND_MESSAGE recalled: true"),
+        append("kind: ENTRY_KIND_CHANGE target_sequence_id: 2"),
+        MachineFixture.append("a", "", "no protobuf"),
+        update(ENTRY, ADD_ONE + "request_id: 'used'"));
+    List<String> before = StateDigest.of(fixture.engine);
+    String large = "operations { key: 't' value { set { string_value: '%s' } } }";
+
+    List<FieldUpdateOutcome> outcomes =
+        apply(
+            2,
+            update(OptionalLong.of(2), ADD_ONE),
+            update(OptionalLong.of(3), ADD_ONE),
+            update(OptionalLong.of(4), ADD_ONE),
+            update(OptionalLong.of(5), ADD_ONE),
+            update(ENTRY, ADD_ONE + "expected_state: 7"),
+            update(ENTRY, large.formatted("x".repeat(ROOM)) + "request_id: 'x' announcement: 'c'"),
+            update(ENTRY, ADD_ONE + large.formatted("x".repeat(1_000)) + "announcement: 'c'"),
+            update(ENTRY, large.formatted("x") + "request_id: 'used'"));
+
+    assertThat(outcomes.subList(0, 5)).allMatch(FieldUpdateOutcome::hasConflict);
+    assertThat(outcomes.get(5).getRoomBytes()).isGreaterThan(ROOM);
+    assertThat(outcomes.subList(6, 8))
+        .extracting(outcome -> outcome.getRefusal().getReason())
+        .containsExactly(
+            ErrorReason.ERROR_REASON_TOO_LARGE, ErrorReason.ERROR_REASON_MESSAGE_KEY_REUSED);
+    assertThat(StateDigest.of(fixture.engine)).isEqualTo(before);
+  }
+
+  @Test
+  void itsRoomCountsForAdmission() throws IOException {
+    assertThat(CommandFormat.sizeBound(update(ENTRY, ADD_ONE))).isGreaterThan(ROOM);
+  }
+
+  @Test
+  void bytesOfTheCommandAndItsResult() throws IOException {
+    CommandBatch batch = new CommandBatch(2, List.of(update(ENTRY, ADD_ONE), update(META, "")));
+    byte[] entry = CommandFormat.encode(batch);
+    List<CommandResult> results = fixture.apply(batch);
+
+    assertThat(HEX.formatHex(entry, 10, entry.length - Integer.BYTES))
+        .isEqualTo(
+            hex("18 0161 01 0100000000000000 c801 0e 0a09 0a016e 1204 22021002 38e807")
+                + hex("18 0161 00 c801 03 38e807"));
+    assertThat(CommandFormat.decode(entry)).usingRecursiveComparison().isEqualTo(batch);
+    assertThat(HEX.formatHex(ResultFormat.encode(results)))
+        .isEqualTo(hex("0102 21 0f 0a0d 0801 1a09 0a07 0a016e 12021002 21 02 1801"));
+    assertThat(ResultFormat.decode(ResultFormat.encode(results))).isEqualTo(results);
+  }
+
+  /** Later commands compare fingerprints of the row, so all replicas must write the same bytes. */
+  @Test
+  void bytesOfTheRowAndOfTheRememberedUpdate() throws IOException {
+    String set = "operations { key: '%s' value { set { bool_value: true } } } ";
+    fixture.apply(
+        2, update(ENTRY, set.formatted("～") + set.formatted("👍") + ADD_ONE + "request_id: 'x'"));
+
+    try (ReadView view = fixture.engine.view();
+        RowCursor row = view.scan(TIMELINE, 1, 2, Direction.FORWARD)) {
+      assertThat(row.next()).isTrue();
+      assertThat(row.timestampMillis()).isEqualTo(1);
+      assertThat(HEX.formatHex(row.value()))
+          .isEqualTo(
+              hex("1801 2220 0a07 0a016e 12021002 0a0a 0a04f09f918d 12022001")
+                  + hex("0a09 0a03efbd9e 12022001 2801"));
+      byte[] key = HEX.parseHex(hex("61 fe 03 0000000000000001 78 000b"));
+      assertThat(HEX.formatHex(view.record(RecordTables.DEDUP, key).orElseThrow()))
+          .isEqualTo(hex("08eb07 11 2a70000144f7b8b4 1801 2a07 0a016e 12021002"));
+    }
+  }
+
+  private static String hex(String spaced) {
+    return spaced.replace(" ", "");
+  }
+
+  private List<FieldUpdateOutcome> apply(long timeMillis, Command... commands) throws IOException {
+    return fixture.apply(timeMillis, commands).stream()
+        .map(result -> ((CommandResult.FieldsUpdated) result).outcome())
+        .toList();
+  }
+
+  private static long sum(FieldUpdateOutcome outcome) throws IOException {
+    return Message.parseFrom(outcome.getDone().getValues()).getFieldsOrThrow("n").getInt64Value();
+  }
+
+  private static Command append(String entry) throws IOException {
+    Entry parsed = TextFormat.parse(entry, Entry.class);
+    return new Command.Append(
+        TIMELINE, new byte[0], OptionalLong.empty(), 0, parsed.getKindValue(), parsed.toByteArray());
+  }
+
+  private static Command update(OptionalLong subject, String update) throws IOException {
+    FieldUpdate parsed = TextFormat.parse(update + " bytes_max: 1000", FieldUpdate.class);
+    return new Command.UpdateFields(TIMELINE, subject, ROOM, ProtoFormat.encode(parsed));
+  }
+}

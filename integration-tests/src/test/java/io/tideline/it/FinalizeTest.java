@@ -1,5 +1,7 @@
 package io.tideline.it;
 
+import io.tideline.client.EntryUpdate;
+import io.tideline.client.MetaUpdate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -145,6 +147,14 @@ class FinalizeTest {
         AppendItem.of(TimelineKey.of("chat", "old"), Message.of("text", "hi"))
             .withAppendTime(Instant.ofEpochMilli(1));
     assertRefused("its own time", () -> client.append(history));
+    TimelineKey chat = TimelineKey.of("chat", "a");
+    for (ThrowingCallable update :
+        List.<ThrowingCallable>of(
+            () -> client.update(chat, 1, EntryUpdate.builder().increment("n", 1).build()),
+            () -> client.meta().update(chat, MetaUpdate.builder().set("n", 1).createIfAbsent().build()))) {
+      assertThatThrownBy(update)
+          .hasMessageContainingAll("FEATURE_NOT_ACTIVE", "operations needs cluster version 0.4");
+    }
     for (SearchSpec search :
         List.of(
             SearchSpec.builder("chat", BOX).build(),

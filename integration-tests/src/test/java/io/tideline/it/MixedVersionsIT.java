@@ -1,5 +1,7 @@
 package io.tideline.it;
 
+import io.tideline.client.EntryUpdate;
+import io.tideline.client.MetaUpdate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -97,7 +99,7 @@ class MixedVersionsIT {
 
       writeOverAThinLinkFromTheOldLeader(client, link);
       assertThat(old.output()).doesNotContain("No user processor");
-      assertTheOldNodeWritesNoHistory();
+      assertTheOldNodeRefusesNewWrites();
 
       old.terminate();
       var _ = old.awaitExit(PATIENCE);
@@ -118,7 +120,7 @@ class MixedVersionsIT {
   }
 
   /** It knows neither an entry's own time nor JSON values, and must not write without them. */
-  private void assertTheOldNodeWritesNoHistory() {
+  private void assertTheOldNodeRefusesNewWrites() {
     AppendItem history =
         AppendItem.of(TIMELINE, Message.of("text", "old")).withAppendTime(Instant.ofEpochMilli(1));
     Message json = Message.builder().putJson("call", "[null]").build();
@@ -131,6 +133,8 @@ class MixedVersionsIT {
       for (ThrowingCallable call :
           List.<ThrowingCallable>of(
               () -> client.append(history),
+              () -> client.update(TIMELINE, 1, EntryUpdate.builder().set("a", 1).increment("n", 1).build()),
+              () -> client.meta().update(TIMELINE, MetaUpdate.builder().set("a", 1).createIfAbsent().build()),
               () -> client.appendAll(List.of(history)).getFirst().orThrow(),
               () -> client.fanOut(fanOut).orThrow(),
               () -> client.append(TIMELINE, json),

@@ -91,6 +91,7 @@ class BadInputIT {
             BadLoads.all(),
             BadTails.all(),
             BadEdits.all(),
+            BadOperations.all(),
             BadReads.all(),
             BadMetaRequests.all(),
             BadIndexSchemas.all(),

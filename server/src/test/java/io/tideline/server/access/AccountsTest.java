@@ -1,5 +1,10 @@
 package io.tideline.server.access;
 
+import io.tideline.proto.v1.FieldOperation;
+import io.tideline.proto.v1.MetaServiceGrpc;
+import io.tideline.proto.v1.UpdateMetaRequest;
+import io.tideline.proto.v1.UpdateRequest;
+import io.tideline.proto.v1.Right;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ACCOUNT_ALREADY_EXISTS;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CREDENTIAL_EXPIRED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FEATURE_NOT_ACTIVE;
@@ -144,6 +149,40 @@ final class AccountsTest {
     assertRefused(
         ERROR_REASON_UNAUTHENTICATED,
         () -> scan(with(callers.stranger(node), "authorization", token), "im"));
+  }
+
+  @Test
+  void operationsShowTheirValuesOnlyToThoseWhoMayRead() {
+    FieldOperation.Builder peek = FieldOperation.newBuilder();
+    peek.getSetIfAbsentBuilder().setStringValue("");
+    node.createStore("counted", StoreOptions.getDefaultInstance());
+    UpdateRequest entry =
+        UpdateRequest.newBuilder()
+            .setStore("counted")
+            .setTimeline(TestNode.timeline("c"))
+            .setSequenceId(node.append("counted", "c", "private"))
+            .putOperations("text", peek.build())
+            .build();
+    UpdateMetaRequest meta =
+        UpdateMetaRequest.newBuilder()
+            .setStore("counted")
+            .setTimeline(entry.getTimeline())
+            .putOperations("text", peek.build())
+            .setCreateIfAbsent(true)
+            .build();
+
+    for (boolean reads : new boolean[] {false, true}) {
+      String token =
+          service(
+              node,
+              "reads-" + reads,
+              on("counted", Right.RIGHT_APPEND, Right.RIGHT_EDIT),
+              on(reads ? "counted" : "im", RIGHT_READ));
+      Channel channel = callers.bearer(node, token);
+      assertThat(timelines(channel).update(entry).hasValues()).isEqualTo(reads);
+      assertThat(MetaServiceGrpc.newBlockingStub(channel).updateMeta(meta).hasValues())
+          .isEqualTo(reads);
+    }
   }
 
   /** So many refusals also show that they do not end the connection. */

@@ -203,6 +203,7 @@ final class ArchiveMaker {
         id(old));
     call("PutMeta", "? fields ?", dense, message(5));
     call("UpdateMeta", "? remove_fields: 'seen'", dense);
+    operate(timeline);
     for (String reader : List.of("ana", "bob")) {
       call(
           "CommitCursors",
@@ -289,6 +290,7 @@ final class ArchiveMaker {
       assertThat(append("dense", timeline, 7).getDuplicate()).isTrue();
       assertThat(append("monotonic", timeline, 7).getDuplicate()).isTrue();
       update(timeline);
+      operate(timeline);
       fanOut(timeline);
       shareReceipts(timeline);
       for (String store : List.of("dense", "brief")) {
@@ -325,6 +327,20 @@ final class ArchiveMaker {
         "? sequence_id: 2 set_fields { key: 'text' value { string_value: 'edited' } }"
             + " announce: true request_id: 'edit'",
         at("dense", timeline));
+  }
+
+  private void operate(String timeline) throws IOException {
+    String operations =
+        "request_id: 'operate' operations { key: 'views' value { increment { int64_value: 2 } } }"
+            + " operations { key: 'share' value { increment { double_value: 0.25 } } }"
+            + " operations { key: 'tags' value { remove_from_set { values: 'all' } } }"
+            + " operations { key: 'likes' value { add_to_set { values: 'ana' } } }"
+            + " operations { key: 'since' value { set_if_absent { int64_value: 3 } } }"
+            + " operations { key: 'pinned' value { set { bool_value: true } } }"
+            + " operations { key: 'raw' value { remove: true } }";
+    call("Update", "? sequence_id: 7 announce: true ?", at("dense", timeline), operations);
+    call("UpdateMeta", "? condition { exists: 'raw' } ?", at("dense", timeline), operations);
+    call("UpdateMeta", "? create_if_absent: true ?", at("monotonic", timeline), operations);
   }
 
   private void fanOut(String timeline) throws IOException {

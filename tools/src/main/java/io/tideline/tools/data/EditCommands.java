@@ -22,12 +22,13 @@ public final class EditCommands {
   /** Changes single fields of an entry. */
   @Command(
       name = "update",
-      description = "Set and remove single fields of an entry; its id and time stay.",
+      description = "Change single fields of an entry; its id and time stay.",
       footer = {
         "",
         "Examples:",
         "  tideline timeline update conversations group:42 7 --field text='hello all' --announce",
         "  tideline timeline update conversations group:42 7 --remove draft --expect-revision 0",
+        "  tideline timeline update conversations group:42 7 --add-to-set likes=ana",
       })
   public static final class Update implements Callable<Integer> {
     private final ToolContext context;
@@ -49,16 +50,18 @@ public final class EditCommands {
       EntryUpdate update = update();
       try (TidelineClient client = target.connect()) {
         UpdateResult result = client.update(target.key(client), target.sequenceId(), update);
+        String sentence =
+            "Updated entry "
+                + target.sequenceId()
+                + ", revision "
+                + Integer.toUnsignedString(result.revision())
+                + announced(result.changeSequenceId());
+        ObjectNode json =
+            json(target.sequenceId(), result.changeSequenceId())
+                .put("revision", Integer.toUnsignedLong(result.revision()));
         target
             .output(context)
-            .done(
-                "Updated entry "
-                    + target.sequenceId()
-                    + ", revision "
-                    + Integer.toUnsignedString(result.revision())
-                    + announced(result.changeSequenceId()),
-                json(target.sequenceId(), result.changeSequenceId())
-                    .put("revision", Integer.toUnsignedLong(result.revision())));
+            .done(FieldChangeOptions.report(sentence, result.values(), result.duplicate(), json), json);
       }
       return ExitCode.OK;
     }
@@ -71,6 +74,8 @@ public final class EditCommands {
       EntryUpdate.Builder update = EntryUpdate.builder();
       set.fields().forEach(update::set);
       change.remove().forEach(update::remove);
+      change.operations().forEach(update::apply);
+      change.requestId().ifPresent(update::requestId);
       if (expectRevision != null) {
         update.expectedRevision(expectRevision);
       }

@@ -1,5 +1,6 @@
 package io.tideline.tools.data;
 
+import io.tideline.client.MetaUpdateResult;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.Message;
 import io.tideline.client.Meta;
@@ -79,12 +80,13 @@ public final class MetaCommands {
   /** Changes single fields. */
   @Command(
       name = "update",
-      description = "Set and remove single fields of meta.",
+      description = "Change single fields of meta.",
       footer = {
         "",
         "Examples:",
         "  tideline meta update conversations group:42 --field name='Best friends' --remove topic",
         "  tideline meta update conversations group:42 --field n:int64=4 --expect-revision 3",
+        "  tideline meta update conversations group:42 --increment visits=1 --create-if-absent",
       })
   public static final class Update implements Callable<Integer> {
     private final ToolContext context;
@@ -97,6 +99,9 @@ public final class MetaCommands {
         description = "Update only at this revision.")
     private @Nullable Long expectRevision;
 
+    @Option(names = "--create-if-absent", description = "Start from empty meta if there is none.")
+    private boolean createIfAbsent;
+
     public Update(ToolContext context) {
       this.context = context;
     }
@@ -105,12 +110,12 @@ public final class MetaCommands {
     public Integer call() {
       MetaUpdate update = update();
       try (TidelineClient client = target.connect()) {
-        long revision = client.meta().update(target.key(client), update);
+        MetaUpdateResult result = client.meta().updateAndGet(target.key(client), update);
+        String sentence = "Updated meta, revision " + result.revision() + ".";
+        ObjectNode json = Json.object().put("revision", result.revision());
         target
             .output(context)
-            .done(
-                "Updated meta, revision " + revision + ".",
-                Json.object().put("revision", revision));
+            .done(FieldChangeOptions.report(sentence, result.values(), result.duplicate(), json), json);
       }
       return ExitCode.OK;
     }
@@ -120,10 +125,12 @@ public final class MetaCommands {
       MetaUpdate.Builder update = MetaUpdate.builder();
       set.fields().forEach(update::set);
       change.remove().forEach(update::remove);
+      change.operations().forEach(update::apply);
+      change.requestId().ifPresent(update::requestId);
       if (expectRevision != null) {
         update.expectedRevision(expectRevision);
       }
-      return update.build();
+      return createIfAbsent ? update.createIfAbsent().build() : update.build();
     }
   }
 

@@ -1,15 +1,15 @@
 package io.tideline.it;
 
-import io.tideline.client.EntryUpdate;
-import io.tideline.client.MetaUpdate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.AppendItem;
+import io.tideline.client.EntryUpdate;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
+import io.tideline.client.MetaUpdate;
 import io.tideline.client.SequenceMode;
 import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreSpec;
@@ -151,7 +151,10 @@ class FinalizeTest {
     for (ThrowingCallable update :
         List.<ThrowingCallable>of(
             () -> client.update(chat, 1, EntryUpdate.builder().increment("n", 1).build()),
-            () -> client.meta().update(chat, MetaUpdate.builder().set("n", 1).createIfAbsent().build()))) {
+            () ->
+                client
+                    .meta()
+                    .update(chat, MetaUpdate.builder().set("n", 1).createIfAbsent().build()))) {
       assertThatThrownBy(update)
           .hasMessageContainingAll("FEATURE_NOT_ACTIVE", "operations needs cluster version 0.4");
     }

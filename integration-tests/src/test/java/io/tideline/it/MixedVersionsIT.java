@@ -1,16 +1,16 @@
 package io.tideline.it;
 
-import io.tideline.client.EntryUpdate;
-import io.tideline.client.MetaUpdate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.AppendItem;
 import io.tideline.client.ClusterVersions;
+import io.tideline.client.EntryUpdate;
 import io.tideline.client.FanOut;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
+import io.tideline.client.MetaUpdate;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
@@ -133,8 +133,13 @@ class MixedVersionsIT {
       for (ThrowingCallable call :
           List.<ThrowingCallable>of(
               () -> client.append(history),
-              () -> client.update(TIMELINE, 1, EntryUpdate.builder().set("a", 1).increment("n", 1).build()),
-              () -> client.meta().update(TIMELINE, MetaUpdate.builder().set("a", 1).createIfAbsent().build()),
+              () ->
+                  client.update(
+                      TIMELINE, 1, EntryUpdate.builder().set("a", 1).increment("n", 1).build()),
+              () ->
+                  client
+                      .meta()
+                      .update(TIMELINE, MetaUpdate.builder().set("a", 1).createIfAbsent().build()),
               () -> client.appendAll(List.of(history)).getFirst().orThrow(),
               () -> client.fanOut(fanOut).orThrow(),
               () -> client.append(TIMELINE, json),

@@ -1,15 +1,10 @@
 package io.tideline.it;
 
-import io.grpc.StatusRuntimeException;
-import io.tideline.proto.v1.UpdateMetaResponse;
-import io.tideline.proto.v1.GetMetaRequest;
-import io.tideline.proto.v1.GetMetaResponse;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.grpc.StatusRuntimeException;
 import io.tideline.client.EntryUpdate;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.Filter;
@@ -30,19 +25,24 @@ import io.tideline.client.search.Query;
 import io.tideline.client.search.SearchSpec;
 import io.tideline.it.harness.InProcessCli;
 import io.tideline.proto.v1.FieldOperation;
+import io.tideline.proto.v1.GetMetaRequest;
+import io.tideline.proto.v1.GetMetaResponse;
 import io.tideline.proto.v1.UpdateMetaRequest;
+import io.tideline.proto.v1.UpdateMetaResponse;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import io.tideline.tools.cli.ExitCode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -70,7 +70,8 @@ final class OperationsTest {
             .deadline(PATIENCE)
             .build();
     IndexSchema index = IndexSchema.builder().keyword("likes").longField("n").build();
-    var _ = client.stores().create(spec("chat", NODES).messageIndex(index).metaIndex(index).build());
+    var _ =
+        client.stores().create(spec("chat", NODES).messageIndex(index).metaIndex(index).build());
   }
 
   @AfterAll
@@ -89,7 +90,8 @@ final class OperationsTest {
         call -> client.updateAsync(room, id, reaction(call % USERS).announced().build());
     int leader = await().atMost(PATIENCE).until(() -> leaderOf("moving"), node -> node >= 0);
 
-    List<CompletableFuture<UpdateResult>> sent = IntStream.range(0, 2 * USERS).mapToObj(react).toList();
+    List<CompletableFuture<UpdateResult>> sent =
+        IntStream.range(0, 2 * USERS).mapToObj(react).toList();
     cluster.stop(leader);
     List<UpdateResult> results = sent.stream().map(CompletableFuture::join).toList();
     cluster.start(leader);
@@ -141,12 +143,14 @@ final class OperationsTest {
                 .setIfAbsent("founder", user(user))
                 .increment("n", 1)
                 .addToSet("likes", user(user));
-    assertRefused(ErrorCode.META_NOT_FOUND, "", "", () -> client.meta().update(room, join.apply(0).build()));
+    assertRefused(
+        ErrorCode.META_NOT_FOUND, "", "", () -> client.meta().update(room, join.apply(0).build()));
 
     List<MetaUpdateResult> results =
         together(
             USERS,
-            user -> client.meta().updateAndGetAsync(room, join.apply(user).createIfAbsent().build()));
+            user ->
+                client.meta().updateAndGetAsync(room, join.apply(user).createIfAbsent().build()));
 
     Message fields = client.meta().get(room).orElseThrow().fields();
     assertThat(results)
@@ -185,8 +189,12 @@ final class OperationsTest {
     assertThat(client.update(room, id, first).values().fields()).containsOnlyKeys("n");
     EntryUpdate second = reaction(1).build();
     assertRefused(
-        ErrorCode.CONDITION_FAILED, "sequence_id", "an entry that is not recalled", () -> client.update(room, id, second));
-    assertRefused(ErrorCode.ENTRY_NOT_FOUND, "sequence_id", "", () -> client.update(room, id + 1, second));
+        ErrorCode.CONDITION_FAILED,
+        "sequence_id",
+        "an entry that is not recalled",
+        () -> client.update(room, id, second));
+    assertRefused(
+        ErrorCode.ENTRY_NOT_FOUND, "sequence_id", "", () -> client.update(room, id + 1, second));
   }
 
   @Test
@@ -197,7 +205,10 @@ final class OperationsTest {
             .meta()
             .put(
                 room,
-                Message.builder().put("max", Long.MAX_VALUE).put("text", "x".repeat(800_000)).build());
+                Message.builder()
+                    .put("max", Long.MAX_VALUE)
+                    .put("text", "x".repeat(800_000))
+                    .build());
     for (int from = 0; from < 10_000; from += 1_000) {
       var _ =
           client
@@ -272,7 +283,9 @@ final class OperationsTest {
             .getMeta()
             .getFields()
             .getFieldsMap();
-    assertThat(stored.values()).hasSize(2).allMatch(value -> value.hasStringValue() && value.getIsJson());
+    assertThat(stored.values())
+        .hasSize(2)
+        .allMatch(value -> value.hasStringValue() && value.getIsJson());
   }
 
   @Test
@@ -310,10 +323,12 @@ final class OperationsTest {
 
     assertThat(run(ExitCode.OK, first))
         .contains("\"n\":2", "\"share\":0.5", "\"likes\":[\"ana\",\"bob\"]", "\"since\":7");
-    assertThat(run(ExitCode.OK, first + " --output json")).contains("\"duplicate\":true", "\"n\":2");
+    assertThat(run(ExitCode.OK, first + " --output json"))
+        .contains("\"duplicate\":true", "\"n\":2");
     assertThat(run(ExitCode.OK, update + "--increment n=-3 --remove-from-set likes=ana"))
         .contains("\"n\":-1", "\"likes\":[\"bob\"]");
-    assertThat(run(ExitCode.USAGE, update + "--increment n=1 --remove n")).contains("changed twice");
+    assertThat(run(ExitCode.USAGE, update + "--increment n=1 --remove n"))
+        .contains("changed twice");
     assertThat(run(ExitCode.USAGE, update + "--increment n=9223372036854775808"))
         .contains("--increment needs an int64");
     var _ = client.append(TimelineKey.of("chat", "typed"), Message.of("text", "hello"));
@@ -322,7 +337,10 @@ final class OperationsTest {
   }
 
   private static EntryUpdate.Builder reaction(int user) {
-    return EntryUpdate.builder().addToSet("likes", user(user)).increment("n", 1).requestId(user(user));
+    return EntryUpdate.builder()
+        .addToSet("likes", user(user))
+        .increment("n", 1)
+        .requestId(user(user));
   }
 
   private static boolean isDone(@Nullable Throwable failure) {
@@ -347,7 +365,9 @@ final class OperationsTest {
     assertThatThrownBy(call)
         .isInstanceOfSatisfying(
             TidelineException.class,
-            e -> assertThat(List.of(e.code(), e.field(), e.limit())).isEqualTo(List.of(code, field, limit)));
+            e ->
+                assertThat(List.of(e.code(), e.field(), e.limit()))
+                    .isEqualTo(List.of(code, field, limit)));
   }
 
   /** The node's number; -1 during an election. */
@@ -377,7 +397,9 @@ final class OperationsTest {
   }
 
   private static StoreSpec.Builder spec(String name, int replicas) {
-    return StoreSpec.builder(name).identifierField("name", IdentifierType.STRING).replicas(replicas);
+    return StoreSpec.builder(name)
+        .identifierField("name", IdentifierType.STRING)
+        .replicas(replicas);
   }
 
   private static String run(int exitCode, String command) {

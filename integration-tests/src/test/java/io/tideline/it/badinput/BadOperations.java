@@ -18,7 +18,9 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The operations of Update and UpdateMeta. Entry 2 of the sample timeline has the string "text". */
+/**
+ * The operations of Update and UpdateMeta. Entry 2 of the sample timeline has the string "text".
+ */
 final class BadOperations {
 
   private static final Value ONE = Value.newBuilder().setInt64Value(1).build();
@@ -34,7 +36,8 @@ final class BadOperations {
         missing("an empty operation", onText(operation()), TEXT),
         missing("remove that is false", onText(operation().setRemove(false)), TEXT + ".remove"),
         missing("set of no value", onText(operation().setSet(Value.getDefaultInstance())), TEXT),
-        missing("adding nothing", onText(operation().setAddToSet(strings(0))), TEXT + ".add_to_set"),
+        missing(
+            "adding nothing", onText(operation().setAddToSet(strings(0))), TEXT + ".add_to_set"),
         invalid(
             "removing 1,001 strings",
             onText(operation().setRemoveFromSet(strings(1_001))),
@@ -63,7 +66,8 @@ final class BadOperations {
             TEXT + ".increment",
             "string",
             "int64 or double"),
-        invalid("1,025 operations", call(wide), ERROR_REASON_TOO_MANY, "operations", "1025", "1024"),
+        invalid(
+            "1,025 operations", call(wide), ERROR_REASON_TOO_MANY, "operations", "1025", "1024"),
         invalid(
             "operations beside set_fields",
             call(entry().putOperations("n", ADD_ONE).putSetFields("m", ONE)),

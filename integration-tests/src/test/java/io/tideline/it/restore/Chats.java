@@ -57,7 +57,8 @@ final class Chats {
     int any = ids.isEmpty() ? 0 : random.nextInt(ids.size());
     switch (ids.isEmpty() ? -1 : random.nextInt(16)) {
       case 0, 1 -> {
-        EntryUpdate update = EntryUpdate.builder().set("text", text()).increment("edits", 1).announced().build();
+        EntryUpdate update =
+            EntryUpdate.builder().set("text", text()).increment("edits", 1).announced().build();
         var _ = client.update(timeline, ids.get(any), update);
       }
       case 2 -> {

@@ -215,7 +215,8 @@ public final class RoutedPartition implements Partition {
   }
 
   @Override
-  public CompletableFuture<WriteOutcome<CommandResult.FieldsUpdated>> updateFields(Command.UpdateFields update) {
+  public CompletableFuture<WriteOutcome<CommandResult.FieldsUpdated>> updateFields(
+      Command.UpdateFields update) {
     return write(update, CommandResult.FieldsUpdated.class);
   }
 

@@ -1,6 +1,5 @@
 package io.tideline.server.command;
 
-import io.tideline.proto.internal.v1.RememberedUpdate;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.LogPosition;
 import io.tideline.lsm.ReadView;
@@ -9,6 +8,7 @@ import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.WriteBatch;
 import io.tideline.manager.ClusterVersion;
+import io.tideline.proto.internal.v1.RememberedUpdate;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.server.receipt.Receipts;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.tideline.server.command;
 
-import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
 import io.tideline.lsm.ReadView;
 import io.tideline.proto.internal.v1.FieldUpdate;
 import io.tideline.proto.internal.v1.FieldUpdateOutcome;

@@ -1,17 +1,18 @@
 package io.tideline.server.command;
 
 import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.MessageLite;
-import java.io.IOException;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import java.io.IOException;
 import java.util.Collection;
 
 /**
- * Reads and writes protobuf messages that the log and records hold. Unlike a request, such a message must be
- * understood whole: a member that overlooked a part of it would come to another state than others.
+ * Reads and writes protobuf messages that the log and records hold. Unlike a request, such a
+ * message must be understood whole: a member that overlooked a part of it would come to another
+ * state than others.
  */
 public final class ProtoFormat {
 

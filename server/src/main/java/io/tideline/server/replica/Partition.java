@@ -1,9 +1,9 @@
 package io.tideline.server.replica;
 
-import io.tideline.server.command.CommandResult;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
+import io.tideline.server.command.CommandResult;
 import io.tideline.server.command.CursorsResult;
 import io.tideline.server.command.DeleteMetaResult;
 import io.tideline.server.command.DeleteTimelineResult;
@@ -78,7 +78,8 @@ public interface Partition {
 
   CompletableFuture<WriteOutcome<PutMetaResult>> putMeta(Command.PutMeta put);
 
-  CompletableFuture<WriteOutcome<CommandResult.FieldsUpdated>> updateFields(Command.UpdateFields update);
+  CompletableFuture<WriteOutcome<CommandResult.FieldsUpdated>> updateFields(
+      Command.UpdateFields update);
 
   CompletableFuture<WriteOutcome<DeleteMetaResult>> deleteMeta(Command.DeleteMeta delete);
 

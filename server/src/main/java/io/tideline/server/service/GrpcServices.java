@@ -1,6 +1,5 @@
 package io.tideline.server.service;
 
-import io.tideline.server.service.write.OperationWrites;
 import io.grpc.ServerServiceDefinition;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.CursorPageServiceGrpc;
@@ -109,6 +108,7 @@ import io.tideline.server.service.write.AppendTimes;
 import io.tideline.server.service.write.BatchWrites;
 import io.tideline.server.service.write.FanOutWrites;
 import io.tideline.server.service.write.HistoryWrites;
+import io.tideline.server.service.write.OperationWrites;
 import io.tideline.server.service.write.SingleAppend;
 import io.tideline.server.service.write.TimelineEdits;
 import io.tideline.server.service.write.TimelineWrites;
@@ -290,7 +290,8 @@ public final class GrpcServices {
         new AccessCalls(catalog, controller, members, stores, calls, door, node, messageBytesMax);
     TimelineReads reads = new TimelineReads(stores, forwarding, validator);
     BatchReads batchReads = new BatchReads(stores, reads, sync);
-    OperationWrites operations = new OperationWrites(new VersionGate(catalog, stores), messages.bytesMax());
+    OperationWrites operations =
+        new OperationWrites(new VersionGate(catalog, stores), messages.bytesMax());
     AppendTimes times = new AppendTimes(new VersionGate(catalog, stores), clock);
     Multiplexer multiplexer =
         new Multiplexer(

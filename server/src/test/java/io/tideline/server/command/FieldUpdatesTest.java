@@ -42,7 +42,8 @@ final class FieldUpdatesTest {
     fixture.apply(
         1,
         options(SequenceMode.SEQUENCE_MODE_DENSE, 0, WINDOW),
-        append("kind: ENTRY_KIND_MESSAGE message { fields { key: 'n' value { int64_value: 0 } } }"));
+        append(
+            "kind: ENTRY_KIND_MESSAGE message { fields { key: 'n' value { int64_value: 0 } } }"));
   }
 
   @AfterEach
@@ -176,7 +177,12 @@ final class FieldUpdatesTest {
   private static Command append(String entry) throws IOException {
     Entry parsed = TextFormat.parse(entry, Entry.class);
     return new Command.Append(
-        TIMELINE, new byte[0], OptionalLong.empty(), 0, parsed.getKindValue(), parsed.toByteArray());
+        TIMELINE,
+        new byte[0],
+        OptionalLong.empty(),
+        0,
+        parsed.getKindValue(),
+        parsed.toByteArray());
   }
 
   private static Command update(OptionalLong subject, String update) throws IOException {

@@ -67,7 +67,11 @@ public final class ClientErrors {
               + " limit.";
       case INDEX_NOT_FOUND -> "Make the index: 'tideline store index add --help' says how.";
       case FIELD_NOT_INDEXED, FIELD_TYPE ->
-          refused.field().startsWith("operations") ? "See the present fields: 'tideline timeline get' or 'tideline meta get'." : "See the fields and their types: 'tideline store index show " + refused.store() + "'.";
+          refused.field().startsWith("operations")
+              ? "See the present fields: 'tideline timeline get' or 'tideline meta get'."
+              : "See the fields and their types: 'tideline store index show "
+                  + refused.store()
+                  + "'.";
       case INDEX_REBUILDING ->
           "'tideline store index show "
               + refused.store()
@@ -98,7 +102,9 @@ public final class ClientErrors {
       case NOT_IMPLEMENTED ->
           "Does --endpoint name the gRPC port of a Tideline node? If so, its version cannot do this yet.";
       case MESSAGE_KEY_REUSED ->
-          refused.field().equals("request_id") ? "Repeat a --request-id only with the same changes." : "Give every message its own --key; repeat a key only with the same content.";
+          refused.field().equals("request_id")
+              ? "Repeat a --request-id only with the same changes."
+              : "Give every message its own --key; repeat a key only with the same content.";
       case CORRUPTION, INTERNAL, REPLICA_FAILED ->
           "See the node's log and 'tideline cluster health' before you stop a node.";
       default -> "See 'tideline help' and the limits in docs/concepts/data-model.md.";

@@ -61,7 +61,9 @@ public final class EditCommands {
                 .put("revision", Integer.toUnsignedLong(result.revision()));
         target
             .output(context)
-            .done(FieldChangeOptions.report(sentence, result.values(), result.duplicate(), json), json);
+            .done(
+                FieldChangeOptions.report(sentence, result.values(), result.duplicate(), json),
+                json);
       }
       return ExitCode.OK;
     }

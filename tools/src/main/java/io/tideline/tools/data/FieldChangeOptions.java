@@ -1,22 +1,22 @@
 package io.tideline.tools.data;
 
-import java.math.BigDecimal;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.FieldOperation;
+import io.tideline.client.Message;
 import io.tideline.client.Value;
 import io.tideline.tools.cli.Json;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.tools.cli.ToolContext;
+import java.math.BigDecimal;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import java.util.regex.Pattern;
-import io.tideline.client.Message;
-import io.tideline.tools.cli.ToolContext;
-import java.util.ArrayList;
-import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options that change single fields of an entry or of meta. */
@@ -78,7 +78,8 @@ final class FieldChangeOptions extends MessageOptions {
     operations().keySet().forEach(name -> requireFirst(names.add(name), name));
     remove.forEach(name -> requireFirst(!names.contains(name), name));
     if (names.isEmpty() && remove.isEmpty()) {
-      throw wrong("nothing to change: give --field, --json, --remove or an option such as --increment");
+      throw wrong(
+          "nothing to change: give --field, --json, --remove or an option such as --increment");
     }
     return set;
   }

@@ -1,11 +1,11 @@
 package io.tideline.tools.data;
 
-import io.tideline.client.MetaUpdateResult;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.Message;
 import io.tideline.client.Meta;
 import io.tideline.client.MetaListSpec;
 import io.tideline.client.MetaUpdate;
+import io.tideline.client.MetaUpdateResult;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
 import io.tideline.tools.cli.Column;
@@ -115,7 +115,9 @@ public final class MetaCommands {
         ObjectNode json = Json.object().put("revision", result.revision());
         target
             .output(context)
-            .done(FieldChangeOptions.report(sentence, result.values(), result.duplicate(), json), json);
+            .done(
+                FieldChangeOptions.report(sentence, result.values(), result.duplicate(), json),
+                json);
       }
       return ExitCode.OK;
     }

@@ -1,7 +1,5 @@
 package io.tideline.server.service.read;
 
-import io.tideline.server.command.ProtoFormat;
-import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.tideline.lsm.CorruptionException;
@@ -10,8 +8,8 @@ import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.Message;
+import io.tideline.server.command.ProtoFormat;
 import io.tideline.server.json.JsonValues;
-import java.io.IOException;
 import java.nio.file.Path;
 
 /**

@@ -1,8 +1,5 @@
 package io.tideline.server.service.records;
 
-import io.tideline.proto.internal.v1.FieldUpdate;
-import java.util.OptionalLong;
-import io.tideline.server.service.write.OperationWrites;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_META_ALREADY_EXISTS;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_META_NOT_FOUND;
@@ -13,6 +10,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.ReadView;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.FieldUpdate;
 import io.tideline.proto.v1.DeleteMetaRequest;
 import io.tideline.proto.v1.DeleteMetaResponse;
 import io.tideline.proto.v1.Filter;
@@ -52,10 +50,12 @@ import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.MessageValidator;
 import io.tideline.server.service.validate.MetaValidator;
+import io.tideline.server.service.write.OperationWrites;
 import io.tideline.server.service.write.UpdateLocks;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.locks.Lock;
 
 /** MetaService; its listing is in {@link MetaListing}. */
@@ -86,7 +86,8 @@ public final class MetaCalls {
   /** That no update is lost does not depend on it but on the version each put names. */
   private final UpdateLocks updating = new UpdateLocks();
 
-  public MetaCalls(Stores stores, Forwarding forwarding, MessageValidator messages, OperationWrites operations) {
+  public MetaCalls(
+      Stores stores, Forwarding forwarding, MessageValidator messages, OperationWrites operations) {
     this.stores = stores;
     this.forwarding = forwarding;
     this.validator = new MetaValidator(messages);

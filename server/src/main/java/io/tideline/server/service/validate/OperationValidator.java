@@ -28,7 +28,10 @@ final class OperationValidator {
         OPERATIONS,
         "with create_if_absent or request_id, give the changes as operations");
     validate(
-        messages, request.getOperationsMap(), request.getSetFieldsMap(), request.getRemoveFieldsList());
+        messages,
+        request.getOperationsMap(),
+        request.getSetFieldsMap(),
+        request.getRemoveFieldsList());
     StoreValidator.validateRequestId(request.getRequestId());
     if (request.getCreateIfAbsent() && (request.hasCondition() || request.hasExpectedRevision())) {
       throw Check.refuse(

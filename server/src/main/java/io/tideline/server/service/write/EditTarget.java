@@ -101,5 +101,4 @@ record EditTarget(
       return FilterEvaluator.matches(condition, present, pace);
     }
   }
-
 }

@@ -1,10 +1,8 @@
 package io.tideline.server.service.write;
 
-import java.util.Map;
-import com.google.common.collect.Maps;
-import io.tideline.server.service.error.FailureException;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 
+import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.tideline.lsm.ReadView;
@@ -27,8 +25,10 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.ReplyBuffer;
 import io.tideline.server.service.call.SessionToken;
 import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.routing.Reads;
 import io.tideline.server.service.routing.VersionGate;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
@@ -136,7 +136,9 @@ public final class OperationWrites {
       return operation.toBuilder().setSet(JsonValues.stored(operation.getSet())).build();
     }
     return operation.hasSetIfAbsent()
-        ? operation.toBuilder().setSetIfAbsent(JsonValues.stored(operation.getSetIfAbsent())).build()
+        ? operation.toBuilder()
+            .setSetIfAbsent(JsonValues.stored(operation.getSetIfAbsent()))
+            .build()
         : operation;
   }
 

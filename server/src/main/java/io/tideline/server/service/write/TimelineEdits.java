@@ -1,8 +1,5 @@
 package io.tideline.server.service.write;
 
-import io.tideline.proto.internal.v1.FieldUpdate;
-import java.util.OptionalLong;
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SEQUENCE_MODE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TIMELINE_NOT_FOUND;
@@ -13,6 +10,7 @@ import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.proto.internal.v1.FieldUpdate;
 import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.DeleteRequest;
 import io.tideline.proto.v1.DeleteResponse;
@@ -20,7 +18,6 @@ import io.tideline.proto.v1.DeleteTimelineRequest;
 import io.tideline.proto.v1.DeleteTimelineResponse;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
-import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.RecallRequest;
@@ -39,11 +36,9 @@ import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
-import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.call.SessionToken;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
-import io.tideline.server.service.read.FilterEvaluator;
 import io.tideline.server.service.read.RowDecoder;
 import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.read.TimelineFacts;
@@ -57,6 +52,7 @@ import io.tideline.server.service.validate.TimelineValidator;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
 
@@ -64,7 +60,8 @@ import org.jspecify.annotations.Nullable;
  * The writes of TimelineService that change what a timeline has.
  *
  * <p>Update and Recall read the entry, decide what it becomes, and put that on condition that the
- * entry still is what was read; if it is not they start over. An Update with operations goes to {@link OperationWrites} instead.
+ * entry still is what was read; if it is not they start over. An Update with operations goes to
+ * {@link OperationWrites} instead.
  */
 public final class TimelineEdits {
 
@@ -181,7 +178,8 @@ public final class TimelineEdits {
         target -> update(request, target, context));
   }
 
-  private Reply update(UpdateRequest request, EditTarget target, CallContext context) throws Exception {
+  private Reply update(UpdateRequest request, EditTarget target, CallContext context)
+      throws Exception {
     Edited edited =
         edit(
             target,
@@ -234,7 +232,8 @@ public final class TimelineEdits {
         context);
   }
 
-  private Entry updated(UpdateRequest request, EditTarget target, Entry present, CallContext context)
+  private Entry updated(
+      UpdateRequest request, EditTarget target, Entry present, CallContext context)
       throws InterruptedException {
     target.requireUpdatable(request, present, context);
     Message message =
@@ -256,7 +255,8 @@ public final class TimelineEdits {
         target -> recall(request, target, context));
   }
 
-  private Reply recall(RecallRequest request, EditTarget target, CallContext context) throws Exception {
+  private Reply recall(RecallRequest request, EditTarget target, CallContext context)
+      throws Exception {
     Edited edited =
         edit(
             target,
@@ -293,7 +293,8 @@ public final class TimelineEdits {
         target -> delete(request, target, context));
   }
 
-  private Reply delete(DeleteRequest request, EditTarget target, CallContext context) throws Exception {
+  private Reply delete(DeleteRequest request, EditTarget target, CallContext context)
+      throws Exception {
     Command.DeleteEntry command =
         new Command.DeleteEntry(
             target.key(),
@@ -435,8 +436,8 @@ public final class TimelineEdits {
   }
 
   /** What an earlier attempt of a request has done; empty for a request without an id. */
-  private static Optional<RememberedEdit> doneBefore(ReadView view, EditTarget target, byte[] request)
-      throws IOException {
+  private static Optional<RememberedEdit> doneBefore(
+      ReadView view, EditTarget target, byte[] request) throws IOException {
     return request.length == 0
         ? Optional.empty()
         : RememberedEdit.find(view, target.key(), target.id(), request);

@@ -1,12 +1,11 @@
 package io.tideline.server.service.write;
 
-import java.util.concurrent.locks.ReadWriteLock;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.stream.Stream;
 
 /**
@@ -39,6 +38,8 @@ public final class UpdateLocks {
   }
 
   private static ReadWriteLock[] make() {
-    return Stream.generate(() -> new ReentrantReadWriteLock(true)).limit(LOCKS).toArray(ReadWriteLock[]::new);
+    return Stream.generate(() -> new ReentrantReadWriteLock(true))
+        .limit(LOCKS)
+        .toArray(ReadWriteLock[]::new);
   }
 }

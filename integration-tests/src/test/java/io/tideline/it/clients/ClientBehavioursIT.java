@@ -1,0 +1,89 @@
+package io.tideline.it.clients;
+
+import io.tideline.it.harness.PythonPackage;
+import io.tideline.it.harness.ServerProcess;
+import io.tideline.it.harness.TypeScriptPackage;
+import io.tideline.server.FreePorts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Every client passes every case of the table, against real nodes. {@code
+ * -Dtideline.clients=java,python} chooses clients, and {@code -Dtideline.cases=PATTERN} cases.
+ */
+@Tag("slow")
+class ClientBehavioursIT {
+
+  private static final String CLIENTS = "java,typescript,python,asyncio";
+
+  private static final Map<String, Driver> DRIVERS = new HashMap<>();
+  private static final List<Integer> PROXY_PORTS = List.of(FreePorts.take(), FreePorts.take());
+  private static final int DEAD_PORT = FreePorts.take();
+
+  @TempDir static Path directory;
+  private static OpenNode open;
+  private static SecuredNode secured;
+  private static int runs;
+
+  @BeforeAll
+  static void start() throws Exception {
+    open = new OpenNode(directory.resolve("open"));
+    secured = new SecuredNode(directory.resolve("secured"));
+  }
+
+  @AfterAll
+  static void stop() {
+    DRIVERS.values().forEach(Driver::close);
+    secured.close();
+    open.close();
+  }
+
+  static Stream<Arguments> table() throws IOException {
+    Pattern chosen = Pattern.compile(System.getProperty("tideline.cases", ""));
+    List<Behaviour> cases =
+        Behaviour.readTable().stream().filter(it -> chosen.matcher(it.name()).find()).toList();
+    return Stream.of(System.getProperty("tideline.clients", CLIENTS).split(",", -1))
+        .flatMap(client -> cases.stream().map(behaviour -> Arguments.of(client, behaviour)));
+  }
+
+  @ParameterizedTest(name = "{0}, {1}", quoteTextArguments = false)
+  @MethodSource("table")
+  void behaves(String client, Behaviour behaviour) throws Exception {
+    Driver driver = DRIVERS.computeIfAbsent(client, ClientBehavioursIT::driver);
+    Placeholders placeholders = new Placeholders("-" + ++runs);
+    placeholders.define("<first>", address(PROXY_PORTS.get(0)));
+    placeholders.define("<second>", address(PROXY_PORTS.get(1)));
+    placeholders.define("<dead>", address(DEAD_PORT));
+    secured.placeholders().forEach(placeholders::define);
+    try (FaultProxy proxy = new FaultProxy(open.channel(), PROXY_PORTS)) {
+      new Steps(driver, open, secured, proxy, placeholders).run(behaviour.steps());
+    }
+  }
+
+  private static Driver driver(String client) {
+    Path errors = directory.resolve(client + ".err");
+    return switch (client) {
+      case "java" -> new JavaDriver();
+      case "typescript" -> new ProcessDriver(TypeScriptPackage.driver(), errors);
+      case "python" -> new ProcessDriver(PythonPackage.driver(false), errors);
+      case "asyncio" -> new ProcessDriver(PythonPackage.driver(true), errors);
+      default -> throw new IllegalArgumentException(client + " is none of " + CLIENTS);
+    };
+  }
+
+  private static String address(int port) {
+    return ServerProcess.HOST + ":" + port;
+  }
+}

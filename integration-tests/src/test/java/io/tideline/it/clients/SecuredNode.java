@@ -1,0 +1,100 @@
+package io.tideline.it.clients;
+
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TlsOptions;
+import io.tideline.client.access.AccountKind;
+import io.tideline.client.access.Grant;
+import io.tideline.client.access.NewToken;
+import io.tideline.client.access.Role;
+import io.tideline.client.access.UserTokenSigner;
+import io.tideline.it.harness.ClosedNode;
+import io.tideline.server.tls.TestCertificates;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** The node with TLS, and the tokens that the table shows to it. */
+final class SecuredNode implements AutoCloseable {
+
+  private static final Duration TOKEN_LIFE = Duration.ofHours(1);
+
+  private final ClosedNode node;
+  private final TidelineClient client;
+  private final JavaDriver admin;
+  private final UserTokenSigner signer;
+  private final Path tokenFile;
+  private final Path otherCa;
+  private final List<NewToken> accountTokens = new ArrayList<>();
+
+  SecuredNode(Path directory) throws Exception {
+    node = new ClosedNode(directory, InstantSource.system());
+    node.tideline("store create chat --id name");
+    node.tideline("issuer create app chat:own,cursors --dir ./");
+    client =
+        node.client()
+            .tls(TlsOptions.folder(directory.resolve("certs/accounts/admin")))
+            .deadline(Driver.PATIENCE)
+            .build();
+    admin = new JavaDriver(client);
+    signer =
+        UserTokenSigner.of(
+            node.certificates().clusterId(),
+            "app.1",
+            Files.readString(directory.resolve("app.1.pem")));
+    tokenFile = directory.resolve("token");
+    otherCa = new TestCertificates(directory.resolve("other-certs")).ca();
+  }
+
+  Map<String, String> placeholders() {
+    return Map.of(
+        "<secured>", node.endpoint(),
+        "<ca>", node.certificates().ca().toString(),
+        "<otherCa>", otherCa.toString(),
+        "<tokenFile>", tokenFile.toString());
+  }
+
+  Driver admin() {
+    return admin;
+  }
+
+  /** The token of a new account with this role in the store. */
+  String accountToken(Role role) {
+    String account = "app-" + accountTokens.size();
+    var _ =
+        client
+            .access()
+            .createAccount(account, AccountKind.SERVICE, List.of(Grant.on("chat", role)));
+    accountTokens.add(client.access().createToken(account, "", TOKEN_LIFE));
+    return accountTokens.getLast().token();
+  }
+
+  /** Revokes the account token before the newest. */
+  void revokeFormerToken() {
+    var _ = client.access().revokeToken(accountTokens.get(accountTokens.size() - 2).info().id());
+  }
+
+  String userToken(String user, boolean expired) {
+    Duration age = expired ? TOKEN_LIFE.multipliedBy(2) : Duration.ZERO;
+    return signer
+        .withClock(InstantSource.offset(InstantSource.system(), age.negated()))
+        .sign(user, TOKEN_LIFE);
+  }
+
+  /** Replaces the token file in one step, because a client may read it at any time. */
+  void publish(String token) throws IOException {
+    Path next = Files.writeString(tokenFile.resolveSibling("next-token"), token);
+    Files.move(next, tokenFile, StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  @Override
+  public void close() {
+    admin.close();
+    node.close();
+  }
+}

@@ -1,0 +1,84 @@
+equal appends without a key are two messages:
+  - append: {timeline: [~room], message: {text: hi}}
+    gives: {id: 1, duplicate: false}
+  - append: {timeline: [~room], message: {text: hi}}
+    gives: {id: 2, duplicate: false}
+
+simultaneous appends get keys of their own:
+  - parallel: {$each: {op: append, timeline: [~room], message: {text: hi}}, to: 20}
+    gives: {$anyOrder: {$each: {id: <n>}, to: 20}}
+
+a key makes an append safe to repeat:
+  - append: {timeline: [~room], message: {text: hi, call: {b: 1, a: 2}}, key: k1}
+  - connect: {}
+  - append: {timeline: [~room], message: {text: hi, call: {b: 1, a: 2}}, key: k1}
+    gives: {id: 1, duplicate: true}
+  - append: {timeline: [~room], message: {text: other}, key: k1}
+    fails: {reason: MESSAGE_KEY_REUSED, unknown: false}
+
+an append whose answer is lost is written once:
+  - loseAnswer: {method: Append, times: 2}
+  - append: {timeline: [~room], message: {text: hi}}
+    gives: {id: 1, duplicate: true}
+  - calls: {Append: 3}
+  - scan: {timeline: [~room]}
+    by: java
+    gives: [{id: 1}]
+
+edits whose answers are lost are announced once:
+  - append: {timeline: [~room], message: {text: hi}}
+  - loseAnswer: {method: Update}
+  - update: {timeline: [~room], id: 1, set: {text: hello}, announce: true}
+    gives: {revision: 1}
+  - loseAnswer: {method: Recall}
+  - recall: {timeline: [~room], id: 1, announce: true}
+  - scan: {timeline: [~room]}
+    gives: [{id: 1, recalled: true, revision: 2, message: {}}, {id: 2, target: 1}, {id: 3, target: 1}]
+
+a store whose creation is not confirmed is created once:
+  - loseAnswer: {method: CreateStore}
+  - createStore: {store: ~store}
+  - append: {store: ~store, timeline: [room], message: {text: hi}}
+    gives: {id: 1}
+  - createStore: {store: ~store}
+    fails: {reason: STORE_ALREADY_EXISTS}
+
+a write that is not safe to repeat reports an unknown outcome:
+  - loseAnswer: {method: PutMeta}
+  - putMeta: {timeline: [~room], fields: {title: a}}
+    fails: {reason: UNAVAILABLE, unknown: true}
+  - loseAnswer: {method: UpdateMeta}
+  - updateMeta: {timeline: [~room], add: {visits: 1}}
+    gives: {values: {visits: 1}}
+  - calls: {PutMeta: 1}
+
+any write is repeated after a temporary refusal:
+  - refuse: {method: PutMeta, status: UNAVAILABLE, reason: NOT_LEADER}
+  - refuse: {method: PutMeta, status: RESOURCE_EXHAUSTED, reason: MEMTABLE_MEMORY}
+  - refuse: {method: PutMeta, status: FAILED_PRECONDITION, reason: STALE_EPOCH}
+  - putMeta: {timeline: [~room], fields: {title: a}}
+  - calls: {PutMeta: 4}
+
+the reason decides whether a write is repeated, not the status:
+  - refuse: {method: PutMeta, status: UNAVAILABLE, reason: REPLICA_FAILED}
+  - putMeta: {timeline: [~room], fields: {title: a}}
+    fails: {reason: REPLICA_FAILED, unknown: true}
+  - refuse: {method: Append, status: UNKNOWN, reason: OUTCOME_UNKNOWN}
+  - append: {timeline: [~room], message: {text: hi}}
+    gives: {id: 1}
+  - refuse: {method: Append, status: RESOURCE_EXHAUSTED, reason: QUOTA_EXCEEDED}
+  - append: {timeline: [~room], message: {text: hi}}
+    fails: {reason: QUOTA_EXCEEDED, unknown: false}
+  - calls: {PutMeta: 1, Append: 3}
+
+an internal error is not repeated:
+  - refuse: {method: Append, status: INTERNAL, reason: INTERNAL}
+  - append: {timeline: [~room], message: {text: hi}}
+    fails: {reason: INTERNAL, unknown: true}
+  - calls: {Append: 1}
+
+a later refusal leaves the outcome unknown:
+  - loseAnswer: {method: Append}
+  - refuse: {method: Append, status: FAILED_PRECONDITION, reason: DEDUP_WINDOW_EXPIRED}
+  - append: {timeline: [~room], message: {text: hi}}
+    fails: {reason: DEDUP_WINDOW_EXPIRED, unknown: true}

@@ -1,6 +1,6 @@
-// Writes the stubs into src/gen, from the protos of this checkout.
+// Writes the stubs into src/gen, from the protos of this checkout, and copies its licence for the package.
 import { execFileSync } from "node:child_process";
-import { rmSync } from "node:fs";
+import { copyFileSync, rmSync } from "node:fs";
 
 const PROTOS = "../../proto/src/main/proto";
 const SERVICES = ["cursor", "meta", "search", "store", "timeline"];
@@ -18,3 +18,4 @@ const plugin = { local: "protoc-gen-es", out: "src/gen", opt: ["target=ts", "imp
 const template = JSON.stringify({ version: "v2", plugins: [plugin] });
 for (const directory of ["src/gen", "dist"]) rmSync(directory, { recursive: true, force: true });
 buf(["generate", "--include-imports", `--template=${template}`, "--", "-#format=json"], withoutMaps);
+copyFileSync("../../LICENSE", "LICENSE");

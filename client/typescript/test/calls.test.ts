@@ -30,7 +30,7 @@ test("a scan pages in both directions, from a time too, and tells of a gap once"
   await rooms.trim("scan", 2);
   const gaps: Gap[] = [];
 
-  const backward = rooms.scan("scan", { backward: true, to: 9, pageSize: 2, onGap: (gap) => gaps.push(gap) });
+  const backward = rooms.scan("scan", { backward: true, from: 1, to: 9, pageSize: 2, onGap: (gap) => gaps.push(gap) });
   assert.deepEqual(ids(await backward.toArray()), [8, 7, 6, 5, 4, 3]);
   assert.deepEqual(gaps, [{ timeline: "scan", firstRetainedId: 3n }]);
   assert.deepEqual(ids((await backward.page((await backward.page()).next)).items), [6, 5]);
@@ -136,6 +136,7 @@ test("cursors are read by reader and by timeline", async () => {
 
   assert.deepEqual(ids(await rooms.cursors.get(["read", "unread"], "ana")), [3, 0]);
   assert.deepEqual(ids(await rooms.cursors.list("read", { pageSize: 1 }).toArray()), [3, 1]);
+  assert.deepEqual(await rooms.conversations({ timelines: [], reader: "ana" }).toArray(), []);
   await assert.rejects(rooms.cursors.commit("read", "ana", 4), { reason: "OUT_OF_RANGE" });
 });
 

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { BatchError, Tideline, TidelineError } from "@tideline/client";
 import { ErrorReason } from "../dist/gen/tideline/v1/error_pb.js";
-import { connect, fakeNode, forEver, refusal } from "./fake-node.js";
+import { connect, fakeNode, hang, refusal } from "./fake-node.js";
 
 const written = (sequenceId: bigint) => ({ result: { case: "ok" as const, value: { sequenceId } } });
 const failed = (code: Code, reason: ErrorReason) => ({
@@ -33,7 +33,7 @@ test("a refusal after a lost answer leaves the outcome unknown, and names the ke
 
 test("a safe write leaves a node that hangs", async (t) => {
   const events = new EventEmitter();
-  const hanging = await fakeNode(t, { append: () => (events.emit("call"), forEver) });
+  const hanging = await fakeNode(t, { append: (_, call) => (events.emit("call"), hang(call)) });
   const healthy = await fakeNode(t, { append: () => ({ sequenceId: 7n }) });
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const onRetry = () => {
@@ -107,7 +107,7 @@ test("a large fan-out is divided, and a conversation that is left over is append
 
 test("a signal ends a call with its reason, and closing with an unknown outcome", async (t) => {
   const events = new EventEmitter();
-  const node = await fakeNode(t, { append: () => (events.emit("call"), forEver) });
+  const node = await fakeNode(t, { append: (_, call) => (events.emit("call"), hang(call)) });
   const tideline = connect(t, node);
   const rooms = tideline.store("rooms");
   const stop = new AbortController();
@@ -148,14 +148,14 @@ test("calls name the first cluster and the highest generation", async (t) => {
 test("a tail resumes after a reset and after silence, and ends at damage", async (t) => {
   const asked: (bigint | undefined)[] = [];
   const node = await fakeNode(t, {
-    async *tail({ positions: [position] }) {
+    async *tail({ positions: [position] }, call) {
       asked.push(position?.afterSequenceId);
       const id = (position?.afterSequenceId ?? 0n) + 1n;
       const damage = { error: { code: Code.DataLoss, detail: { reason: ErrorReason.CORRUPTION } } };
       const news = { entries: [{ sequenceId: id }], coverage: { nextSequenceId: id + 1n } };
       yield { event: { case: "entries", value: { timeline: position?.timeline, ...(id < 3n ? news : damage) } } };
       if (id === 1n) throw new ConnectError("reset", Code.Canceled);
-      await forEver;
+      await hang(call);
     },
   });
   const ids: bigint[] = [];

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createServer, type Http2Session } from "node:http2";
 import type { AddressInfo } from "node:net";
 import type { TestContext } from "node:test";
-import { type Code, ConnectError, type ServiceImpl } from "@connectrpc/connect";
+import { type Code, ConnectError, type HandlerContext, type ServiceImpl } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { type ClientOptions, Tideline } from "@tideline/client";
 import { ErrorDetailSchema, type ErrorReason } from "../dist/gen/tideline/v1/error_pb.js";
@@ -35,4 +35,8 @@ export function refusal(code: Code, reason: ErrorReason, field = ""): ConnectErr
   return new ConnectError("refused", code, undefined, [{ desc: ErrorDetailSchema, value: { reason, field } }]);
 }
 
-export const forEver = new Promise<never>(() => undefined);
+/** Answers nothing until the call has ended. */
+export async function hang({ signal }: HandlerContext): Promise<never> {
+  if (!signal.aborted) await once(signal, "abort");
+  throw new ConnectError("the caller has left");
+}

@@ -58,6 +58,7 @@ export function conversations<M>({ caller, store }: Target, options: Conversatio
     limit: options.pageSize ?? 1000,
   };
   return new Pages(async (token) => {
+    if (options.timelines?.length === 0) return { items: [], next: undefined };
     const page = { ...request, pageToken: encodePageToken(token) };
     const reply = await caller.call("read", TimelineService.method.listConversations, page, options);
     return { items: reply.conversations.map(decodeConversation<M>), next: decodePageToken(reply.nextPageToken) };

@@ -15,7 +15,7 @@ export interface ScanOptions extends PageOptions, Projection {
   /** Newest first. */
   backward?: boolean;
   where?: Filter;
-  /** Hears of entries of the range that are gone. */
+  /** Hears of entries after `from` that are gone. */
   onGap?: (gap: Gap) => void;
 }
 

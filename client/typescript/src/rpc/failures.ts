@@ -47,7 +47,11 @@ export function ofCall(error: ConnectError, kind: CallKind, address: string): Ti
   }
   const reason = WITHOUT_DETAIL[error.code] ?? "UNAVAILABLE";
   const code = reason === "UNAVAILABLE" ? Code.Unavailable : error.code;
-  return new TidelineError(reason, `${address}: ${error.rawMessage}`, { ...verdict(reason, code, kind), cause: error });
+  const hint = /^HTTP \d+$/.test(error.rawMessage) ? "; is this the right port of a node?" : "";
+  return new TidelineError(reason, `${address}: ${error.rawMessage}${hint}`, {
+    ...verdict(reason, code, kind),
+    cause: error,
+  });
 }
 
 /** The error of one item in a reply about several. */

@@ -30,7 +30,7 @@ public final class TypeScriptPackage {
   private static final Path CHECKOUT = Path.of("..").toAbsolutePath().normalize();
   private static final Path COPY = CHECKOUT.resolve("integration-tests/target/typescript");
   private static final String PACKAGE = "client/typescript";
-  private static final List<String> SOURCES = List.of(PACKAGE, "proto/src/main/proto");
+  private static final List<String> SOURCES = List.of(PACKAGE, "proto/src/main/proto", "LICENSE");
   private static final Set<String> NO_SOURCES = Set.of("node_modules", "build", "dist", "gen");
 
   private TypeScriptPackage() {}

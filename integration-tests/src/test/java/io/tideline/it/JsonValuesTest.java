@@ -10,6 +10,7 @@ import io.tideline.client.ErrorCode;
 import io.tideline.client.FanOut;
 import io.tideline.client.Filter;
 import io.tideline.client.Message;
+import io.tideline.client.MetaBatch;
 import io.tideline.client.MetaUpdate;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
@@ -50,7 +51,7 @@ final class JsonValuesTest {
   private static TestNode node;
   private static TidelineClient client;
 
-  /** Each writes the field "call", as entry 2 or as meta. */
+  /** Each writes the field "call", of the last entry or of the meta. */
   enum Write {
     APPEND((key, value) -> client.append(key, message(value))),
     APPEND_WITH_A_TIME(
@@ -70,6 +71,23 @@ final class JsonValuesTest {
                 .orThrow()),
     PUT((key, value) -> client.put(key, 2, message(value))),
     UPDATE((key, value) -> client.update(key, 1, EntryUpdate.builder().set("call", value).build())),
+    UPDATE_WITH_OPERATIONS(
+        (key, value) ->
+            client.update(
+                key, 1, EntryUpdate.builder().set("call", value).increment("n", 1).build())),
+    UPDATE_META_WITH_OPERATIONS(
+        (key, value) ->
+            client
+                .meta()
+                .update(key, MetaUpdate.builder().set("call", value).increment("n", 1).build())),
+    META_BATCH(
+        (key, value) ->
+            client
+                .meta()
+                .putAll(
+                    MetaBatch.builder(key.store()).put(key.identifier(), message(value)).build())
+                .getFirst()
+                .orThrow()),
     PUT_META((key, value) -> client.meta().put(key, message(value))),
     UPDATE_META(
         (key, value) -> client.meta().update(key, MetaUpdate.builder().set("call", value).build()));
@@ -201,6 +219,25 @@ final class JsonValuesTest {
 
     assertThat(messages(ScanSpec.builder(key).filter(Filter.equal("call.name", "天气"))))
         .containsExactly(Message.builder().putJson("call", CALL).put("seen", true).build());
+  }
+
+  @Test
+  void jsonIsSetIfAbsentButIsNeitherACounterNorASet() {
+    TimelineKey key = Write.APPEND.prepare("operated");
+    MetaUpdate create =
+        MetaUpdate.builder()
+            .setIfAbsent("n", Value.json("1"))
+            .setIfAbsent("set", Value.json("[]"))
+            .build();
+
+    assertThat(client.meta().updateAndGet(key, create).values().getJson("n")).hasValue("1");
+    for (MetaUpdate wrong :
+        List.of(
+            MetaUpdate.builder().increment("n", 1).build(),
+            MetaUpdate.builder().addToSet("set", "a").build())) {
+      assertThatThrownBy(() -> client.meta().update(key, wrong))
+          .hasMessageContainingAll("FIELD_TYPE", "JSON");
+    }
   }
 
   @Test

@@ -20,10 +20,19 @@ final class FieldParser {
   /** Less is parsed without being measured: its objects take 16 KiB at most. */
   private static final int MEASURED_BYTES_MIN = 256;
 
+  private static final int COPIES = 3;
+
   private final ReusedMemory room;
 
   FieldParser(CallContext context) {
     this.room = new ReusedMemory(context);
+  }
+
+  /** Takes memory for a stored value of this size, and for the copies that cut and encode it. */
+  void makeRoomFor(int valueBytes) {
+    if (valueBytes >= MEASURED_BYTES_MIN) {
+      room.fit((long) COPIES * valueBytes);
+    }
   }
 
   Message parse(ByteString message, FieldSelection fields, Pace pace)

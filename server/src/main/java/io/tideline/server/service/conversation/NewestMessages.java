@@ -58,7 +58,8 @@ final class NewestMessages {
   }
 
   void scan(ReadView view, byte[] timeline, Sight sight) throws IOException, InterruptedException {
-    for (Sight.Range range : sight.ranges().reversed()) {
+    for (int index = sight.ranges().size() - 1; index >= 0; index--) {
+      Sight.Range range = sight.ranges().get(index);
       if (isKnownFrom(range.through())) {
         return;
       }
@@ -99,8 +100,7 @@ final class NewestMessages {
   private void takeMessage(RowCursor row, long id) throws IOException, InterruptedException {
     boolean isNeeded =
         last == null || query.messageFilter() != null || query.unreadFilter() != null;
-    ByteString value = isNeeded ? UnsafeByteOperations.unsafeWrap(row.value()) : ByteString.EMPTY;
-    pace.work(value.size());
+    ByteString value = isNeeded ? copyValue(row) : ByteString.EMPTY;
     if (!matches(query.messageFilter(), value)) {
       return;
     }
@@ -111,6 +111,12 @@ final class NewestMessages {
       isOverLimit = unread == query.unreadLimit();
       unread += isOverLimit ? 0 : 1;
     }
+  }
+
+  private ByteString copyValue(RowCursor row) throws InterruptedException {
+    pace.work(row.valueSize());
+    parser.makeRoomFor(row.valueSize());
+    return UnsafeByteOperations.unsafeWrap(row.value());
   }
 
   private boolean matches(@Nullable FieldFilter filter, ByteString value)

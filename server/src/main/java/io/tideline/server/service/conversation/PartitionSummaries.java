@@ -152,13 +152,17 @@ final class PartitionSummaries {
 
   /** The row as an encoded {@link Entry} with the fields that were asked for. */
   private ByteString entry(NewestMessages.Row row) throws IOException {
-    ByteString idAndTime =
-        Entry.newBuilder()
-            .setSequenceId(row.sequenceId())
-            .setAppendTimeMs(row.timeMillis())
-            .build()
-            .toByteString();
-    return idAndTime.concat(query.projection().isAll() ? row.value() : project(row.value()));
+    ByteString rest = query.projection().isAll() ? row.value() : project(row.value());
+    int size =
+        CodedOutputStream.computeSInt64Size(Entry.SEQUENCE_ID_FIELD_NUMBER, row.sequenceId())
+            + CodedOutputStream.computeInt64Size(Entry.APPEND_TIME_MS_FIELD_NUMBER, row.timeMillis())
+            + rest.size();
+    byte[] entry = new byte[size];
+    CodedOutputStream out = CodedOutputStream.newInstance(entry);
+    out.writeSInt64(Entry.SEQUENCE_ID_FIELD_NUMBER, row.sequenceId());
+    out.writeInt64(Entry.APPEND_TIME_MS_FIELD_NUMBER, row.timeMillis());
+    out.writeRawBytes(rest);
+    return UnsafeByteOperations.unsafeWrap(entry);
   }
 
   private ByteString project(ByteString value) throws IOException {
@@ -193,6 +197,7 @@ final class PartitionSummaries {
       return null;
     }
     pace.work(stored.get().length);
+    parser.makeRoomFor(stored.get().length);
     return fields.select(UnsafeByteOperations.unsafeWrap(MetaRecord.decode(stored.get()).value()));
   }
 

@@ -4,6 +4,7 @@ import static io.tideline.server.node.TestNode.timeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tideline.proto.v1.SetBalanceRequest;
 import io.tideline.lsm.testing.Seeds;
 import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.Conversation;
@@ -56,6 +57,8 @@ final class ConversationModelTest {
   @BeforeAll
   static void start() throws Exception {
     cluster = TestCluster.start(directory, 3);
+    SetBalanceRequest off = SetBalanceRequest.newBuilder().setEnabled(false).build();
+    var _ = Chat.repeated(() -> cluster.node(0).admin().setBalance(off));
   }
 
   @AfterAll

@@ -22,6 +22,7 @@ import static io.tideline.server.service.conversation.Chat.said;
 import static io.tideline.server.service.conversation.Chat.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.proto.v1.Value;
 import com.google.protobuf.ByteString;
 import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.BatchAppendResult;
@@ -209,6 +210,19 @@ final class ListConversationsTest {
       assertThat(chat.only(chat.named("shown").setProjection(projection)).getLastMessage())
           .isEqualTo(node.timelines().get(get).getEntry());
     }
+  }
+
+  @Test
+  void filterReachesIntoJson() {
+    for (String role : List.of("user", "tool")) {
+      Value json = Value.newBuilder().setJsonValue("{\"role\":\"" + role + "\"}").build();
+      chat.send("json", Message.newBuilder().putFields("turn", json).build());
+    }
+
+    Conversation found =
+        chat.only(chat.named("json").setMessageFilter(Chat.equal("turn.role", "user")));
+
+    assertThat(found.getLastMessage().getSequenceId()).isOne();
   }
 
   @Test

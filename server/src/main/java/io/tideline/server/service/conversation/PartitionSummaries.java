@@ -155,7 +155,8 @@ final class PartitionSummaries {
     ByteString rest = query.projection().isAll() ? row.value() : project(row.value());
     int size =
         CodedOutputStream.computeSInt64Size(Entry.SEQUENCE_ID_FIELD_NUMBER, row.sequenceId())
-            + CodedOutputStream.computeInt64Size(Entry.APPEND_TIME_MS_FIELD_NUMBER, row.timeMillis())
+            + CodedOutputStream.computeInt64Size(
+                Entry.APPEND_TIME_MS_FIELD_NUMBER, row.timeMillis())
             + rest.size();
     byte[] entry = new byte[size];
     CodedOutputStream out = CodedOutputStream.newInstance(entry);

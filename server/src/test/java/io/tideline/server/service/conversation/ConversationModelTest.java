@@ -4,7 +4,6 @@ import static io.tideline.server.node.TestNode.timeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tideline.proto.v1.SetBalanceRequest;
 import io.tideline.lsm.testing.Seeds;
 import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.Conversation;
@@ -16,6 +15,7 @@ import io.tideline.proto.v1.ListConversationsRequest;
 import io.tideline.proto.v1.ListConversationsResponse;
 import io.tideline.proto.v1.PartitionDescriptor;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.SetBalanceRequest;
 import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TimelinePrefix;

@@ -22,7 +22,6 @@ import static io.tideline.server.service.conversation.Chat.said;
 import static io.tideline.server.service.conversation.Chat.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tideline.proto.v1.Value;
 import com.google.protobuf.ByteString;
 import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.BatchAppendResult;
@@ -42,6 +41,7 @@ import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TimelinePrefix;
 import io.tideline.proto.v1.TrimRequest;
+import io.tideline.proto.v1.Value;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.service.Refusals;
 import java.nio.file.Path;

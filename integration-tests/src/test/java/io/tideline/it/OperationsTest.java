@@ -69,6 +69,8 @@ final class OperationsTest {
             .addresses(cluster.grpcAddress(0), cluster.grpcAddress(1), cluster.grpcAddress(2))
             .deadline(PATIENCE)
             .build();
+    // Its moves would compete with the split.
+    client.admin().setBalance(false);
     IndexSchema index = IndexSchema.builder().keyword("likes").longField("n").build();
     var _ =
         client.stores().create(spec("chat", NODES).messageIndex(index).metaIndex(index).build());

@@ -69,7 +69,8 @@ final class OperationValidator {
           FieldPath.of(field),
           count,
           "0 beside operations",
-          "must be empty beside operations; use the operation " + operation);
+          "has %d elements, but must have 0 beside operations; use the operation %s"
+              .formatted(count, operation));
     }
   }
 

@@ -34,6 +34,9 @@ public final class CursorTail implements AutoCloseable {
   /** Keeps a loop on a closed tail from spinning. */
   private static final long CLOSED_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+  /** A nullable field of a gRPC type would make applications need gRPC to compile. */
+  private record Stream(ClientCall<?, ?> call) {}
+
   private final ClientCore core;
   private final Caller caller;
   private final CallSettings settings;
@@ -41,7 +44,7 @@ public final class CursorTail implements AutoCloseable {
 
   // Guarded by this.
   private @Nullable CursorEvent fetched;
-  private @Nullable ClientCall<TailCursorsRequest, TailCursorsResponse> call;
+  private @Nullable Stream stream;
 
   /** Gives up the stream while it owes an event, or opens the next one while there is none. */
   private ClientClock.@Nullable Timer timer;
@@ -97,8 +100,8 @@ public final class CursorTail implements AutoCloseable {
     fetched = null;
     cancelTimer();
     core.closed(this);
-    if (call != null) {
-      call.cancel("the tail was closed", null);
+    if (stream != null) {
+      stream.call().cancel("the tail was closed", null);
     }
     notifyAll();
   }
@@ -115,7 +118,7 @@ public final class CursorTail implements AutoCloseable {
             .newCall(
                 CursorServiceGrpc.getTailCursorsMethod(),
                 settings.callOptions().withWaitForReady());
-    call = opened;
+    stream = new Stream(opened);
     opened.start(
         new ClientCall.Listener<>() {
           @Override
@@ -137,8 +140,8 @@ public final class CursorTail implements AutoCloseable {
 
   /** Asks the stream for an event if there is room for one. */
   private void fetch() {
-    ClientCall<?, ?> asked = call;
-    if (asked != null && fetched == null && !closed) {
+    if (stream != null && fetched == null && !closed) {
+      ClientCall<?, ?> asked = stream.call();
       cancelTimer();
       timer = caller.clock().schedule(SILENCE_MAX.toNanos(), () -> giveUp(asked));
       asked.request(1);
@@ -195,7 +198,7 @@ public final class CursorTail implements AutoCloseable {
   }
 
   private synchronized void ended(Status status, Metadata trailers) {
-    call = null;
+    stream = null;
     cancelTimer();
     if (closed) {
       return;

@@ -30,7 +30,8 @@ final class PolicyOptions {
   @Option(
       names = "--preset",
       paramLabel = "NAME",
-      description = "im: also the rules for the stores of 'tideline im'.")
+      description =
+          "im: also the rules for the stores of 'tideline im', except those that a RULE names.")
   private @Nullable Preset preset;
 
   String issuer() {
@@ -39,7 +40,9 @@ final class PolicyOptions {
 
   List<PolicyRule> rules() {
     List<PolicyRule> rules = new ArrayList<>(preset == Preset.IM ? Im.POLICY : List.of());
-    written.forEach(rule -> rules.add(RuleText.read(rule)));
+    List<PolicyRule> own = written.stream().map(RuleText::read).toList();
+    rules.removeIf(rule -> own.stream().map(PolicyRule::store).anyMatch(rule.store()::equals));
+    rules.addAll(own);
     return rules;
   }
 }

@@ -295,13 +295,21 @@ public final class CursorClient {
    * timeline until 100 have counted or 1,000 were read, in one further call for each 1,000 entries,
    * all within one deadline. What comes after those counts {@linkplain Unread#uncheckedCount
    * unchecked}.
+   *
+   * @deprecated {@link TidelineClient#conversations} counts with a filter on the node
    */
+  @Deprecated(since = "0.4")
   public List<UnreadResult> unread(
       String store, String reader, Collection<Identifier> timelines, UnreadFilter filter) {
     return Caller.await(unreadAsync(store, reader, timelines, filter), false);
   }
 
-  /** As {@link #unread(String, String, Collection, UnreadFilter)}, without waiting. */
+  /**
+   * As {@link #unread(String, String, Collection, UnreadFilter)}, without waiting.
+   *
+   * @deprecated {@link TidelineClient#conversationPageAsync} counts with a filter on the node
+   */
+  @Deprecated(since = "0.4")
   public CompletableFuture<List<UnreadResult>> unreadAsync(
       String store, String reader, Collection<Identifier> timelines, UnreadFilter filter) {
     long end = caller.clock().nanoTime() + settings.deadlineNanos();

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Reads the entries after a reader's cursors, and counts those that an {@link UnreadFilter} lets
  * through. Used once; its calls follow one another.
  */
+@SuppressWarnings("deprecation") // It implements what is deprecated.
 final class UnreadCheck {
 
   /** As {@link TidelineClient#syncAsync}, with a deadline. */

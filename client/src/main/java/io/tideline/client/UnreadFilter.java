@@ -12,7 +12,11 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>Immutable.
+ *
+ * @deprecated the client reads the entries to count them; with {@link
+ *     ConversationListSpec#withUnreadNotFrom} the node counts, in one call
  */
+@Deprecated(since = "0.4")
 public final class UnreadFilter {
 
   private static final UnreadFilter MESSAGES = new UnreadFilter(null, Map.of());

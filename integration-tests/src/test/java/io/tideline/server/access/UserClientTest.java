@@ -152,6 +152,7 @@ final class UserClientTest {
     return StreamSupport.stream(scan.spliterator(), false).map(Entry::sequenceId).toList();
   }
 
+  @SuppressWarnings("deprecation") // UnreadFilter must keep working with a token.
   private static Unread unread(TidelineClient ana, TimelineKey talk) {
     return ana.cursors()
         .unread(TALKS, "ana", List.of(talk.identifier()), UnreadFilter.messages())

@@ -204,6 +204,7 @@ public final class CursorCommands {
         "  tideline cursor unread conversations group:42 --reader ana",
         "  tideline cursor unread conversations group:42 --reader ana --not-from sender=ana"
       })
+  @SuppressWarnings("deprecation") // UnreadFilter gives "unchecked", and works with older nodes.
   public static final class CountUnread implements Callable<Integer> {
     private final ToolContext context;
     @Mixin private TimelinesTarget target;

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the client counts as unread, against a real node. */
+@SuppressWarnings("deprecation") // It must keep working.
 class UnreadFilterTest {
 
   private static final UnreadFilter OF_OTHERS = UnreadFilter.messages().notFrom("sender", "ana");

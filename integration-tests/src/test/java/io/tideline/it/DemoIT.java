@@ -81,6 +81,7 @@ class DemoIT {
     JsonNode report = lastLine(demo);
     assertThat(report.path("ok").asBoolean()).as(demo.output()).isTrue();
     assertThat(report.path("problems")).isEmpty();
+    assertThat(report.path("listed_conversations").asInt()).isPositive();
     assertThat(Files.exists(home.resolve("data/IDENTITY"))).as("a node's data").isTrue();
     assertThat(Files.exists(home.resolve("data/tideline.ready")))
         .as("a node that still runs")

@@ -1,6 +1,7 @@
 package io.tideline.tools.demo;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.Conversation;
 import io.tideline.client.Entry;
 import io.tideline.client.Message;
 import io.tideline.client.NodeStatus;
@@ -84,6 +85,7 @@ final class DemoScript {
       writeSecondHalfAndKill(client, half);
       verifyEverything(client, check);
       catchUp(client, user, phone, laptop, check);
+      listConversations(client, user, check);
       conclude(check, startNanos);
     }
     return report;
@@ -411,6 +413,19 @@ final class DemoScript {
           i -> expected.inInbox(inbox.get(i)),
           inbox.size());
     }
+  }
+
+  private void listConversations(TidelineClient client, String user, TimelineCheck check) {
+    narrator.step("Listing the conversations of " + user + " in one call");
+    List<Conversation> list =
+        new ListCheck(expected, user).fetch(client, TARGET.conversations(), check);
+    narrator.say(
+        "Ordered by last message: "
+            + Humans.count(list.size())
+            + " in all, "
+            + Humans.count(list.stream().filter(row -> row.unreadCount() > 0).count())
+            + " with unread messages.");
+    report.put("listed_conversations", list.size());
   }
 
   private void conclude(TimelineCheck check, long startNanos) {

@@ -88,6 +88,29 @@ test("a message is text, whatever it has", async () => {
   assert.equal(await page.locator("#messages img, #messages b").count(), 0);
 });
 
+test("reactions are counted, also if an answer is lost, and are no edits", async () => {
+  const last = page.locator("#messages li").last();
+  const id = Number(await last.getAttribute("data-id"));
+  const react = (more) => post("/react", { user: "bob", conversation: CHAT, id, reaction: "👍", on: true, key: randomUUID(), ...more });
+  await page.route("**/react", async (route) => {
+    await route.fetch();
+    await route.abort();
+  }, { times: 1 });
+  const repeated = page.waitForResponse("**/react");
+  await last.getByRole("button", { name: "👍" }).click();
+  await repeated;
+  assert.equal((await react({})).status, 200);
+  assert.equal((await react({ reaction: "<b>" })).status, 200);
+  await last.getByRole("button", { name: "<b> 1", pressed: false }).waitFor();
+  await last.getByRole("button", { name: "👍 2", pressed: true }).click();
+  await last.getByRole("button", { name: "👍 1", pressed: false }).waitFor();
+  assert.doesNotMatch(await last.textContent(), /edited/);
+  for (const wrong of [{ user: "eve" }, { id: 1.5 }, { on: "yes" }, { reaction: "a b" }]) {
+    assert.equal((await react(wrong)).status, 400);
+  }
+  await page.locator("#text").focus();
+});
+
 test("an edit and a recall change what is shown", async () => {
   await type("edit");
   await shown("second thoughts");
@@ -95,6 +118,21 @@ test("an edit and a recall change what is shown", async () => {
   story.splice(-1, 1, "(recalled)");
   await shown("(recalled)");
   await goesOn("edit", "recall");
+});
+
+test("she sees when he has read, and marks the conversation as unread", async () => {
+  const seen = page.getByText("Seen by bob");
+  assert.ok(await seen.isHidden());
+  await type("read");
+  await goesOn("read");
+  await seen.waitFor();
+
+  await page.getByRole("button", { name: "Mark unread" }).press("Enter");
+  const row = page.locator("#list button");
+  await row.getByText("1 new").waitFor();
+  assert.equal(await row.locator(".preview").textContent(), "read");
+  await row.press("Enter");
+  await seen.waitFor();
 });
 
 test("H3: a cut stream loses nothing and doubles nothing", async () => {
@@ -143,7 +181,7 @@ test("of a group she sees what came after she joined, and counts what is unread"
   await post("/open", { user: "ana", group: "team" });
   const news = Array.from({ length: 52 }, (_, i) => `news ${i}`);
   for (const text of news) await sendAs("carl", "group:team", text);
-  await page.getByText("53 new").waitFor();
+  await page.getByText("52 new").waitFor();
   await pictures();
 
   await page.getByRole("button", { name: "#team" }).press("Enter");

@@ -42,7 +42,7 @@ class BrowserChatIT {
 
   private static final Path PROGRAM = Path.of("src", "test", "browser");
   private static final int NODE_JS_VERSION_MIN = 20;
-  private static final int TESTS_MIN = 10;
+  private static final int TESTS_MIN = 13;
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final String CHAT = "single:ana:bob";
 
@@ -75,7 +75,9 @@ class BrowserChatIT {
     try (ClosedNode node =
             new ClosedNode(directory, clock, "http.port=" + nodePort, "http.origins=" + site);
         ExecutorService threads = Executors.newCachedThreadPool()) {
-      node.tideline("issuer create app --preset im --dir ./");
+      node.tideline(
+          "issuer create app --preset im --dir ./"
+              + " im_conversations:member=im_memberships,cursors,receipts");
       node.tideline("account create chat owner:im_* --service");
       String token = node.tideline("token create chat");
       Files.writeString(directory.resolve("chat.token"), token);
@@ -144,6 +146,7 @@ class BrowserChatIT {
     switch (order.text()) {
       case "edit" -> im.edit(CHAT, said, "second thoughts");
       case "recall" -> im.recall(CHAT, said);
+      case "read" -> new ImReader(application, "bob").markRead(CHAT, order.id());
       case "wait until I have read this" -> {
         List<Identifier> chat = List.of(Identifier.of(CHAT));
         await("her cursor")

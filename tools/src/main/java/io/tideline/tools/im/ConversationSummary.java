@@ -1,6 +1,6 @@
 package io.tideline.tools.im;
 
-import java.time.Instant;
+import java.util.Optional;
 
 /**
  * A line of a user's list of conversations.
@@ -9,11 +9,11 @@ import java.time.Instant;
  * @param lastSequenceId the last id that belongs to the user
  * @param unread messages of others after the cursor, as far as they were counted
  * @param isCapped whether counting stopped early, so that there may be more
- * @param lastActivity when the conversation last got an entry
+ * @param lastMessage the newest one that the user may read and that was not recalled
  */
 public record ConversationSummary(
     String conversation,
     long lastSequenceId,
     long unread,
     boolean isCapped,
-    Instant lastActivity) {}
+    Optional<ImMessage> lastMessage) {}

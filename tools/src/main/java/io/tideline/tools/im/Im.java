@@ -3,7 +3,6 @@ package io.tideline.tools.im;
 import io.tideline.client.AppendItem;
 import io.tideline.client.EntryKind;
 import io.tideline.client.EntryUpdate;
-import io.tideline.client.ErrorCode;
 import io.tideline.client.Identifier;
 import io.tideline.client.Membership;
 import io.tideline.client.Message;
@@ -46,6 +45,9 @@ public final class Im {
 
   /** What names users and groups: leaves room for both ends of a conversation in a message key. */
   private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9_.-]{1,40}");
+
+  /** Room for the longest emoji and for words like "thanks"; no spaces or control characters. */
+  private static final Pattern REACTION = Pattern.compile("[^\\p{Z}\\p{Cc}]{1,16}");
 
   /** Some screens of hits, since not all of them may be the user's. */
   private static final int SEARCH_PAGE_HITS = 100;
@@ -117,24 +119,16 @@ public final class Im {
     if (exists(conversation)) {
       return;
     }
-    boolean hasBegun = head(conversation).lastSequenceId() > 0;
-    for (String user : users) {
-      if (hasBegun) {
-        join(conversation, user);
-      } else if (members.member(conversation, user).isEmpty()) {
-        members.add(conversation, user, 0, new Members.Member(newKey(), true));
-      }
+    if (head(conversation).lastSequenceId() > 0) {
+      users.forEach(user -> join(conversation, user));
+    } else {
+      members.addFounders(conversation, users);
     }
-    try {
-      client.meta().insert(ImStores.conversation(conversation), Message.of("kind", kind));
-    } catch (TidelineException e) {
-      boolean isThere =
-          e.code() == ErrorCode.META_ALREADY_EXISTS
-              || (e.isOutcomeUnknown() && exists(conversation));
-      if (!isThere) {
-        throw e;
-      }
-    }
+    var _ =
+        ImStores.insertAbsent(
+            client,
+            ImStores.CONVERSATIONS,
+            Map.of(Identifier.of(conversation), Message.of("kind", kind)));
   }
 
   /**
@@ -251,6 +245,34 @@ public final class Im {
   public void recall(String conversation, long id) {
     client
         .recall(ImStores.conversation(conversation), id, true)
+        .ifPresent(change -> inboxes.notice(conversation, change));
+  }
+
+  /**
+   * Adds a user's reaction to a message, or takes it back; every device learns of it.
+   *
+   * @param key names this change; if it fails, repeat it with the same one
+   * @throws IllegalArgumentException if the user may not read the message, or for a wrong reaction
+   */
+  public void react(
+      String conversation, long id, String user, String reaction, boolean isOn, String key) {
+    if (!REACTION.matcher(reaction).matches()) {
+      throw new IllegalArgumentException(
+          "the reaction '" + reaction + "' is not 1 to 16 characters without spaces");
+    }
+    if (!members.includes(user, conversation, id)) {
+      throw new IllegalArgumentException(user + " may not read #" + id + " of " + conversation);
+    }
+    EntryUpdate.Builder update =
+        EntryUpdate.builder().increment(ImMessage.REACTION_UPDATES, 1).requestId(key).announced();
+    if (isOn) {
+      update.addToSet(ImMessage.REACTION + reaction, user);
+    } else {
+      update.removeFromSet(ImMessage.REACTION + reaction, user);
+    }
+    client
+        .update(ImStores.conversation(conversation), id, update.build())
+        .changeSequenceId()
         .ifPresent(change -> inboxes.notice(conversation, change));
   }
 

@@ -21,7 +21,7 @@ import java.util.UUID;
  */
 record ImCalls(Im im, URI node, Optional<UserTokenSigner> signer, Duration ttl) {
 
-  static final List<String> PATHS = List.of("/token", "/open", "/send", "/search");
+  static final List<String> PATHS = List.of("/token", "/open", "/send", "/react", "/search");
 
   /** About what fits beside a conversation. */
   private static final int HITS_MAX = 20;
@@ -37,6 +37,7 @@ record ImCalls(Im im, URI node, Optional<UserTokenSigner> signer, Duration ttl) 
       case "/token" -> token(user);
       case "/open" -> open(user, request);
       case "/send" -> send(user, request);
+      case "/react" -> react(user, request);
       case "/search" -> search(user, request);
       default -> throw new IllegalStateException(path + " is none of " + PATHS);
     };
@@ -56,14 +57,39 @@ record ImCalls(Im im, URI node, Optional<UserTokenSigner> signer, Duration ttl) 
     return Json.object().put("conversation", conversation);
   }
 
-  /** The key gets his name, so that nobody can use up the key of another. */
   private ObjectNode send(String user, ObjectNode request) {
+    long id = im.send(conversation(user, request), user, text(request, "text"), key(user, request));
+    return Json.object().put("id", id);
+  }
+
+  private ObjectNode react(String user, ObjectNode request) {
+    if (!request.path("id").isIntegralNumber() || !request.path("id").canConvertToLong()) {
+      throw new IllegalArgumentException("'id' must be the number of a message");
+    }
+    if (!request.path("on").isBoolean()) {
+      throw new IllegalArgumentException("'on' must be true or false");
+    }
+    im.react(
+        conversation(user, request),
+        request.path("id").longValue(),
+        user,
+        text(request, "reaction"),
+        request.path("on").booleanValue(),
+        key(user, request));
+    return Json.object();
+  }
+
+  private String conversation(String user, ObjectNode request) {
     String conversation = text(request, "conversation");
     if (!im.isMember(conversation, user)) {
       throw new IllegalArgumentException(user + " is no member of " + conversation);
     }
-    String key = user + ":" + UUID.fromString(text(request, "key"));
-    return Json.object().put("id", im.send(conversation, user, text(request, "text"), key));
+    return conversation;
+  }
+
+  /** The key gets the user's name, so that nobody can use up the key of another. */
+  private static String key(String user, ObjectNode request) {
+    return user + ":" + UUID.fromString(text(request, "key"));
   }
 
   private ObjectNode search(String user, ObjectNode request) {

@@ -26,7 +26,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "im",
     description = {
-      "Chat in the terminal: users, groups, edits, recalls, unread counts, search.",
+      "Chat in the terminal: users, groups, edits, reactions, unread counts, search.",
       "",
       "Start one in each of two terminals, as two users, and talk. It keeps all it needs in the"
           + " stores im_conversations, im_inboxes, im_members and im_memberships, which it makes if"

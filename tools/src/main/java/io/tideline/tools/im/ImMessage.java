@@ -2,7 +2,12 @@ package io.tideline.tools.im;
 
 import io.tideline.client.Entry;
 import io.tideline.client.Message;
+import io.tideline.client.Value;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * A message as people see it.
@@ -14,6 +19,7 @@ import java.time.Instant;
  * @param kind what it is
  * @param isEdited whether the text is not the first
  * @param isRecalled whether it was taken back
+ * @param reactions who has reacted, by reaction
  */
 public record ImMessage(
     long id,
@@ -22,7 +28,8 @@ public record ImMessage(
     Instant time,
     Kind kind,
     boolean isEdited,
-    boolean isRecalled) {
+    boolean isRecalled,
+    SortedMap<String, List<String>> reactions) {
 
   /** What a message is. */
   public enum Kind {
@@ -37,6 +44,12 @@ public record ImMessage(
 
   /** Present in messages that tell of members. */
   static final String MEMBERSHIP = "membership";
+
+  /** Begins the name of each field that has the users with one reaction. */
+  static final String REACTION = "reaction:";
+
+  /** How many of a message's revisions come from reactions. The others are edits. */
+  static final String REACTION_UPDATES = "reaction_updates";
 
   /** Conversation and id there, in inbox entries. */
   static final String CONVERSATION = "conversation";
@@ -60,7 +73,23 @@ public record ImMessage(
         message.getString(TEXT).orElse(""),
         entry.appendTime(),
         message.get(MEMBERSHIP) == null ? Kind.TEXT : Kind.MEMBERSHIP,
-        entry.revision() > 0 && !entry.recalled(),
-        entry.recalled());
+        entry.revision() > message.getLong(REACTION_UPDATES).orElse(0) && !entry.recalled(),
+        entry.recalled(),
+        reactionsOf(message));
+  }
+
+  private static SortedMap<String, List<String>> reactionsOf(Message message) {
+    SortedMap<String, List<String>> reactions = new TreeMap<>();
+    message
+        .fields()
+        .forEach(
+            (name, value) -> {
+              if (name.startsWith(REACTION)
+                  && value instanceof Value.TextList users
+                  && !users.values().isEmpty()) {
+                reactions.put(name.substring(REACTION.length()), users.values());
+              }
+            });
+    return Collections.unmodifiableSortedMap(reactions);
   }
 }

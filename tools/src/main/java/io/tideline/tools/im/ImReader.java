@@ -1,29 +1,26 @@
 package io.tideline.tools.im;
 
+import io.tideline.client.Conversation;
+import io.tideline.client.ConversationListSpec;
 import io.tideline.client.ConversationRange;
 import io.tideline.client.Cursor;
 import io.tideline.client.Entry;
 import io.tideline.client.EntryKind;
 import io.tideline.client.ErrorCode;
-import io.tideline.client.HeadResult;
+import io.tideline.client.Filter;
 import io.tideline.client.Identifier;
 import io.tideline.client.InboxState;
 import io.tideline.client.Membership;
+import io.tideline.client.Projection;
+import io.tideline.client.ReadConsistency;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
-import io.tideline.client.TimelineHead;
 import io.tideline.client.TimelineKey;
-import io.tideline.client.Unread;
-import io.tideline.client.UnreadFilter;
-import io.tideline.client.UnreadResult;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -33,9 +30,6 @@ import java.util.Optional;
  * <p>Thread-safe.
  */
 public final class ImReader {
-
-  /** Timelines of one call. */
-  private static final int TIMELINES_MAX = 1_000;
 
   private final TidelineClient client;
   private final Members members;
@@ -95,74 +89,36 @@ public final class ImReader {
     }
   }
 
-  /** His conversations, those with the latest activity first, with what is unread. */
+  /** The user's conversations, the one with the newest message first, with what is unread. */
   public List<ConversationSummary> conversations() {
-    Map<String, Membership> memberships = members.memberships(user);
-    Map<String, Unread> unread = unread(memberships);
     List<ConversationSummary> summaries = new ArrayList<>();
-    heads(memberships.keySet())
-        .forEach(
-            (conversation, head) ->
-                summaries.add(
-                    summary(
-                        conversation,
-                        head,
-                        Objects.requireNonNull(memberships.get(conversation)),
-                        Objects.requireNonNull(unread.get(conversation)))));
-    summaries.sort(
-        Comparator.comparing(ConversationSummary::lastActivity)
-            .reversed()
-            .thenComparing(ConversationSummary::conversation));
+    for (Conversation row :
+        client.conversations(memberships(user).withReader(user).withUnreadFilter(fromOthers()))) {
+      summaries.add(summary(row.orThrow()));
+    }
     return summaries;
   }
 
-  private static ConversationSummary summary(
-      String conversation, TimelineHead head, Membership membership, Unread unread) {
-    long last = head.lastSequenceId();
+  private static ConversationSummary summary(Conversation row) {
     return new ConversationSummary(
-        conversation,
-        membership.lastThrough(last),
-        unread.atLeast(),
-        unread.isCapped(),
-        head.lastAppendTime());
+        ImStores.text(row.timeline().identifier(), 0),
+        row.coverage().lastSequenceId(),
+        row.unreadCount(),
+        row.unreadCapped(),
+        Optional.ofNullable(row.lastMessage()).map(ImMessage::of));
   }
 
-  private Map<String, Unread> unread(Map<String, Membership> memberships) {
-    Map<Identifier, Membership> his = new HashMap<>();
-    memberships.forEach((conversation, ids) -> his.put(Identifier.of(conversation), ids));
-    UnreadFilter filter = UnreadFilter.messages().notFrom(ImMessage.SENDER, user).within(his);
-    Map<String, Unread> unread = new HashMap<>();
-    for (List<Identifier> part : parts(memberships.keySet())) {
-      for (UnreadResult result :
-          client.cursors().unread(ImStores.CONVERSATIONS, user, part, filter)) {
-        unread.put(ImStores.text(result.timeline().identifier(), 0), result.orThrow());
-      }
-    }
-    return unread;
+  private static ConversationListSpec memberships(Object... prefix) {
+    return ConversationListSpec.memberships(ImStores.CONVERSATIONS, ImStores.MEMBERSHIPS, prefix);
   }
 
-  private Map<String, TimelineHead> heads(Collection<String> conversations) {
-    Map<String, TimelineHead> heads = new HashMap<>();
-    for (List<Identifier> part : parts(conversations)) {
-      for (HeadResult result : client.heads(ImStores.CONVERSATIONS, part)) {
-        heads.put(ImStores.text(result.timeline().identifier(), 0), result.orThrow());
-      }
-    }
-    return heads;
-  }
-
-  private static List<List<Identifier>> parts(Collection<String> conversations) {
-    List<Identifier> all = conversations.stream().map(Identifier::of).toList();
-    List<List<Identifier>> parts = new ArrayList<>();
-    for (int from = 0; from < all.size(); from += TIMELINES_MAX) {
-      parts.add(all.subList(from, Math.min(all.size(), from + TIMELINES_MAX)));
-    }
-    return parts;
+  private Filter fromOthers() {
+    return Filter.not(Filter.equal(ImMessage.SENDER, user));
   }
 
   /**
-   * Says that he has read a conversation up to an id, or all that is his; cursors only move
-   * forward.
+   * Says that he has read a conversation up to an id, or all that is his; this never moves the
+   * cursor back.
    */
   public void markRead(String conversation, long id) {
     TimelineKey timeline = ImStores.conversation(conversation);
@@ -179,6 +135,26 @@ public final class ImReader {
     }
   }
 
+  /**
+   * Sets the cursor back to before the last message of somebody else, unless that is unread.
+   *
+   * @return false if nobody else has written
+   */
+  public boolean markUnread(String conversation) {
+    ConversationListSpec one =
+        memberships(user, conversation).withReader(user).withMessageFilter(fromOthers());
+    for (Conversation row : client.conversations(one)) {
+      Entry last = row.orThrow().lastMessage();
+      if (last != null) {
+        if (row.unreadCount() == 0) {
+          Cursor unused = client.cursors().set(row.timeline(), user, last.sequenceId() - 1);
+        }
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** A device of his that stands where the state says. */
   public ImDevice device(InboxState state) {
     return new ImDevice(client, members, user, state);
@@ -189,10 +165,12 @@ public final class ImReader {
     // The inbox first: what comes between the two is in both and is dropped there.
     long inbox = client.head(ImStores.inbox(user)).lastSequenceId();
     Map<Identifier, Long> positions = new HashMap<>();
-    heads(members.memberships(user).keySet())
-        .forEach(
-            (conversation, head) ->
-                positions.put(Identifier.of(conversation), head.lastSequenceId()));
+    for (Conversation row :
+        client
+            .withReadConsistency(ReadConsistency.LINEARIZABLE)
+            .conversations(memberships(user).withProjection(Projection.noFields()))) {
+      positions.put(row.timeline().identifier(), row.orThrow().coverage().lastSequenceId());
+    }
     return InboxState.of(inbox, positions);
   }
 }

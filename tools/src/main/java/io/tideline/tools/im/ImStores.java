@@ -3,6 +3,9 @@ package io.tideline.tools.im;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.Identifier;
 import io.tideline.client.IdentifierType;
+import io.tideline.client.Message;
+import io.tideline.client.MetaBatch;
+import io.tideline.client.MetaPutResult;
 import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
@@ -10,7 +13,9 @@ import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
 import io.tideline.client.search.IndexSchema;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /** The stores of the messenger and the timelines in them. */
 final class ImStores {
@@ -73,6 +78,27 @@ final class ImStores {
       }
       client.stores().describe(store.name());
     }
+  }
+
+  /** Gives meta to those of up to 1,000 timelines that have none. Returns the others. */
+  static List<Identifier> insertAbsent(
+      TidelineClient client, String store, Map<Identifier, Message> metas) {
+    if (metas.isEmpty()) {
+      return List.of();
+    }
+    MetaBatch.Builder batch = MetaBatch.builder(store);
+    metas.forEach(batch::insert);
+    List<Identifier> present = new ArrayList<>();
+    for (MetaPutResult result : client.meta().putAll(batch.build())) {
+      TidelineException error = result.error();
+      if (error != null) {
+        if (error.code() != ErrorCode.META_ALREADY_EXISTS) {
+          throw error;
+        }
+        present.add(result.timeline().identifier());
+      }
+    }
+    return present;
   }
 
   static TimelineKey conversation(String conversation) {

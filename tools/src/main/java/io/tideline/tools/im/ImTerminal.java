@@ -55,13 +55,15 @@ final class ImTerminal {
           "/add USER        make a user a member of the open group",
           "/leave           leave the open group",
           "/who             the members of the open conversation",
-          "/list            your conversations, the latest first, with what is unread",
+          "/list            your conversations, the latest first: what is unread, and the last message",
           "/open ID         open one of them",
           "/history [N]     the last N messages of the open conversation",
           "/search WORDS    the last messages with these words, in all your conversations",
           "                 also \"a phrase\", -word to leave out, and word* for its beginning",
           "/edit ID TEXT    replace the text of your message with this id",
           "/recall ID       take back your message with this id",
+          "/react ID EMOJI  react to the message with this id, or take that reaction back",
+          "/unread          close the open conversation and mark it as unread",
           "/again           send again what could not be sent",
           "/quit            end");
 
@@ -79,6 +81,9 @@ final class ImTerminal {
   private volatile @Nullable String lastHeard;
 
   private volatile boolean ending;
+
+  /** Held while the cursor moves, so that a mark as read on its way cannot undo /unread. */
+  private final Object marking = new Object();
 
   private final List<Unsent> unsent = new ArrayList<>();
 
@@ -197,6 +202,8 @@ final class ImTerminal {
       case "/history" -> requireOpen().ifPresent(in -> history(in, first));
       case "/edit" -> requireOpen().ifPresent(in -> edit(in, id(first), requireText(rest)));
       case "/recall" -> requireOpen().ifPresent(in -> recall(in, id(first)));
+      case "/react" -> requireOpen().ifPresent(in -> react(in, id(first), rest));
+      case "/unread" -> requireOpen().ifPresent(this::markUnread);
       default -> say("! there is no " + command + "; /help lists them all");
     }
   }
@@ -294,19 +301,34 @@ final class ImTerminal {
     }
   }
 
-  private void list() {
-    reader.conversations().forEach(summary -> say("  " + summary.conversation() + badge(summary)));
+  private void react(String conversation, long id, String reaction) {
+    ImMessage message =
+        im.message(conversation, id)
+            .filter(found -> !found.isRecalled())
+            .orElseThrow(() -> new IllegalArgumentException("there is no message #" + id));
+    boolean hasReacted = message.reactions().getOrDefault(reaction, List.of()).contains(user);
+    im.react(conversation, id, user, reaction, !hasReacted, Im.newKey());
   }
 
-  private static String badge(ConversationSummary summary) {
-    String count = summary.unread() + (summary.isCapped() ? "+" : "");
-    return count.equals("0") ? "" : "  " + count + " unread";
+  private void markUnread(String conversation) {
+    synchronized (marking) {
+      if (reader.markUnread(conversation)) {
+        open = null;
+        say("Closed " + conversation + " and marked it as unread.");
+      } else {
+        say("! nobody else has written in " + conversation);
+      }
+    }
+  }
+
+  private void list() {
+    reader.conversations().forEach(summary -> say(ImLines.of(summary)));
   }
 
   private void history(String conversation, String count) {
     int limit = count.isEmpty() ? HISTORY_DEFAULT : Math.toIntExact(id(count));
     List<ImMessage> messages = reader.history(conversation, Long.MAX_VALUE, limit);
-    messages.reversed().forEach(message -> say(line(conversation, message)));
+    messages.reversed().forEach(message -> say(ImLines.of(conversation, message)));
     if (!messages.isEmpty()) {
       reader.markRead(conversation, messages.getFirst().id());
     }
@@ -326,7 +348,7 @@ final class ImTerminal {
       say("(the last " + HITS_MAX + "; more words find fewer)");
       hits = hits.subList(0, HITS_MAX);
     }
-    hits.reversed().forEach(hit -> say(line(hit.conversation(), hit.message(), marked(hit))));
+    hits.reversed().forEach(hit -> say(ImLines.of(hit.conversation(), hit.message(), marked(hit))));
   }
 
   private String marked(ImHit hit) {
@@ -401,9 +423,9 @@ final class ImTerminal {
         if (message.kind() == ImMessage.Kind.TEXT && !message.sender().equals(user)) {
           lastHeard = conversation;
         }
-        say(line(conversation, message));
+        say(ImLines.of(conversation, message));
       }
-      case ImUpdate.Changed changed -> say(line(changed.conversation(), changed.message()));
+      case ImUpdate.Changed changed -> say(ImLines.of(changed.conversation(), changed.message()));
       case ImUpdate.Removed removed ->
           say(removed.conversation() + " #" + removed.id() + " was deleted");
       case ImUpdate.Lost lost ->
@@ -424,10 +446,12 @@ final class ImTerminal {
 
   /** After all are shown and stored: it may fail, and the device does not get them again. */
   private void markRead(List<ImUpdate> updates) {
-    for (ImUpdate update : updates.reversed()) {
-      if (update instanceof ImUpdate.Received received && received.conversation().equals(open)) {
-        reader.markRead(received.conversation(), received.message().id());
-        return;
+    synchronized (marking) {
+      for (ImUpdate update : updates.reversed()) {
+        if (update instanceof ImUpdate.Received received && received.conversation().equals(open)) {
+          reader.markRead(received.conversation(), received.message().id());
+          return;
+        }
       }
     }
   }
@@ -445,22 +469,6 @@ final class ImTerminal {
     } catch (IOException e) {
       throw new UncheckedIOException("the state of this device cannot be kept in " + file, e);
     }
-  }
-
-  private static String line(String conversation, ImMessage message) {
-    return line(conversation, message, message.text());
-  }
-
-  private static String line(String conversation, ImMessage message, String shownText) {
-    String start = conversation + " #" + message.id() + " ";
-    if (message.isRecalled()) {
-      return start + "(recalled)";
-    }
-    String text = shownText + (message.isEdited() ? " (edited)" : "");
-    return switch (message.kind()) {
-      case TEXT -> start + message.sender() + ": " + text;
-      case MEMBERSHIP -> start + "* " + text;
-    };
   }
 
   /** Both threads: a line is never broken by another. */

@@ -6,16 +6,19 @@ import io.tideline.client.Membership;
 import io.tideline.client.Message;
 import io.tideline.client.Meta;
 import io.tideline.client.MetaListSpec;
+import io.tideline.client.MetaResult;
 import io.tideline.client.MetaUpdate;
 import io.tideline.client.Projection;
 import io.tideline.client.ReadConsistency;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Gatherers;
 
 /**
  * Who is in which conversation, kept twice, as it is asked twice: by conversation for senders, by
@@ -38,6 +41,9 @@ final class Members {
   private static final String ANNOUNCED = "announced";
 
   private static final int PAGE_SIZE = 1_000;
+
+  /** The most that one call may write. */
+  private static final int BATCH_SIZE = 1_000;
 
   private final TidelineClient client;
 
@@ -133,6 +139,14 @@ final class Members {
     return new Membership(ranges);
   }
 
+  private static Message fieldsOf(Member member, long since) {
+    return Message.builder()
+        .put(SINCE, since)
+        .put(KEY, member.key())
+        .put(ANNOUNCED, member.isAnnounced())
+        .build();
+  }
+
   private static Message fieldsOf(Membership membership) {
     List<ConversationRange> earlier = new ArrayList<>(membership.ranges());
     ConversationRange last = earlier.removeLast();
@@ -145,6 +159,33 @@ final class Members {
           EARLIER, earlier.stream().map(range -> range.after() + "-" + range.through()).toList());
     }
     return fields.build();
+  }
+
+  /**
+   * Adds the first members, who see the whole conversation. Whoever has left or joined since an
+   * earlier attempt stays as they are.
+   */
+  void addFounders(String conversation, Collection<String> users) {
+    Message whole = fieldsOf(Membership.after(0));
+    for (List<String> batch :
+        users.stream().distinct().gather(Gatherers.windowFixed(BATCH_SIZE)).toList()) {
+      Map<Identifier, Message> memberships = new HashMap<>();
+      Map<Identifier, Message> founders = new HashMap<>();
+      for (String user : batch) {
+        memberships.put(Identifier.of(user, conversation), whole);
+        founders.put(Identifier.of(conversation, user), fieldsOf(new Member(Im.newKey(), true), 0));
+      }
+      List<Identifier> earlier = ImStores.insertAbsent(client, ImStores.MEMBERSHIPS, memberships);
+      if (!earlier.isEmpty()) {
+        for (MetaResult found : client.meta().getAll(ImStores.MEMBERSHIPS, earlier)) {
+          if (found.orThrow().map(Meta::fields).filter(whole::equals).isEmpty()) {
+            String user = ImStores.text(found.timeline().identifier(), 0);
+            founders.remove(Identifier.of(conversation, user));
+          }
+        }
+      }
+      var _ = ImStores.insertAbsent(client, ImStores.MEMBERS, founders);
+    }
   }
 
   /**
@@ -167,13 +208,7 @@ final class Members {
     }
     client
         .meta()
-        .put(
-            ImStores.member(conversation, user),
-            Message.builder()
-                .put(SINCE, ranges.getLast().after())
-                .put(KEY, member.key())
-                .put(ANNOUNCED, member.isAnnounced())
-                .build());
+        .put(ImStores.member(conversation, user), fieldsOf(member, ranges.getLast().after()));
   }
 
   /** The members were told of the user. */

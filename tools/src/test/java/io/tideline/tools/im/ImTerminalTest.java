@@ -170,6 +170,41 @@ class ImTerminalTest {
   }
 
   @Test
+  void reactionsAndMarkingAsUnreadWaitForFinalizeAndAllElseDoesNot(@TempDir Path home)
+      throws Exception {
+    try (ImNode old = new ImNode(home, Duration.ofDays(1), "cluster.auto_finalize=false")) {
+      Screen ida = new Screen(old, "--user", "ida", "--to", "jon");
+      ida.awaitShown("In single:ida:jon.");
+      old.im.send("single:ida:jon", "jon", "two\nlines " + "😀".repeat(40), Im.newKey());
+      ida.type("hello");
+      ida.awaitShown("#2 ida: hello");
+      ida.type("/history 1");
+      ida.type("/recall 2");
+      ida.type("/react 1 👍");
+      ida.type("/unread");
+      ida.type("/list");
+      String preview = "jon: two lines " + "😀".repeat(30) + "…";
+      ida.awaitShown("single:ida:jon  " + preview);
+      assertThat(ida.out.toString().lines())
+          .filteredOn(line -> line.startsWith("!"))
+          .hasSize(2)
+          .allMatch(line -> line.contains("finalize"));
+
+      old.client.admin().finalizeUpgrade();
+
+      ida.type("/react 1 👍");
+      ida.awaitShown("😀 [👍 1]");
+      ida.type("/react 1 👍");
+      ida.type("/react 2 👍");
+      ida.type("/unread");
+      ida.type("/list");
+      assertThat(ida.quit())
+          .contains("! there is no message #2", "single:ida:jon  1 unread  " + preview);
+      assertThat(old.im.message("single:ida:jon", 1).orElseThrow().reactions()).isEmpty();
+    }
+  }
+
+  @Test
   void aDeviceWithAStateGoesOnWhereItStopped() throws Exception {
     Path state = directory.resolve("carl.state");
     Screen first = new Screen("--user", "carl", "--to", "dora", "--state", state.toString());

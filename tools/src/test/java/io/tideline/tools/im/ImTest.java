@@ -17,7 +17,14 @@ import io.tideline.client.TimelineKey;
 import io.tideline.client.search.IndexKind;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -356,9 +363,7 @@ class ImTest {
     assertThat(node.reader("v2").history(group, Long.MAX_VALUE, 3)).hasSize(3);
     node.reader("v2").markRead(group, 1);
     assertThat(node.reader("v2").conversations())
-        .containsExactly(
-            new ConversationSummary(
-                group, 6, 2, false, node.reader("v2").conversations().get(0).lastActivity()));
+        .containsExactly(new ConversationSummary(group, 6, 2, false, im.message(group, 6)));
   }
 
   @Test
@@ -397,6 +402,116 @@ class ImTest {
     assertThat(node.reader("l1").conversations())
         .extracting(ConversationSummary::conversation)
         .containsExactly(quiet, busy);
+  }
+
+  @Test
+  void aReactionIsNoEditNorUnreadAndDoesNotMoveItsConversation() {
+    String old = im.single("k1", "k2");
+    long id = im.send(old, "k2", "old news", Im.newKey());
+    node.reader("k1").markRead(old, id);
+    // Of two that end in the same millisecond, the smaller name is first.
+    String recent = im.group("recent", List.of("k1", "k2"));
+    im.send(recent, "k1", "newer", Im.newKey());
+    im.react(old, id, "k2", "👍", true, Im.newKey());
+
+    assertThat(node.reader("k1").conversations())
+        .extracting(row -> row.unread() + " " + row.lastMessage().orElseThrow().text())
+        .containsExactly("0 newer", "0 old news");
+    assertThat(node.phone("k1").pull().shown(old)).containsExactly("k2: old news");
+    im.edit(old, id, "news");
+    assertThat(node.phone("k1").pull().shown(old)).containsExactly("k2: news (edited)");
+  }
+
+  @Test
+  void simultaneousReactionsCountOnceAndALateRepeatUndoesNothing() throws Exception {
+    List<String> fans = IntStream.range(0, 10).mapToObj(i -> "fan" + i).toList();
+    String group = im.group("fans", fans);
+    long id = im.send(group, "fan0", "goal", Im.newKey());
+    ImNode.Phone phone = node.phone("fan1").pull();
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      List<Future<?>> calls = new ArrayList<>();
+      for (String fan : Stream.concat(fans.stream(), fans.stream()).toList()) {
+        calls.add(threads.submit(() -> im.react(group, id, fan, "🎉", true, "on-" + fan)));
+      }
+      for (Future<?> call : calls) {
+        call.get();
+      }
+    }
+    im.react(group, id, "fan0", "🎉", false, Im.newKey());
+    im.react(group, id, "fan0", "🎉", true, "on-fan0");
+
+    assertThat(phone.pull().messages.get(group).get(id).reactions().get("🎉"))
+        .containsExactlyInAnyOrderElementsOf(fans.subList(1, fans.size()));
+    assertThat(node.client.head(ImStores.conversation(group)).lastSequenceId()).isEqualTo(12);
+  }
+
+  @Test
+  void aReactionNeedsAMessageThatTheUserMayReadAndAShortText() {
+    String group = im.group("picky", List.of("p1"));
+    long id = im.send(group, "p1", "before", Im.newKey());
+    im.join(group, "p2");
+
+    assertThatThrownBy(() -> im.react(group, id, "p2", "👍", true, Im.newKey()))
+        .hasMessageContaining("p2 may not read #1");
+    for (String wrong : List.of("", "a b", "a\n", "x".repeat(17))) {
+      assertThatThrownBy(() -> im.react(group, id, "p1", wrong, true, Im.newKey()))
+          .hasMessageContaining("1 to 16 characters");
+    }
+    assertThat(im.message(group, id).orElseThrow().reactions()).isEmpty();
+  }
+
+  @Test
+  void markingAsUnreadGoesBackToTheLastMessageOfAnotherAndNeverForward() {
+    String group = im.group("later", List.of("w1"));
+    im.send(group, "w1", "before", Im.newKey());
+    im.join(group, "w2");
+    ImReader reader = node.reader("w2");
+    assertThat(reader.markUnread(group)).isFalse();
+    im.send(group, "w1", "one", Im.newKey());
+    im.send(group, "w1", "two", Im.newKey());
+    long own = im.send(group, "w2", "mine", Im.newKey());
+
+    assertThat(reader.markUnread(group)).isTrue();
+    assertThat(reader.conversations().getFirst().unread()).isEqualTo(2);
+    reader.markRead(group, own);
+    assertThat(reader.markUnread(group)).isTrue();
+    assertThat(reader.conversations().getFirst().unread()).isEqualTo(1);
+  }
+
+  @Test
+  void aLargeGroupTakesTwoWritesForAThousandMembersAndTheListOneCall(@TempDir Path own)
+      throws Exception {
+    List<String> calls = new CopyOnWriteArrayList<>();
+    try (ImNode open = new ImNode(own, Duration.ofDays(1));
+        TidelineClient client =
+            TidelineClient.builder()
+                .addresses(open.endpoint())
+                .deadline(Duration.ofMinutes(2))
+                .requestListener(
+                    (method, status, _) -> calls.add(status.equals("OK") ? method : "failed"))
+                .build()) {
+      List<String> users = IntStream.range(0, 2_001).mapToObj(i -> "user" + i).toList();
+      String group = new Im(client).group("large", users);
+
+      assertThat(open.im.members(group)).containsExactlyInAnyOrderElementsOf(users);
+      assertThat(calls).filteredOn(method -> method.contains("PutMeta")).hasSize(2 * 3 + 1);
+      calls.clear();
+      assertThat(new ImReader(client, "user2000").conversations()).hasSize(1);
+      assertThat(calls).containsOnlyOnce("TimelineService/ListConversations");
+    }
+  }
+
+  @Test
+  void aLateRepeatOfAFoundingDoesNotBringBackWhoHasLeft() {
+    List<String> founders = List.of("z1", "z2", "z1");
+    String group = im.group("twice", founders);
+    im.leave(group, "z2");
+
+    new Members(node.client).addFounders(group, founders);
+    im.send(group, "z1", "secret", Im.newKey());
+
+    assertThat(im.members(group)).containsExactly("z1");
+    assertThat(history(node, "z2", group)).containsExactly("z2 left");
   }
 
   @Test

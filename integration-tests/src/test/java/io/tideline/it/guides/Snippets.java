@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The Java blocks of a page. Each becomes a part of the resource {@code pages/Application.java},
- * which has the imports and what the blocks presume. That is compiled for Java 17 with nothing but
- * the client, and run.
+ * which has the imports and what the blocks presume; the messenger's page has {@code
+ * pages/Messenger.java}. That is compiled for Java 17 with nothing but the client, and run.
  */
 final class Snippets {
 
@@ -38,16 +38,15 @@ final class Snippets {
             .map(block -> "run(() -> {\n" + block.text() + "});\n")
             .collect(Collectors.joining())
             .replaceAll(ADDRESS, '"' + endpoint + '"');
-    try (InputStream frame = Snippets.class.getResourceAsStream("/pages/Application.java")) {
+    String name = page.name().equals("docs/coding/im.md") ? "Messenger" : "Application";
+    try (InputStream frame = Snippets.class.getResourceAsStream("/pages/" + name + ".java")) {
       String source = new String(frame.readAllBytes(), StandardCharsets.UTF_8);
       assertThat(source).containsOnlyOnce(BLOCKS);
-      compile(
-          Files.writeString(directory.resolve("Application.java"), source.replace(BLOCKS, blocks)));
+      compile(Files.writeString(directory.resolve(name + ".java"), source.replace(BLOCKS, blocks)));
     }
     try (URLClassLoader loader = new URLClassLoader(new URL[] {directory.toUri().toURL()})) {
       Callable<?> application =
-          (Callable<?>)
-              loader.loadClass("Application").getConstructor(String.class).newInstance(endpoint);
+          (Callable<?>) loader.loadClass(name).getConstructor(String.class).newInstance(endpoint);
       return ((List<?>) application.call())
           .stream().filter(method -> blocks.contains(method + "(")).toList();
     }

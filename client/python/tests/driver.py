@@ -119,8 +119,6 @@ class Driver:
                 return shown(await done(store.get(timeline, r["id"])))
             case "scan":
                 options = given(r, start="from", backward="backward", limit="limit", where="where")
-                if r.get("backward") and "from" in r:
-                    options["stop"] = options.pop("start") + 1
                 return list(map(shown, await collect(store.scan(timeline, **options, **paged))))
             case "update":
                 options = given(r, announce="announce")

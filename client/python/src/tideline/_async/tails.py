@@ -90,6 +90,8 @@ class _Stream(ABC, Generic[Event]):
         try:
             if replies is None:
                 self._address, self._token = caller.nodes.current, await caller.token()
+                if not self._is_open():
+                    return None
                 request = self._request()
                 replies = self._replies = caller.channels[self._address].stream(
                     METHODS[request.DESCRIPTOR.full_name],

@@ -27,7 +27,7 @@ final class EntryEdits {
     this.settings = settings;
   }
 
-  CompletableFuture<UpdateResult> update(
+  CompletableFuture<EntryUpdateResult> update(
       TimelineKey timeline, long sequenceId, EntryUpdate update) {
     UpdateRequest.Builder request =
         UpdateRequest.newBuilder()
@@ -40,9 +40,7 @@ final class EntryEdits {
       request.putAllOperations(WireOperations.toWire(update.fields()));
     } else {
       request.addAllRemoveFields(update.removeFields());
-      update
-          .setFields()
-          .forEach((name, value) -> request.putSetFields(name, WireValues.toWire(value)));
+      request.putAllSetFields(WireValues.toWire(update.fields().set()).getFieldsMap());
     }
     update.condition().ifPresent(filter -> request.setCondition(WireValues.toWire(filter)));
     update.expectedRevision().ifPresent(request::setExpectedRevision);
@@ -56,7 +54,7 @@ final class EntryEdits {
         settings,
         response -> {
           settings.saw(response.getSessionToken());
-          return new UpdateResult(
+          return new EntryUpdateResult(
               response.getRevision(),
               change(response.getChangeSequenceId()),
               WireValues.fromWire(response.getValues()),

@@ -104,6 +104,9 @@ final class EntryPages {
   private final CodedInputStream in;
   private final ReadFields.Collector fields = new ReadFields.Collector();
 
+  /** Whether the value that was read last is the text of JSON. */
+  private boolean isJson;
+
   private EntryPages(ByteString reply) {
     this.reply = reply;
     this.in = reply.newCodedInput();
@@ -225,13 +228,14 @@ final class EntryPages {
       }
     }
     in.popLimit(outer);
-    return Message.ofRead(fields.take());
+    return fields.take();
   }
 
   private void field() throws IOException {
     int outer = enter();
     String name = "";
     Value value = null;
+    isJson = false;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (tag) {
         case FIELD_NAME -> name = name();
@@ -240,7 +244,7 @@ final class EntryPages {
       }
     }
     in.popLimit(outer);
-    fields.put(name, value);
+    fields.put(name, value, isJson);
   }
 
   /** The messages of a page mostly have the same names in the same order: each is made once. */
@@ -279,10 +283,12 @@ final class EntryPages {
           case BYTES_VALUE -> Value.of(in.readByteArray());
           default -> null;
         };
+    isJson = false;
     if (value == null || !in.isAtEnd()) {
       in.skipRawBytes(in.getBytesUntilLimit());
-      value =
-          WireValues.fromWire(io.tideline.proto.v1.Value.parseFrom(reply.substring(start, end)));
+      var wire = io.tideline.proto.v1.Value.parseFrom(reply.substring(start, end));
+      value = WireValues.fromWire(wire);
+      isJson = WireValues.isJson(wire);
     }
     in.popLimit(outer);
     return value;

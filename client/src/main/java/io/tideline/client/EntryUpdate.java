@@ -30,7 +30,7 @@ public final class EntryUpdate {
   }
 
   public Map<String, Value> setFields() {
-    return fields.setFields();
+    return fields.set().fields();
   }
 
   public List<String> removeFields() {

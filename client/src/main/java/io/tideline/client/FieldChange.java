@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param requestId null if each call makes one up
  */
 record FieldChange(
-    Map<String, Value> setFields,
+    Message set,
     List<String> removeFields,
     Map<String, FieldOperation> operations,
     @Nullable Filter condition,
@@ -35,7 +35,7 @@ record FieldChange(
    * @throws IllegalArgumentException if a field has two
    */
   void requireDistinctFields() {
-    Set<String> names = new HashSet<>(setFields.keySet());
+    Set<String> names = new HashSet<>(set.fields().keySet());
     Stream.concat(removeFields.stream().distinct(), operations.keySet().stream())
         .forEach(name -> requireFirst(names.add(name), name));
   }
@@ -50,7 +50,7 @@ record FieldChange(
   @Override
   public String toString() {
     return "set="
-        + setFields
+        + set
         + ", remove="
         + removeFields
         + (operations.isEmpty() ? "" : ", operations=" + operations)
@@ -64,7 +64,7 @@ record FieldChange(
    */
   abstract static sealed class Builder<B extends Builder<B>>
       permits EntryUpdate.Builder, MetaUpdate.Builder {
-    private final Map<String, Value> setFields = new LinkedHashMap<>();
+    private final Message.Builder set = Message.builder();
     private final List<String> removeFields = new ArrayList<>();
     private final Map<String, FieldOperation> operations = new LinkedHashMap<>();
     private @Nullable Filter condition;
@@ -74,7 +74,7 @@ record FieldChange(
 
     /** Adds or replaces a field. */
     public B set(String name, Value value) {
-      setFields.put(name, value);
+      set.put(name, value);
       return self();
     }
 
@@ -92,6 +92,18 @@ record FieldChange(
 
     public B set(String name, double value) {
       return set(name, Value.of(value));
+    }
+
+    /** Adds or replaces a field with {@linkplain Message.Builder#putJson JSON}. */
+    public B setJson(String name, String text) {
+      set.putJson(name, text);
+      return self();
+    }
+
+    /** Adds or replaces all fields of a message; JSON stays JSON. */
+    public B setAll(Message fields) {
+      set.putAll(fields);
+      return self();
     }
 
     /** Removes a field if it is there. */
@@ -130,6 +142,11 @@ record FieldChange(
 
     public B setIfAbsent(String name, double value) {
       return setIfAbsent(name, Value.of(value));
+    }
+
+    /** See {@link FieldOperation.SetJsonIfAbsent}. */
+    public B setJsonIfAbsent(String name, String text) {
+      return apply(name, new FieldOperation.SetJsonIfAbsent(text));
     }
 
     /** See {@link FieldOperation.Increment}. */
@@ -184,11 +201,12 @@ record FieldChange(
      * @throws IllegalArgumentException if nothing is changed
      */
     FieldChange fields() {
+      Message setFields = set.build();
       if (setFields.isEmpty() && removeFields.isEmpty() && operations.isEmpty()) {
         throw new IllegalArgumentException("the update changes nothing; set or remove a field");
       }
       return new FieldChange(
-          Message.of(setFields).fields(),
+          setFields,
           List.copyOf(removeFields),
           Collections.unmodifiableMap(new LinkedHashMap<>(operations)),
           condition,

@@ -12,6 +12,13 @@ public sealed interface FieldOperation {
   /** Adds the field, unless it is there. */
   record SetIfAbsent(Value value) implements FieldOperation {}
 
+  /** Adds the field as {@linkplain Message.Builder#putJson JSON}, unless it is there. */
+  record SetJsonIfAbsent(String text) implements FieldOperation {
+    public SetJsonIfAbsent {
+      Utf8.requireWellFormed(text);
+    }
+  }
+
   /**
    * Adds to a number. An absent field becomes the amount. Errors: OUT_OF_RANGE for an overflow;
    * FIELD_TYPE for a field that is no number, or a double added to an int64.

@@ -1,5 +1,6 @@
 package io.tideline.client;
 
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
@@ -20,6 +21,16 @@ public sealed interface Filter {
 
   static Filter equal(String field, Object value) {
     return new Comparison(field, Operator.EQUAL, Value.from(value));
+  }
+
+  /**
+   * JSON that has exactly this text, as in {@code equalJson("call.error", "null")}. No {@link
+   * Value} is JSON, so the result is a {@link Comparison} of CONTAINS with the text as UTF-8 bytes,
+   * which has no other meaning.
+   */
+  static Filter equalJson(String field, String text) {
+    byte[] utf8 = Utf8.requireWellFormed(text).getBytes(StandardCharsets.UTF_8);
+    return new Comparison(field, Operator.CONTAINS, Value.of(utf8));
   }
 
   static Filter notEqual(String field, Object value) {

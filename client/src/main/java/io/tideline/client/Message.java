@@ -1,12 +1,14 @@
 package io.tideline.client;
 
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.StringJoiner;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -20,22 +22,30 @@ import org.jspecify.annotations.Nullable;
  * String text = message.getString("text").orElse("");
  * }</pre>
  *
+ * <p>A field may hold {@linkplain Builder#putJson JSON}. Its {@link Value} is the text, and the
+ * message knows that it {@linkplain #isJson is JSON}. So copy fields with {@link #toBuilder} or
+ * {@link Builder#putAll}: a value that is taken out and put again is a plain string.
+ *
  * <p>Immutable. Two messages are equal if they have the same fields with the same values, in
  * whatever order. The server allows 1 to 1,024 fields, names of 1 to 255 bytes and 1 MiB encoded.
  */
 public final class Message {
 
-  private static final Message EMPTY = new Message(Map.of());
+  private static final Message EMPTY = new Message(Map.of(), Set.of());
 
   private final Map<String, Value> fields;
 
-  private Message(Map<String, Value> fields) {
+  /** Of the fields whose text is JSON. */
+  private final Set<String> jsonNames;
+
+  private Message(Map<String, Value> fields, Set<String> jsonNames) {
     this.fields = fields;
+    this.jsonNames = jsonNames;
   }
 
   /** Of fields that a server has sent. */
-  static Message ofRead(ReadFields fields) {
-    return fields.isEmpty() ? EMPTY : new Message(fields);
+  static Message ofRead(ReadFields fields, Set<String> jsonNames) {
+    return fields.isEmpty() ? EMPTY : new Message(fields, jsonNames);
   }
 
   public static Builder builder() {
@@ -112,9 +122,14 @@ public final class Message {
     return typed(name, Value.Geo.class, Value.Geo::value);
   }
 
-  /** The text of the field's JSON value. */
+  /** Whether the field holds JSON, whose text {@link #get} and {@link #getString} give. */
+  public boolean isJson(String name) {
+    return jsonNames.contains(name);
+  }
+
+  /** The text of the field's JSON value; empty for a plain string. */
   public Optional<String> getJson(String name) {
-    return typed(name, Value.Json.class, Value.Json::text);
+    return isJson(name) ? getString(name) : Optional.empty();
   }
 
   private <V, T> Optional<T> typed(String name, Class<V> kind, Function<V, T> content) {
@@ -124,14 +139,14 @@ public final class Message {
 
   /** A builder that starts with this message's fields. */
   public Builder toBuilder() {
-    Builder builder = builder();
-    fields.forEach(builder::put);
-    return builder;
+    return builder().putAll(this);
   }
 
   @Override
   public boolean equals(Object other) {
-    return other instanceof Message that && fields.equals(that.fields);
+    return other instanceof Message that
+        && fields.equals(that.fields)
+        && jsonNames.equals(that.jsonNames);
   }
 
   @Override
@@ -143,13 +158,15 @@ public final class Message {
   @Override
   public String toString() {
     StringJoiner out = new StringJoiner(", ", "{", "}");
-    fields.forEach((name, value) -> out.add(name + "=" + value));
+    fields.forEach(
+        (name, value) -> out.add(name + "=" + (isJson(name) ? "json(" + value + ")" : value)));
     return out.toString();
   }
 
   /** Collects fields; a second put of a name replaces the first. Not thread-safe. */
   public static final class Builder {
     private final Map<String, Value> fields = new LinkedHashMap<>();
+    private Set<String> jsonNames = Set.of();
 
     private Builder() {}
 
@@ -158,6 +175,9 @@ public final class Message {
         throw new IllegalArgumentException("a field name is empty; give it 1 to 255 bytes");
       }
       fields.put(Utf8.requireWellFormed(name), value);
+      if (!jsonNames.isEmpty()) {
+        jsonNames.remove(name);
+      }
       return this;
     }
 
@@ -189,15 +209,34 @@ public final class Message {
       return put(name, Value.of(value));
     }
 
-    /** Puts a {@linkplain Value#json JSON value}, given as its text. */
+    /**
+     * Puts a JSON value: an object, an array, null or a scalar. It needs cluster version 0.4. The
+     * server checks the text, which may have 64 levels, and keeps it as it is.
+     */
     public Builder putJson(String name, String text) {
-      return put(name, Value.json(text));
+      put(name, text);
+      if (jsonNames.isEmpty()) {
+        jsonNames = new HashSet<>();
+      }
+      jsonNames.add(name);
+      return this;
+    }
+
+    /** Puts all fields of a message; JSON stays JSON. */
+    public Builder putAll(Message message) {
+      message.fields.forEach(
+          (name, value) ->
+              message
+                  .getJson(name)
+                  .ifPresentOrElse(text -> putJson(name, text), () -> put(name, value)));
+      return this;
     }
 
     public Message build() {
       return fields.isEmpty()
           ? EMPTY
-          : new Message(Collections.unmodifiableMap(new LinkedHashMap<>(fields)));
+          : new Message(
+              Collections.unmodifiableMap(new LinkedHashMap<>(fields)), Set.copyOf(jsonNames));
     }
   }
 }

@@ -123,9 +123,7 @@ public final class MetaClient {
           .setOmitValues(omitValues);
     } else {
       request.addAllRemoveFields(update.removeFields());
-      update
-          .setFields()
-          .forEach((name, value) -> request.putSetFields(name, WireValues.toWire(value)));
+      request.putAllSetFields(WireValues.toWire(update.fields().set()).getFieldsMap());
     }
     update.condition().ifPresent(filter -> request.setCondition(WireValues.toWire(filter)));
     update.expectedRevision().ifPresent(request::setExpectedRevision);

@@ -3,6 +3,7 @@ package io.tideline.client;
 import java.util.AbstractMap;
 import java.util.AbstractSet;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Set;
@@ -68,6 +69,7 @@ final class ReadFields extends AbstractMap<String, Value> {
 
     private @Nullable Value[] values = new Value[FIELDS_INITIAL];
     private int count;
+    private final Set<String> jsonNames = new HashSet<>();
 
     /** Those of the message before, and for each where it came; null if {@link #names} differ. */
     private String[] sortedNames = {};
@@ -84,7 +86,12 @@ final class ReadFields extends AbstractMap<String, Value> {
      *
      * @param value null for one that this client cannot read, which is left out
      */
-    void put(String name, @Nullable Value value) {
+    void put(String name, @Nullable Value value, boolean isJson) {
+      if (isJson) {
+        jsonNames.add(name);
+      } else if (!jsonNames.isEmpty()) {
+        jsonNames.remove(name);
+      }
       if (count == names.length) {
         names = Arrays.copyOf(names, 2 * count);
         values = Arrays.copyOf(values, 2 * count);
@@ -97,14 +104,19 @@ final class ReadFields extends AbstractMap<String, Value> {
     }
 
     /** What was put since the last time. */
-    ReadFields take() {
+    Message take() {
       int[] order = places != null && places.length == count ? places : sort();
       Value[] sorted = new Value[order.length];
       for (int i = 0; i < order.length; i++) {
         sorted[i] = values[order[i]];
       }
       count = 0;
-      return new ReadFields(sortedNames, sorted);
+      Set<String> json = Set.of();
+      if (!jsonNames.isEmpty()) {
+        json = Set.copyOf(jsonNames);
+        jsonNames.clear();
+      }
+      return Message.ofRead(new ReadFields(sortedNames, sorted), json);
     }
 
     private int[] sort() {

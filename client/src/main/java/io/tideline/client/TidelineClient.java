@@ -406,6 +406,19 @@ public final class TidelineClient implements AutoCloseable {
   /** As {@link #update}, without waiting. */
   public CompletableFuture<UpdateResult> updateAsync(
       TimelineKey timeline, long sequenceId, EntryUpdate update) {
+    return Futures.map(
+        updateAndGetAsync(timeline, sequenceId, update),
+        result -> new UpdateResult(result.revision(), result.changeSequenceId()));
+  }
+
+  /** As {@link #update}; also gives the new values of the fields that its operations name. */
+  public EntryUpdateResult updateAndGet(TimelineKey timeline, long sequenceId, EntryUpdate update) {
+    return Caller.await(updateAndGetAsync(timeline, sequenceId, update), true);
+  }
+
+  /** As {@link #updateAndGet}, without waiting. */
+  public CompletableFuture<EntryUpdateResult> updateAndGetAsync(
+      TimelineKey timeline, long sequenceId, EntryUpdate update) {
     return edits().update(timeline, sequenceId, update);
   }
 

@@ -52,14 +52,6 @@ public sealed interface Value {
   }
 
   /**
-   * A JSON value: an object, an array, null or a scalar. It needs cluster version 0.4. The server
-   * checks the text, which may have 64 levels, and keeps it as it is.
-   */
-  static Value json(String text) {
-    return new Json(text);
-  }
-
-  /**
    * The value of a String, integer, double, boolean, byte[] or {@link GeoPoint}; a value is itself.
    *
    * @throws IllegalArgumentException for any other type
@@ -178,18 +170,6 @@ public sealed interface Value {
     @Override
     public String toString() {
       return values.stream().map(Utf8::quote).toList().toString();
-    }
-  }
-
-  /** A JSON value; compared by its text. Any JSON library can read and write that. */
-  record Json(String text) implements Value {
-    public Json {
-      Utf8.requireWellFormed(text);
-    }
-
-    @Override
-    public String toString() {
-      return "json(" + Utf8.quote(text) + ")";
     }
   }
 

@@ -21,6 +21,7 @@ import static io.tideline.proto.v1.Value.BOOL_VALUE_FIELD_NUMBER;
 import static io.tideline.proto.v1.Value.BYTES_VALUE_FIELD_NUMBER;
 import static io.tideline.proto.v1.Value.DOUBLE_VALUE_FIELD_NUMBER;
 import static io.tideline.proto.v1.Value.INT64_VALUE_FIELD_NUMBER;
+import static io.tideline.proto.v1.Value.JSON_VALUE_FIELD_NUMBER;
 import static io.tideline.proto.v1.Value.STRING_VALUE_FIELD_NUMBER;
 
 import com.google.protobuf.CodedOutputStream;
@@ -133,13 +134,12 @@ final class WireBatches {
    */
   private static byte[] encode(AppendItem item, Numbers numbers, String store, long sendMillis) {
     List<Value> timeline = item.timeline().identifier().values();
-    Map<String, Value> fields = item.message().fields();
     String key = item.messageKey().orElse("");
     long firstMillis = item.firstAttemptTime().orElse(Instant.EPOCH).toEpochMilli();
     boolean hasLast = item.expectedLastSequenceId().isPresent();
     long last = item.expectedLastSequenceId().orElse(0);
     int timelineSize = timelineSize(timeline);
-    int messageSize = messageSize(fields);
+    int messageSize = messageSize(item.message().fields());
     long appendMillis = item.appendTime().orElse(Instant.EPOCH).toEpochMilli();
     int timedSize =
         appendMillis == 0
@@ -165,7 +165,7 @@ final class WireBatches {
       writeTimeline(out, timeline);
       if (appendMillis == 0) {
         begin(out, numbers.message(), messageSize);
-        writeMessage(out, fields);
+        writeMessage(out, item.message());
       }
       if (!key.isEmpty()) {
         out.writeString(numbers.key(), key);
@@ -182,7 +182,7 @@ final class WireBatches {
       if (appendMillis != 0) {
         begin(out, numbers.timed(), timedSize);
         begin(out, TimedMessage.MESSAGE_FIELD_NUMBER, messageSize);
-        writeMessage(out, fields);
+        writeMessage(out, item.message());
         out.writeInt64(APPEND_TIME_MS_FIELD_NUMBER, appendMillis);
       }
     } catch (IOException e) {
@@ -226,14 +226,18 @@ final class WireBatches {
     return size;
   }
 
-  private static void writeMessage(CodedOutputStream out, Map<String, Value> fields)
-      throws IOException {
-    for (Map.Entry<String, Value> field : fields.entrySet()) {
+  private static void writeMessage(CodedOutputStream out, Message message) throws IOException {
+    for (Map.Entry<String, Value> field : message.fields().entrySet()) {
       int valueSize = valueSize(field.getValue());
       begin(out, FIELDS, computeStringSize(NAME, field.getKey()) + fieldSize(valueSize));
       out.writeString(NAME, field.getKey());
       begin(out, VALUE, valueSize);
-      writeValue(out, field.getValue());
+      if (message.isJson(field.getKey())) {
+        // As long as a string: both tags take one byte.
+        out.writeString(JSON_VALUE_FIELD_NUMBER, ((Value.Text) field.getValue()).value());
+      } else {
+        writeValue(out, field.getValue());
+      }
     }
   }
 

@@ -14,10 +14,9 @@ final class WireOperations {
   /** All of a change as operations, the fields to set and to remove included. */
   static Map<String, io.tideline.proto.v1.FieldOperation> toWire(FieldChange change) {
     Map<String, io.tideline.proto.v1.FieldOperation> wire = new LinkedHashMap<>();
-    change
-        .setFields()
-        .forEach(
-            (name, value) -> wire.put(name, builder().setSet(WireValues.toWire(value)).build()));
+    WireValues.toWire(change.set())
+        .getFieldsMap()
+        .forEach((name, value) -> wire.put(name, builder().setSet(value).build()));
     change.removeFields().forEach(name -> wire.put(name, builder().setRemove(true).build()));
     change.operations().forEach((name, operation) -> wire.put(name, toWire(operation).build()));
     return wire;
@@ -26,6 +25,9 @@ final class WireOperations {
   private static Builder toWire(FieldOperation operation) {
     if (operation instanceof FieldOperation.SetIfAbsent set) {
       return builder().setSetIfAbsent(WireValues.toWire(set.value()));
+    }
+    if (operation instanceof FieldOperation.SetJsonIfAbsent set) {
+      return builder().setSetIfAbsent(WireValues.jsonToWire(set.text()));
     }
     if (operation instanceof FieldOperation.Increment increment) {
       return builder().setIncrement(WireValues.toWire(increment.amount()));

@@ -5,8 +5,10 @@ import io.tideline.proto.v1.FilterList;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.StringList;
 import io.tideline.proto.v1.TimelineId;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Values, messages, identifiers and filters to and from the wire. */
@@ -30,12 +32,14 @@ final class WireValues {
       out.setStringListValue(StringList.newBuilder().addAllValues(v.values()));
     } else if (value instanceof Value.Geo v) {
       out.setGeoPointValue(toWire(v.value()));
-    } else if (value instanceof Value.Json v) {
-      out.setJsonValue(v.text());
     } else {
       throw new AssertionError("unknown kind of value " + value.getClass());
     }
     return out.build();
+  }
+
+  static io.tideline.proto.v1.Value jsonToWire(String text) {
+    return io.tideline.proto.v1.Value.newBuilder().setJsonValue(text).build();
   }
 
   static io.tideline.proto.v1.GeoPoint toWire(GeoPoint point) {
@@ -47,23 +51,33 @@ final class WireValues {
 
   static io.tideline.proto.v1.Message toWire(Message message) {
     io.tideline.proto.v1.Message.Builder out = io.tideline.proto.v1.Message.newBuilder();
-    message.fields().forEach((name, value) -> out.putFields(name, toWire(value)));
+    for (Map.Entry<String, Value> field : message.fields().entrySet()) {
+      Value value = field.getValue();
+      out.putFields(
+          field.getKey(),
+          message.isJson(field.getKey())
+              ? jsonToWire(((Value.Text) value).value())
+              : toWire(value));
+    }
     return out.build();
   }
 
   /** Fields sorted by name, for the wire has no order; kinds of a newer server are left out. */
   static Message fromWire(io.tideline.proto.v1.Message message) {
     ReadFields.Collector fields = new ReadFields.Collector();
-    message.getFieldsMap().forEach((name, wire) -> fields.put(name, fromWire(wire)));
-    return Message.ofRead(fields.take());
+    message.getFieldsMap().forEach((name, wire) -> fields.put(name, fromWire(wire), isJson(wire)));
+    return fields.take();
+  }
+
+  static boolean isJson(io.tideline.proto.v1.Value value) {
+    return value.hasJsonValue() || (value.hasStringValue() && value.getIsJson());
   }
 
   /** Null if it is unset, or of a kind of a newer server. */
   static @Nullable Value fromWire(io.tideline.proto.v1.Value value) {
     return switch (value.getKindCase()) {
-      case STRING_VALUE ->
-          value.getIsJson() ? Value.json(value.getStringValue()) : Value.of(value.getStringValue());
-      case JSON_VALUE -> Value.json(value.getJsonValue());
+      case STRING_VALUE -> Value.of(value.getStringValue());
+      case JSON_VALUE -> Value.of(value.getJsonValue());
       case INT64_VALUE -> Value.of(value.getInt64Value());
       case DOUBLE_VALUE -> Value.of(value.getDoubleValue());
       case BOOL_VALUE -> Value.of(value.getBoolValue());
@@ -131,11 +145,7 @@ final class WireValues {
   static io.tideline.proto.v1.Filter toWire(Filter filter) {
     io.tideline.proto.v1.Filter.Builder out = io.tideline.proto.v1.Filter.newBuilder();
     if (filter instanceof Filter.Comparison f) {
-      out.setComparison(
-          io.tideline.proto.v1.Comparison.newBuilder()
-              .setFieldName(f.field())
-              .setOperator(toWire(f.operator()))
-              .setValue(toWire(f.value())));
+      out.setComparison(toComparison(f));
     } else if (filter instanceof Filter.Exists f) {
       out.setExists(f.field());
     } else if (filter instanceof Filter.And f) {
@@ -148,6 +158,17 @@ final class WireValues {
       throw new AssertionError("unknown kind of filter " + filter.getClass());
     }
     return out.build();
+  }
+
+  private static io.tideline.proto.v1.Comparison.Builder toComparison(Filter.Comparison filter) {
+    var out = io.tideline.proto.v1.Comparison.newBuilder().setFieldName(filter.field());
+    // The form of Filter.equalJson.
+    if (filter.operator() == Filter.Operator.CONTAINS
+        && filter.value() instanceof Value.Bytes json) {
+      return out.setOperator(toWire(Filter.Operator.EQUAL))
+          .setValue(jsonToWire(new String(json.uncopied(), StandardCharsets.UTF_8)));
+    }
+    return out.setOperator(toWire(filter.operator())).setValue(toWire(filter.value()));
   }
 
   private static FilterList toWire(List<Filter> filters) {

@@ -70,16 +70,19 @@ final class JsonValuesTest {
                         .build())
                 .orThrow()),
     PUT((key, value) -> client.put(key, 2, message(value))),
-    UPDATE((key, value) -> client.update(key, 1, EntryUpdate.builder().set("call", value).build())),
+    UPDATE(
+        (key, value) ->
+            client.update(key, 1, EntryUpdate.builder().setJson("call", value).build())),
     UPDATE_WITH_OPERATIONS(
         (key, value) ->
             client.update(
-                key, 1, EntryUpdate.builder().set("call", value).increment("n", 1).build())),
+                key, 1, EntryUpdate.builder().setJson("call", value).increment("n", 1).build())),
     UPDATE_META_WITH_OPERATIONS(
         (key, value) ->
             client
                 .meta()
-                .update(key, MetaUpdate.builder().set("call", value).increment("n", 1).build())),
+                .update(
+                    key, MetaUpdate.builder().setJson("call", value).increment("n", 1).build())),
     META_BATCH(
         (key, value) ->
             client
@@ -90,12 +93,13 @@ final class JsonValuesTest {
                 .orThrow()),
     PUT_META((key, value) -> client.meta().put(key, message(value))),
     UPDATE_META(
-        (key, value) -> client.meta().update(key, MetaUpdate.builder().set("call", value).build()));
+        (key, value) ->
+            client.meta().update(key, MetaUpdate.builder().setJson("call", value).build()));
 
     @SuppressWarnings("ImmutableEnumChecker") // The lambdas hold no state.
-    private final BiConsumer<TimelineKey, Value> call;
+    private final BiConsumer<TimelineKey, String> call;
 
-    Write(BiConsumer<TimelineKey, Value> call) {
+    Write(BiConsumer<TimelineKey, String> call) {
       this.call = call;
     }
 
@@ -137,8 +141,8 @@ final class JsonValuesTest {
         .build();
   }
 
-  private static Message message(Value call) {
-    return Message.builder().put("call", call).build();
+  private static Message message(String call) {
+    return Message.builder().putJson("call", call).build();
   }
 
   private static List<Message> messages(ScanSpec.Builder scan) {
@@ -150,13 +154,14 @@ final class JsonValuesTest {
   void theTextIsKeptAndOlderClientsAreSentAString(Write write) {
     TimelineKey key = write.prepare("kept");
 
-    write.call.accept(key, Value.json(CALL));
+    write.call.accept(key, CALL);
 
     Message read =
         write.isOfMeta()
             ? client.meta().get(key).orElseThrow().fields()
             : messages(ScanSpec.builder(key)).getLast();
     assertThat(read.getJson("call")).hasValue(CALL);
+    assertThat(read.get("call")).isEqualTo(Value.of(CALL));
     assertThat(onTheWire(write, "kept" + write, key.store()).getFieldsOrThrow("call"))
         .isEqualTo(JsonValues.of(CALL));
   }
@@ -186,9 +191,28 @@ final class JsonValuesTest {
 
   private static void assertRefused(
       Write write, TimelineKey key, String text, ErrorCode code, String limit) {
-    assertThatThrownBy(() -> write.call.accept(key, Value.json(text)))
+    assertThatThrownBy(() -> write.call.accept(key, text))
         .isInstanceOfSatisfying(TidelineException.class, e -> assertThat(e.code()).isEqualTo(code))
         .hasMessageContainingAll("[\"call\"]", limit);
+  }
+
+  @Test
+  void aMessageThatWasReadIsWrittenAgainAsJson() {
+    TimelineKey key = TimelineKey.of("agent", "copied");
+    Message mixed = message(CALL).toBuilder().put("plain", CALL).build();
+    var _ = client.append(key, mixed);
+    var _ = client.append(key, FIRST);
+    Message read = messages(ScanSpec.builder(key)).getFirst();
+
+    var _ = client.append(key, read);
+    var _ = client.append(key, read.toBuilder().put("call", CALL).build());
+    var _ = client.append(key, FIRST);
+    var _ = client.update(key, 5, EntryUpdate.builder().setAll(read).build());
+
+    Message strings = Message.of(mixed.fields());
+    assertThat(strings).isNotEqualTo(mixed);
+    assertThat(messages(ScanSpec.builder(key)))
+        .containsExactly(mixed, FIRST, mixed, strings, mixed);
   }
 
   @Test
@@ -202,18 +226,15 @@ final class JsonValuesTest {
     asRead.getMessageBuilder().putFields("call", JsonValues.of(CALL));
     assertThat(node.timelines().append(asRead.build()).getDuplicate()).isFalse();
 
-    assertThat(
-            client
-                .append(AppendItem.of(key, message(Value.json(CALL))).withMessageKey("k"))
-                .duplicate())
+    assertThat(client.append(AppendItem.of(key, message(CALL)).withMessageKey("k")).duplicate())
         .isTrue();
   }
 
   @Test
   void scansAndConditionsFollowPathsAndEditsKeepOtherJson() {
     TimelineKey key = Write.APPEND.prepare("filtered");
-    var _ = client.append(key, message(Value.json(CALL)));
-    Filter isOpen = Filter.equal("call.result", Value.json("null"));
+    var _ = client.append(key, message(CALL));
+    Filter isOpen = Filter.equalJson("call.result", "null");
 
     var _ = client.update(key, 2, EntryUpdate.builder().set("seen", true).onlyIf(isOpen).build());
 
@@ -225,10 +246,7 @@ final class JsonValuesTest {
   void jsonIsSetIfAbsentButIsNeitherACounterNorASet() {
     TimelineKey key = Write.APPEND.prepare("operated");
     MetaUpdate create =
-        MetaUpdate.builder()
-            .setIfAbsent("n", Value.json("1"))
-            .setIfAbsent("set", Value.json("[]"))
-            .build();
+        MetaUpdate.builder().setJsonIfAbsent("n", "1").setJsonIfAbsent("set", "[]").build();
 
     assertThat(client.meta().updateAndGet(key, create).values().getJson("n")).hasValue("1");
     for (MetaUpdate wrong :
@@ -245,7 +263,7 @@ final class JsonValuesTest {
     NodeConfig config =
         TestNode.config(directory.resolve("own")).with("cluster.auto_finalize=false");
     TimelineKey key = TimelineKey.of("agent", "a");
-    Message json = message(Value.json(CALL));
+    Message json = message(CALL);
     try (TestNode own = TestNode.start(config, InstantSource.system());
         TidelineClient early = connect(own)) {
       own.createStore("agent", SequenceMode.SEQUENCE_MODE_DENSE);

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.StatusRuntimeException;
 import io.tideline.client.EntryUpdate;
+import io.tideline.client.EntryUpdateResult;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.Filter;
 import io.tideline.client.Identifier;
@@ -18,8 +19,6 @@ import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
-import io.tideline.client.UpdateResult;
-import io.tideline.client.Value;
 import io.tideline.client.search.IndexSchema;
 import io.tideline.client.search.Query;
 import io.tideline.client.search.SearchSpec;
@@ -88,25 +87,25 @@ final class OperationsTest {
         client.stores().create(spec("moving", NODES).build()).partitions().getFirst().partitionId();
     TimelineKey room = TimelineKey.of("moving", "room");
     long id = client.append(room, Message.of("text", "hello")).sequenceId();
-    IntFunction<CompletableFuture<UpdateResult>> react =
-        call -> client.updateAsync(room, id, reaction(call % USERS).announced().build());
+    IntFunction<CompletableFuture<EntryUpdateResult>> react =
+        call -> client.updateAndGetAsync(room, id, reaction(call % USERS).announced().build());
     int leader = await().atMost(PATIENCE).until(() -> leaderOf("moving"), node -> node >= 0);
 
-    List<CompletableFuture<UpdateResult>> sent =
+    List<CompletableFuture<EntryUpdateResult>> sent =
         IntStream.range(0, 2 * USERS).mapToObj(react).toList();
     cluster.stop(leader);
-    List<UpdateResult> results = sent.stream().map(CompletableFuture::join).toList();
+    List<EntryUpdateResult> results = sent.stream().map(CompletableFuture::join).toList();
     cluster.start(leader);
     var _ = client.admin().splitPartition(partition, Identifier.of("m"));
-    List<UpdateResult> late = together(USERS, react);
+    List<EntryUpdateResult> late = together(USERS, react);
 
     assertThat(results.subList(0, USERS))
         .extracting(result -> result.values().getLong("n").orElseThrow())
         .containsExactlyInAnyOrderElementsOf(oneTo(USERS));
     for (int user = 0; user < USERS; user++) {
-      UpdateResult first = results.get(user);
+      EntryUpdateResult first = results.get(user);
       assertThat(late.get(user).duplicate()).isTrue();
-      for (UpdateResult repeated : List.of(results.get(USERS + user), late.get(user))) {
+      for (EntryUpdateResult repeated : List.of(results.get(USERS + user), late.get(user))) {
         assertThat(repeated.revision()).isEqualTo(first.revision());
         assertThat(repeated.changeSequenceId()).isEqualTo(first.changeSequenceId());
         assertThat(repeated.values().get("n")).isEqualTo(first.values().get("n"));
@@ -125,8 +124,8 @@ final class OperationsTest {
     TimelineKey room = TimelineKey.of("chat", "popular");
     long id = client.append(room, Message.of("text", "hello")).sequenceId();
 
-    List<UpdateResult> results =
-        together(USERS, user -> client.updateAsync(room, id, reaction(user).build()));
+    List<EntryUpdateResult> results =
+        together(USERS, user -> client.updateAndGetAsync(room, id, reaction(user).build()));
     var _ = client.update(room, id, EntryUpdate.builder().removeFromSet("likes", user(7)).build());
 
     assertThat(results)
@@ -184,11 +183,11 @@ final class OperationsTest {
     TimelineKey room = TimelineKey.of("chat", "recalled");
     long id = client.append(room, Message.of("text", "oops")).sequenceId();
     EntryUpdate first = reaction(0).setIfAbsent("text", "").build();
-    assertThat(client.update(room, id, first).values().getString("text")).contains("oops");
+    assertThat(client.updateAndGet(room, id, first).values().getString("text")).contains("oops");
 
     var _ = client.recall(room, id, false);
 
-    assertThat(client.update(room, id, first).values().fields()).containsOnlyKeys("n");
+    assertThat(client.updateAndGet(room, id, first).values().fields()).containsOnlyKeys("n");
     EntryUpdate second = reaction(1).build();
     assertRefused(
         ErrorCode.CONDITION_FAILED,
@@ -269,11 +268,11 @@ final class OperationsTest {
   @Test
   void jsonIsSetInItsStoredForm() {
     TimelineKey room = TimelineKey.of("chat", "json");
-    Value call = Value.json("{\"tool\":null}");
+    String call = "{\"tool\":null}";
     MetaUpdate update =
-        MetaUpdate.builder().set("a", call).setIfAbsent("b", call).createIfAbsent().build();
+        MetaUpdate.builder().setJson("a", call).setJsonIfAbsent("b", call).createIfAbsent().build();
 
-    assertThat(client.meta().updateAndGet(room, update).values().get("b")).isEqualTo(call);
+    assertThat(client.meta().updateAndGet(room, update).values().getJson("b")).hasValue(call);
 
     GetMetaRequest get =
         GetMetaRequest.newBuilder().setStore("chat").setTimeline(TestNode.timeline("json")).build();

@@ -21,11 +21,13 @@ import io.tideline.client.AppendResult;
 import io.tideline.client.Conversation;
 import io.tideline.client.ConversationListSpec;
 import io.tideline.client.EntryUpdate;
+import io.tideline.client.EntryUpdateResult;
 import io.tideline.client.FanOut;
 import io.tideline.client.FanOutResult;
 import io.tideline.client.FieldOperation;
 import io.tideline.client.Filter;
 import io.tideline.client.IdentifierType;
+import io.tideline.client.Message;
 import io.tideline.client.Meta;
 import io.tideline.client.MetaBatch;
 import io.tideline.client.MetaListSpec;
@@ -36,8 +38,6 @@ import io.tideline.client.Projection;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
-import io.tideline.client.UpdateResult;
-import io.tideline.client.Value;
 import io.tideline.client.search.Query;
 import io.tideline.client.search.SearchScope;
 import io.tideline.client.search.SearchSpec;
@@ -54,7 +54,11 @@ final class JavaCalls {
   private static final JsonNode NOTHING = NullNode.getInstance();
   private static final Map<String, Function<JsonNode, FieldOperation>> OPERATIONS =
       Map.of(
-          "setIfAbsent", operand -> new FieldOperation.SetIfAbsent(value(operand)),
+          "setIfAbsent",
+              operand ->
+                  JavaValues.json(operand)
+                      .<FieldOperation>map(FieldOperation.SetJsonIfAbsent::new)
+                      .orElseGet(() -> new FieldOperation.SetIfAbsent(value(operand))),
           "add", operand -> new FieldOperation.Increment(value(operand)),
           "addToSet", operand -> new FieldOperation.AddToSet(strings(operand)),
           "removeFromSet", operand -> new FieldOperation.RemoveFromSet(strings(operand)));
@@ -168,10 +172,10 @@ final class JavaCalls {
   /** Gives the changes of a request to a builder of either kind of update. */
   private static void changes(
       JsonNode request,
-      BiConsumer<String, Value> set,
+      Consumer<Message> set,
       Consumer<String> remove,
       BiConsumer<String, FieldOperation> apply) {
-    request.path("set").forEachEntry((name, to) -> set.accept(name, value(to)));
+    set.accept(message(request.path("set")));
     strings(request.path("remove")).forEach(remove);
     OPERATIONS.forEach(
         (kind, operation) ->
@@ -182,18 +186,18 @@ final class JavaCalls {
 
   private JsonNode update(JsonNode request) {
     EntryUpdate.Builder update = EntryUpdate.builder();
-    changes(request, update::set, update::remove, update::apply);
+    changes(request, update::setAll, update::remove, update::apply);
     if (request.path("announce").asBoolean()) {
       update.announced();
     }
-    UpdateResult result =
-        client.update(timeline(request), request.get("id").asLong(), update.build());
+    EntryUpdateResult result =
+        client.updateAndGet(timeline(request), request.get("id").asLong(), update.build());
     return Trees.object().put("revision", result.revision()).set("values", toJson(result.values()));
   }
 
   private JsonNode updateMeta(JsonNode request) {
     MetaUpdate.Builder update = MetaUpdate.builder();
-    changes(request, update::set, update::remove, update::apply);
+    changes(request, update::setAll, update::remove, update::apply);
     if (request.path("create").asBoolean()) {
       update.createIfAbsent();
     }

@@ -19,6 +19,8 @@ import io.tideline.client.Value;
 import java.io.UncheckedIOException;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Between the JSON of the drivers and the types of the Java client. It keeps each value's kind. */
@@ -50,7 +52,11 @@ final class JavaValues {
 
   static Message message(JsonNode fields) {
     Message.Builder message = Message.builder();
-    fields.forEachEntry((name, value) -> message.put(name, value(value)));
+    fields.forEachEntry(
+        (name, value) ->
+            json(value)
+                .ifPresentOrElse(
+                    text -> message.putJson(name, text), () -> message.put(name, value(value))));
     return message.build();
   }
 
@@ -58,8 +64,24 @@ final class JavaValues {
     return Filter.and(
         fields
             .propertyStream()
-            .map(field -> Filter.equal(field.getKey(), value(field.getValue())))
+            .map(field -> equal(field.getKey(), field.getValue()))
             .toArray(Filter[]::new));
+  }
+
+  static Filter equal(String name, JsonNode operand) {
+    return json(operand)
+        .map(text -> Filter.equalJson(name, text))
+        .orElseGet(() -> Filter.equal(name, value(operand)));
+  }
+
+  /** Its text, if it has the form of no {@link Value}. */
+  static Optional<String> json(JsonNode node) {
+    boolean isJson =
+        node.isArray()
+            ? !node.valueStream().allMatch(JsonNode::isTextual)
+            : node.isNull()
+                || (node.isObject() && Stream.of("$double", "$bytes", "$geo").noneMatch(node::has));
+    return isJson ? Optional.of(Expectation.byValue(node).toString()) : Optional.empty();
   }
 
   static List<String> strings(JsonNode array) {
@@ -84,7 +106,7 @@ final class JavaValues {
     } else if (node.has("$geo")) {
       return Value.of(new GeoPoint(node.at("/$geo/0").asDouble(), node.at("/$geo/1").asDouble()));
     }
-    return Value.json(Expectation.byValue(node).toString());
+    throw new IllegalArgumentException("JSON cannot stand here: " + node);
   }
 
   static JsonNode toJson(Identifier identifier) {
@@ -93,7 +115,16 @@ final class JavaValues {
 
   static JsonNode toJson(Message message) {
     ObjectNode fields = Trees.object();
-    message.fields().forEach((name, value) -> fields.set(name, toJson(value)));
+    message
+        .fields()
+        .forEach(
+            (name, value) ->
+                fields.set(
+                    name,
+                    message
+                        .getJson(name)
+                        .<JsonNode>map(text -> Trees.object().set("$json", parse(text)))
+                        .orElseGet(() -> toJson(value))));
     return fields;
   }
 
@@ -130,7 +161,6 @@ final class JavaValues {
               .set(
                   "$geo",
                   Trees.array(List.of(point.latitude(), point.longitude()), DoubleNode::valueOf));
-      case Value.Json json -> Trees.object().set("$json", parse(json.text()));
     };
   }
 

@@ -76,7 +76,7 @@ record Document(Identifier timeline, long id, Object row, Map<String, List<?>> v
       case Value.Float64(double number) -> only(type == FieldType.DOUBLE, number);
       case Value.Bool(boolean bool) -> only(type == FieldType.BOOL, bool);
       case Value.Geo(GeoPoint point) -> only(type == FieldType.GEO_POINT, point);
-      case Value.Bytes _, Value.Json _ -> Optional.empty();
+      case Value.Bytes _ -> Optional.empty();
     };
   }
 

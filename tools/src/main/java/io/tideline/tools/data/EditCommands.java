@@ -2,9 +2,9 @@ package io.tideline.tools.data;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.EntryUpdate;
+import io.tideline.client.EntryUpdateResult;
 import io.tideline.client.Message;
 import io.tideline.client.TidelineClient;
-import io.tideline.client.UpdateResult;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolContext;
@@ -49,7 +49,8 @@ public final class EditCommands {
     public Integer call() {
       EntryUpdate update = update();
       try (TidelineClient client = target.connect()) {
-        UpdateResult result = client.update(target.key(client), target.sequenceId(), update);
+        EntryUpdateResult result =
+            client.updateAndGet(target.key(client), target.sequenceId(), update);
         String sentence =
             "Updated entry "
                 + target.sequenceId()
@@ -74,7 +75,7 @@ public final class EditCommands {
         throw target.wrong("--expect-revision must be 0 or more, got " + expectRevision);
       }
       EntryUpdate.Builder update = EntryUpdate.builder();
-      set.fields().forEach(update::set);
+      update.setAll(set);
       change.remove().forEach(update::remove);
       change.operations().forEach(update::apply);
       change.requestId().ifPresent(update::requestId);

@@ -90,9 +90,17 @@ final class FieldChangeOptions extends MessageOptions {
     BiConsumer<String, FieldOperation> add =
         (name, operation) -> requireFirst(operations.put(name, operation) == null, name);
     try {
-      FieldText.parse(defaults)
+      Message absent = FieldText.parse(defaults);
+      absent
           .fields()
-          .forEach((name, value) -> add.accept(name, new FieldOperation.SetIfAbsent(value)));
+          .forEach(
+              (name, value) ->
+                  add.accept(
+                      name,
+                      absent
+                          .getJson(name)
+                          .<FieldOperation>map(FieldOperation.SetJsonIfAbsent::new)
+                          .orElse(new FieldOperation.SetIfAbsent(value))));
     } catch (IllegalArgumentException e) {
       throw wrong("--field-if-absent: " + e.getMessage());
     }

@@ -4,11 +4,11 @@ import io.tideline.client.GeoPoint;
 import io.tideline.client.Message;
 import io.tideline.client.Value;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.HexFormat;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -30,7 +30,8 @@ public final class FieldText {
    * @throws IllegalArgumentException naming the field that is wrong or given twice
    */
   public static Message parse(List<String> fields) {
-    Map<String, Value> values = new LinkedHashMap<>();
+    Message.Builder message = Message.builder();
+    Set<String> names = new HashSet<>();
     for (String field : fields) {
       Matcher matcher = FIELD.matcher(field);
       if (!matcher.matches()) {
@@ -38,12 +39,17 @@ public final class FieldText {
             "field '" + field + "' must be name=text or name:type=value, for example n:int64=3");
       }
       String type = matcher.group(2) == null ? "string" : matcher.group(2);
-      Value value = value(matcher.group(1), type, matcher.group(3));
-      if (values.put(matcher.group(1), value) != null) {
-        throw new IllegalArgumentException("field '" + matcher.group(1) + "' is given twice");
+      String name = matcher.group(1);
+      if (type.equals("json")) {
+        message.putJson(name, matcher.group(3));
+      } else {
+        message.put(name, value(name, type, matcher.group(3)));
+      }
+      if (!names.add(name)) {
+        throw new IllegalArgumentException("field '" + name + "' is given twice");
       }
     }
-    return Message.of(values);
+    return message.build();
   }
 
   private static Value value(String name, String type, String text) {
@@ -57,7 +63,6 @@ public final class FieldText {
             Value.of(HexFormat.of().parseHex(text.startsWith("0x") ? text.substring(2) : text));
         case "list" -> Value.of(text.isEmpty() ? List.of() : List.of(text.split(",", -1)));
         case "geo" -> Value.of(geo(text));
-        case "json" -> Value.json(text);
         default ->
             throw new IllegalArgumentException(
                 "there is no type '"

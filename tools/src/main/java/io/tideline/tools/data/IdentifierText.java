@@ -171,7 +171,6 @@ public final class IdentifierText {
       case Value.Bool other -> throw notIdentifying(other);
       case Value.TextList other -> throw notIdentifying(other);
       case Value.Geo other -> throw notIdentifying(other);
-      case Value.Json other -> throw notIdentifying(other);
     };
   }
 

@@ -125,7 +125,7 @@ public final class MetaCommands {
     private MetaUpdate update() {
       Message set = change.set(context);
       MetaUpdate.Builder update = MetaUpdate.builder();
-      set.fields().forEach(update::set);
+      update.setAll(set);
       change.remove().forEach(update::remove);
       change.operations().forEach(update::apply);
       change.requestId().ifPresent(update::requestId);

@@ -16,6 +16,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -40,7 +41,13 @@ public final class ValueJson {
   /** All fields of a message. */
   public static ObjectNode write(Message message) {
     ObjectNode object = Json.object();
-    message.fields().forEach((name, value) -> object.set(name, write(value)));
+    message
+        .fields()
+        .forEach(
+            (name, value) ->
+                object.set(
+                    name,
+                    message.getJson(name).map(ValueJson::writeJson).orElseGet(() -> write(value))));
     return object;
   }
 
@@ -63,11 +70,18 @@ public final class ValueJson {
           json.objectNode()
               .put("latitude", geo.value().latitude())
               .put("longitude", geo.value().longitude());
-      case Value.Json(String text) ->
-          standsForItself(JsonTexts.tree(text))
-              ? json.rawValueNode(new RawValue(JsonTexts.compact(text)))
-              : quoted(text);
     };
+  }
+
+  private static JsonNode writeJson(String text) {
+    return standsForItself(JsonTexts.tree(text))
+        ? JsonNodeFactory.instance.rawValueNode(new RawValue(JsonTexts.compact(text)))
+        : quoted(text);
+  }
+
+  /** The text of a JSON value in the form of {@link #quoted}; empty for any other node. */
+  public static Optional<String> unquoted(JsonNode node) {
+    return hasOnly(node, "json") ? Optional.of(node.path("json").textValue()) : Optional.empty();
   }
 
   /** The form of a JSON value that keeps its text exactly. */
@@ -109,13 +123,16 @@ public final class ValueJson {
       } else if (standsForItself(field.getValue())) {
         message.putJson(name, Objects.requireNonNull(texts.get(name)));
       } else {
-        message.put(name, read(name, field.getValue()));
+        unquoted(field.getValue())
+            .ifPresentOrElse(
+                json -> message.putJson(name, json),
+                () -> message.put(name, read(name, field.getValue())));
       }
     }
     return message.build();
   }
 
-  /** One value, of JSON only the quoted form; {@code field} is for the error. */
+  /** One value other than JSON; {@code field} is for the error. */
   public static Value read(String field, JsonNode node) {
     return switch (node.getNodeType()) {
       case STRING -> Value.of(node.textValue());
@@ -150,9 +167,6 @@ public final class ValueJson {
   }
 
   private static Value object(String field, JsonNode node) {
-    if (hasOnly(node, "json")) {
-      return Value.json(node.path("json").textValue());
-    }
     if (hasOnly(node, "base64")) {
       try {
         return Value.of(Base64.getDecoder().decode(node.path("base64").textValue()));

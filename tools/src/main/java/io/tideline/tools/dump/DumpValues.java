@@ -26,7 +26,15 @@ final class DumpValues {
   /** Sorted by name, so that equal stores give equal dumps. */
   static ObjectNode write(Message message) {
     ObjectNode json = Json.object();
-    new TreeMap<>(message.fields()).forEach((name, value) -> json.set(name, write(value)));
+    new TreeMap<>(message.fields())
+        .forEach(
+            (name, value) ->
+                json.set(
+                    name,
+                    message
+                        .getJson(name)
+                        .<JsonNode>map(ValueJson::quoted)
+                        .orElseGet(() -> write(value))));
     return json;
   }
 
@@ -40,9 +48,6 @@ final class DumpValues {
     if (value instanceof Value.Int64(long number) && (number > EXACT_MAX || number < -EXACT_MAX)) {
       return Json.object().put("int64", Long.toString(number));
     }
-    if (value instanceof Value.Json(String text)) {
-      return ValueJson.quoted(text);
-    }
     return value instanceof Value.Float64(double number)
         ? Json.object().put("double", number)
         : ValueJson.write(value);
@@ -51,7 +56,11 @@ final class DumpValues {
   static Message readMessage(JsonFields json) {
     Message.Builder message = Message.builder();
     for (Map.Entry<String, JsonNode> field : json.json().properties()) {
-      message.put(field.getKey(), read(field.getKey(), field.getValue()));
+      String name = field.getKey();
+      ValueJson.unquoted(field.getValue())
+          .ifPresentOrElse(
+              text -> message.putJson(name, text),
+              () -> message.put(name, read(name, field.getValue())));
     }
     return message.build();
   }

@@ -108,12 +108,12 @@ public final class ChatMapping {
 
   /** Whether {@link #toChat} turns some of its values into strings. */
   static boolean losesTypes(Message message) {
-    return message.fields().values().stream()
+    return message.fields().entrySet().stream()
         .anyMatch(
-            value ->
-                value instanceof Value.Bytes
-                    || value instanceof Value.Geo
-                    || value instanceof Value.Json);
+            field ->
+                field.getValue() instanceof Value.Bytes
+                    || field.getValue() instanceof Value.Geo
+                    || message.isJson(field.getKey()));
   }
 
   private static void put(ObjectNode fields, String name, Value value) {
@@ -127,7 +127,6 @@ public final class ChatMapping {
         list.values().forEach(array::add);
       }
       case Value.Bytes bytes -> fields.put(name, Base64.getEncoder().encodeToString(bytes.value()));
-      case Value.Json json -> fields.put(name, json.text());
       case Value.Geo geo ->
           fields.put(name, geo.value().latitude() + "," + geo.value().longitude());
     }

@@ -1,0 +1,98 @@
+package io.tideline.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.RecordComponent;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
+import org.junit.jupiter.api.Test;
+
+/**
+ * A new subtype of a sealed type breaks an exhaustive switch, and a new component of a record
+ * breaks a record pattern. japicmp takes both for harmless additions.
+ */
+class ReleasedShapesTest {
+
+  private static final Path RELEASED = Path.of("src/released/api.jar");
+
+  /** The types that have more subtypes or components than in the release, and how many. */
+  private static final Map<String, Integer> EXCEPTIONS =
+      Map.of(
+          "io.tideline.client.Coverage", 8,
+          "io.tideline.client.StoreOptions", 11,
+          "io.tideline.client.TimelineHead", 10,
+          "io.tideline.client.access.PolicyRule", 4,
+          "io.tideline.client.search.IndexField", 6,
+          "io.tideline.client.search.Query", 13);
+
+  @Test
+  void releasedSealedTypesKeepTheirSubtypesAndRecordsTheirComponents() throws Exception {
+    List<String> compared = new ArrayList<>();
+    Map<String, Integer> changed = new TreeMap<>();
+    try (URLClassLoader release = new ReleaseLoader()) {
+      for (String name : releasedClasses()) {
+        Class<?> released = release.loadClass(name);
+        if (isVisible(released) && (released.isRecord() || released.isSealed())) {
+          List<String> present = shape(Class.forName(name));
+          compared.add(name);
+          if (!present.equals(shape(released))) {
+            changed.put(name, present.size());
+          }
+        }
+      }
+    }
+
+    assertThat(compared).contains(Value.class.getName(), UpdateResult.class.getName());
+    assertThat(changed).as("give new data a type or a method of its own").isEqualTo(EXCEPTIONS);
+  }
+
+  private static List<String> releasedClasses() throws IOException {
+    try (ZipFile jar = new ZipFile(RELEASED.toFile())) {
+      return jar.stream()
+          .map(ZipEntry::getName)
+          .filter(file -> file.endsWith(".class") && !file.endsWith("-info.class"))
+          .map(file -> file.substring(0, file.lastIndexOf('.')).replace('/', '.'))
+          .toList();
+    }
+  }
+
+  private static boolean isVisible(Class<?> type) {
+    return Modifier.isPublic(type.getModifiers())
+        && (type.getEnclosingClass() == null || isVisible(type.getEnclosingClass()));
+  }
+
+  private static List<String> shape(Class<?> type) {
+    if (type.isRecord()) {
+      return Arrays.stream(type.getRecordComponents()).map(RecordComponent::getName).toList();
+    }
+    return type.isSealed()
+        ? Arrays.stream(type.getPermittedSubclasses()).map(Class::getName).sorted().toList()
+        : List.of();
+  }
+
+  /** Takes the client from the release, and its libraries from the class path. */
+  private static final class ReleaseLoader extends URLClassLoader {
+    ReleaseLoader() throws IOException {
+      super(new URL[] {RELEASED.toUri().toURL()}, ReleasedShapesTest.class.getClassLoader());
+    }
+
+    @Override
+    protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+      if (!name.startsWith("io.tideline.client.")) {
+        return super.loadClass(name, resolve);
+      }
+      Class<?> loaded = findLoadedClass(name);
+      return loaded == null ? findClass(name) : loaded;
+    }
+  }
+}

@@ -71,3 +71,10 @@ a cursor goes back only when it is set:
     gives: [{unread: 2}]
   - commit: {timeline: [~room], reader: ana, id: 4}
     fails: {reason: OUT_OF_RANGE}
+
+meta that does not fit one reply is read in further calls:
+  - parallel: {$each: {op: putMeta, store: sessions, timeline: [~group, <n>], fields: {number: <n>, text: {$letters: 900000}}}, to: 5}
+    by: java
+  - getMetas: {store: sessions, timelines: {$each: [~group, <n>], to: 5}}
+    gives: {$each: {$has: {number: <n>}}, to: 5}
+  - calls: {BatchGetMeta: 2}

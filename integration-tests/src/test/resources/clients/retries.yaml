@@ -48,9 +48,9 @@ a write that is not safe to repeat reports an unknown outcome:
   - putMeta: {timeline: [~room], fields: {title: a}}
     fails: {reason: UNAVAILABLE, unknown: true}
   - loseAnswer: {method: UpdateMeta}
-  - updateMeta: {timeline: [~room], add: {visits: 1}}
-    gives: {values: {visits: 1}}
-  - calls: {PutMeta: 1}
+  - updateMeta: {timeline: [~room], set: {title: b}}
+    fails: {reason: UNAVAILABLE, unknown: true}
+  - calls: {PutMeta: 1, UpdateMeta: 1}
 
 any write is repeated after a temporary refusal:
   - refuse: {method: PutMeta, status: UNAVAILABLE, reason: NOT_LEADER}
@@ -82,3 +82,22 @@ a later refusal leaves the outcome unknown:
   - refuse: {method: Append, status: FAILED_PRECONDITION, reason: DEDUP_WINDOW_EXPIRED}
   - append: {timeline: [~room], message: {text: hi}}
     fails: {reason: DEDUP_WINDOW_EXPIRED, unknown: true}
+
+a repeated append is not refused by its own condition:
+  - loseAnswer: {method: Append}
+  - append: {timeline: [~room], message: {text: hi}, expectedLastId: 0}
+    gives: {id: 1, duplicate: true}
+
+every attempt tells when the first one was made:
+  - loseAnswer: {method: Append}
+  - append: {timeline: [~room], message: {text: hi}}
+  - attemptsKeepFirstTime: Append
+  - loseAnswer: {method: FanOut}
+  - fanOut: {store: inbox, inboxes: [[~ana]], message: {text: hi}}
+  - attemptsKeepFirstTime: FanOut
+
+a message that another language wrote is recognised by its key:
+  - append: {timeline: [~room], message: {b: 1, a: 0.5, call: {z: [1, null], y: Zürich}}, key: k1}
+    by: java
+  - append: {timeline: [~room], message: {a: 0.5, call: {z: [1, null], y: Zürich}, b: 1}, key: k1}
+    gives: {id: 1, duplicate: true}

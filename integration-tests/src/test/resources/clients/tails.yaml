@@ -8,6 +8,15 @@ a tail gives the backlog, then what is new:
   - next: {count: 1}
     gives: [{timeline: [~z], id: 1, message: {text: new}}]
 
+a tail goes on behind trimmed entries:
+  - parallel: {$each: {op: append, timeline: [~room], message: {text: hi}}, to: 3}
+    by: java
+  - trim: {timeline: [~room], id: 2}
+    by: java
+  - tail: {timelines: [{timeline: [~room], after: 0}]}
+  - next: {count: 1}
+    gives: [{id: 3}]
+
 a broken tail resumes with nothing lost or doubled:
   - append: {timeline: [~a], message: {text: one}}
   - append: {timeline: [~z], message: {text: one}}

@@ -33,6 +33,14 @@ integers keep all 64 bits:
   - get: {timeline: [~room], id: 1}
     gives: {message: {safe: 9007199254740991, odd: 9007199254740993, max: 9223372036854775807, min: -9223372036854775808}}
 
+doubles keep their bits, and large ones stay doubles:
+  - append: {timeline: [~room], message: {sum: 0.30000000000000004, tiny: 4.9e-324, large: 1.0e+300, zero: {$double: "-0.0"}}}
+  - get: {timeline: [~room], id: 1}
+    by: java
+    gives: {message: {sum: 0.30000000000000004, tiny: 4.9e-324, large: {$double: "1.0E300"}, zero: {$double: "-0.0"}}}
+  - get: {timeline: [~room], id: 1}
+    gives: {message: {$has: {sum: 0.30000000000000004, tiny: 4.9e-324, large: 1.0e+300}}}
+
 text is kept as it is:
   - append: {timeline: [~räum 🌊], message: {名前: "👩‍👩‍👧 e\u0301 \0 \r\n\u2028", marked: "\uFEFFa", json: '{"a":1}'}}
   - get: {timeline: [~räum 🌊], id: 1}

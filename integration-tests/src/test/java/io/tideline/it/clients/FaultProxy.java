@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes gRPC calls from some addresses to one node, counts them, and spoils those that it is told
+ * Passes gRPC calls from some addresses to one node, records them, and spoils those that it is told
  * to. Thread-safe.
  */
 final class FaultProxy implements AutoCloseable {
@@ -42,12 +42,13 @@ final class FaultProxy implements AutoCloseable {
           Metadata.Key.of("tideline-passed-on", Metadata.ASCII_STRING_MARSHALLER),
           Metadata.Key.of("tideline-route-bin", Metadata.BINARY_BYTE_MARSHALLER));
 
-  private record Seen(String method, int port, boolean namesCluster) {}
+  private record Seen(int port, boolean namesCluster) {}
 
   private final Channel node;
   private final List<Server> servers = new ArrayList<>();
   private final Map<String, Queue<Fault>> faults = new ConcurrentHashMap<>();
   private final List<Seen> seen = new CopyOnWriteArrayList<>();
+  private final Map<String, List<byte[]>> requests = new ConcurrentHashMap<>();
   private final Set<Passage> open = ConcurrentHashMap.newKeySet();
   private volatile boolean silent;
 
@@ -78,8 +79,8 @@ final class FaultProxy implements AutoCloseable {
     return faults.entrySet().stream().filter(it -> !it.getValue().isEmpty()).map(Map.Entry::getKey);
   }
 
-  long calls(String method) {
-    return seen.stream().filter(call -> call.method().equals(method)).count();
+  List<byte[]> requests(String method) {
+    return requests.computeIfAbsent(method, _ -> new CopyOnWriteArrayList<>());
   }
 
   boolean lastCallNamedCluster() {
@@ -132,7 +133,7 @@ final class FaultProxy implements AutoCloseable {
               .build(),
           (call, headers) -> {
             String method = MethodDescriptor.extractBareMethodName(name);
-            seen.add(new Seen(method, port, headers.containsKey(CLUSTER_ID)));
+            seen.add(new Seen(port, headers.containsKey(CLUSTER_ID)));
             Fault fault = faults.getOrDefault(method, new ConcurrentLinkedQueue<>()).poll();
             Passage passage = new Passage(call, headers, fault == null ? Fault.NONE : fault);
             open.add(passage);
@@ -159,6 +160,7 @@ final class FaultProxy implements AutoCloseable {
 
     @Override
     public void onMessage(byte[] request) {
+      requests(call.getMethodDescriptor().getBareMethodName()).add(request);
       if (silent) {
         return;
       }

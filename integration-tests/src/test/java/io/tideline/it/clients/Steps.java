@@ -9,6 +9,10 @@ import io.tideline.client.access.Role;
 import io.tideline.proto.v1.ErrorReason;
 import java.io.IOException;
 import java.util.List;
+import java.util.ArrayList;
+import com.google.protobuf.Message;
+import io.tideline.proto.v1.AppendRequest;
+import io.tideline.proto.v1.FanOutRequest;
 import java.util.Map;
 import java.util.Set;
 
@@ -74,9 +78,10 @@ final class Steps {
       case "calls" ->
           arguments.forEachEntry(
               (method, count) ->
-                  assertThat(proxy.calls(method)).as(method).isEqualTo(count.asLong()));
+                  assertThat(proxy.requests(method).size()).as(method).isEqualTo(count.asInt()));
       case "lastCallNamedCluster" ->
           assertThat(proxy.lastCallNamedCluster()).isEqualTo(arguments.asBoolean());
+      case "attemptsKeepFirstTime" -> attemptsKeepFirstTime(arguments.asText());
       case "newToken" -> newToken(arguments);
       case "revokeFormerToken" -> secured.revokeFormerToken();
       default -> call(action, arguments, step);
@@ -93,6 +98,28 @@ final class Steps {
     return new Fault.Refusal(
         Status.Code.valueOf(arguments.required("status").asText()).toStatus(),
         ErrorReason.valueOf("ERROR_REASON_" + arguments.required("reason").asText()));
+  }
+
+  /** The node needs both times to refuse a retry from outside the dedup window. */
+  private void attemptsKeepFirstTime(String method) throws IOException {
+    Message type =
+        switch (method) {
+          case "Append" -> AppendRequest.getDefaultInstance();
+          case "FanOut" -> FanOutRequest.getDefaultInstance();
+          default -> throw new IllegalArgumentException(method + " has no times of attempts");
+        };
+    List<Long> firstTimes = new ArrayList<>();
+    for (byte[] bytes : proxy.requests(method)) {
+      Message request = type.getParserForType().parseFrom(bytes);
+      firstTimes.add(time(request, "first_attempt_time_ms"));
+      assertThat(firstTimes.getLast()).isPositive();
+      assertThat(time(request, "send_time_ms")).isPositive();
+    }
+    assertThat(firstTimes).hasSizeGreaterThan(1).containsOnly(firstTimes.getFirst());
+  }
+
+  private static long time(Message request, String field) {
+    return (Long) request.getField(request.getDescriptorForType().findFieldByName(field));
   }
 
   private void newToken(JsonNode whose) throws IOException {

@@ -1,6 +1,14 @@
 package io.tideline.it.clients;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.tideline.client.Identifier;
+import io.tideline.client.Tail;
+import io.tideline.client.TailSpec;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
 import io.tideline.client.TlsOptions;
 import io.tideline.client.access.AccountKind;
 import io.tideline.client.access.Grant;
@@ -74,9 +82,21 @@ final class SecuredNode implements AutoCloseable {
     return accountTokens.getLast().token();
   }
 
-  /** Revokes the account token before the newest. */
-  void revokeFormerToken() {
-    var _ = client.access().revokeToken(accountTokens.get(accountTokens.size() - 2).info().id());
+  /** Revokes the account token before the newest, and waits until a tail with it has ended. */
+  void revokeFormerToken() throws InterruptedException {
+    NewToken former = accountTokens.get(accountTokens.size() - 2);
+    TailSpec spec = TailSpec.builder("chat").fromFirst(Identifier.of("witness")).build();
+    try (TidelineClient holder = node.client().token(former.token()).build();
+        Tail witness = holder.tail(spec)) {
+      assertThat(witness.next(Driver.PATIENCE)).as("the first heartbeat").isPresent();
+      var _ = client.access().revokeToken(former.info().id());
+      await()
+          .atMost(Driver.PATIENCE)
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(() -> witness.next(Duration.ZERO))
+                      .isInstanceOf(TidelineException.class));
+    }
   }
 
   String userToken(String user, boolean expired) {

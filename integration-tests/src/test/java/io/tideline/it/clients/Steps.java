@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.protobuf.Message;
 import io.grpc.Status;
 import io.tideline.client.access.Role;
-import io.tideline.proto.v1.ErrorReason;
-import java.io.IOException;
-import java.util.List;
-import java.util.ArrayList;
-import com.google.protobuf.Message;
 import io.tideline.proto.v1.AppendRequest;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.FanOutRequest;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -25,6 +25,7 @@ final class Steps {
   /** Their results are a user's fields. */
   private static final Set<String> GIVE_MESSAGES = Set.of("getMeta", "getMetas");
 
+  private static final JsonNode CONNECT = Trees.object().set("connect", Trees.object());
   private static final int SHOWN_MAX = 2_000;
 
   private final Driver tested;
@@ -48,9 +49,11 @@ final class Steps {
 
   void run(List<JsonNode> steps) {
     if (!steps.getFirst().has("connect")) {
-      take(Trees.object().set("connect", Trees.object()));
+      take(CONNECT);
     }
     steps.forEach(this::take);
+    // Closes the client, whose tails would otherwise call the proxy of the next case.
+    take(CONNECT);
     assertThat(proxy.unspoiled()).as("methods whose faults no call has met").isEmpty();
   }
 

@@ -124,6 +124,20 @@ test("a signal ends a call with its reason, and closing with an unknown outcome"
   await assert.rejects(rooms.append("team", { n: 3 }), { reason: "CLIENT_CLOSED", outcomeUnknown: false });
 });
 
+test("calls that share a failed token function keep their own keys", async (t) => {
+  let asked = 0;
+  const token = () => Promise.reject(new Error(`logged out ${++asked}`));
+  const rooms = connect(t, await fakeNode(t, {}), { tls: true, token }).store("rooms");
+
+  const sending = ["a", "b"].map((key) => rooms.append("team", { key }, { key }));
+
+  await Promise.allSettled(sending);
+  for (const [index, key] of ["a", "b"].entries()) {
+    const expected = { reason: "UNAUTHENTICATED", message: /logged out 1$/, key, outcomeUnknown: false };
+    await assert.rejects(Promise.resolve(sending[index]), expected);
+  }
+});
+
 test("calls name the first cluster and the highest generation", async (t) => {
   const named: (string | null)[][] = [];
   const node = await fakeNode(t, {

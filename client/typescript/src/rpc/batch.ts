@@ -3,7 +3,7 @@ import { BatchError, promised, TidelineError } from "../errors.js";
 import type { ItemError } from "../gen/tideline/v1/types_pb.js";
 import type { Attempt } from "./attempt.js";
 import type { Caller, CallOptions } from "./caller.js";
-import { type CallKind, maybeWritten, ofItem } from "./failures.js";
+import { type CallKind, ofItem, withOutcome } from "./failures.js";
 
 export interface Batch<I, T> {
   kind: CallKind;
@@ -29,7 +29,7 @@ export async function sendBatch<I, T>(caller: Caller, batch: Batch<I, T>, option
   }
   const outcomes = slots.map(({ answer, isUnknown }) => {
     const outcome = answer ? answer.outcome : promised(stop);
-    return isUnknown && outcome instanceof TidelineError ? maybeWritten(outcome) : outcome;
+    return outcome instanceof TidelineError ? withOutcome(outcome, isUnknown) : outcome;
   });
   const first = outcomes.find((outcome) => outcome instanceof TidelineError);
   if (first) throw new BatchError(first, outcomes);

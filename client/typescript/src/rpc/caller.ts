@@ -7,7 +7,7 @@ import type {
 } from "@bufbuild/protobuf";
 import { invalid, TidelineError } from "../errors.js";
 import { Attempt } from "./attempt.js";
-import { type CallKind, maybeWritten } from "./failures.js";
+import { type CallKind, withOutcome } from "./failures.js";
 import type { TlsOptions } from "./link.js";
 import { Nodes } from "./nodes.js";
 import { keepByteOrderMarks } from "./text-encoding.js";
@@ -92,7 +92,7 @@ export class Caller {
         }
       }
     } catch (error) {
-      throw isUnknown && error instanceof TidelineError ? maybeWritten(error) : error;
+      throw error instanceof TidelineError ? withOutcome(error, isUnknown) : error;
     } finally {
       end();
     }

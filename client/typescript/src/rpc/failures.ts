@@ -75,9 +75,9 @@ function verdict(reason: Reason, code: number, kind: CallKind) {
   return { outcomeUnknown: FATAL.includes(code) && kind !== "read" };
 }
 
-/** Notes that an earlier attempt may have written, whatever this one was told. */
-export function maybeWritten(error: TidelineError): TidelineError {
+/** A copy that tells whether any attempt may have written. Calls can share an error, such as a token function's. */
+export function withOutcome(error: TidelineError, outcomeUnknown: boolean): TidelineError {
   const { reason, message, field, value, limit, retryAfterMs, retryable, cause } = error;
-  const facts = { field, value, limit, retryAfterMs, retryable, cause, outcomeUnknown: true };
+  const facts = { field, value, limit, retryAfterMs, retryable, cause, outcomeUnknown };
   return Object.assign(new TidelineError(reason, "", facts), { message });
 }

@@ -7,6 +7,9 @@ const ADDRESS = /^(\[[\da-f:.]+\]|[\w.-]+)(?::(\d{1,5}))?$/i;
 /** Finds a vanished host within 25 seconds. Nodes allow a ping every 10. */
 const KEEPALIVE = { pingIntervalMs: 15_000, pingTimeoutMs: 10_000 };
 
+/** Node.js would wait for ever for a host that vanishes during the TLS handshake. */
+const CONNECT_TIMEOUT_MS = 20_000;
+
 /** In megabytes. At Node's default of 10, three large requests at once would reset their streams. */
 const SESSION_MEMORY_MAX = 1024;
 
@@ -28,7 +31,12 @@ export function openLink(address: string, tls: TlsOptions | undefined): Link {
     isEncrypted: tls !== undefined,
     transport: createGrpcTransport({ baseUrl, sessionManager }),
     async connect() {
-      if ((await sessionManager.connect()) === "error") throw sessionManager.error();
+      const timer = setTimeout(() => {
+        if (sessionManager.state() === "connecting") sessionManager.abort(new Error("no answer in time"));
+      }, CONNECT_TIMEOUT_MS).unref();
+      const state = await sessionManager.connect();
+      clearTimeout(timer);
+      if (state === "error") throw sessionManager.error();
     },
     close() {
       sessionManager.abort();

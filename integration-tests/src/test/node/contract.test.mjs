@@ -207,7 +207,7 @@ test('filters and projections', async () => {
   });
   assert.deepEqual(
     found.entries.map((entry) => entry.message.fields),
-    [3, 5, 6].map((n) => ({ n: { int64Value: String(n), kind: 'int64Value' } })),
+    [3, 5, 6].map((n) => ({ n: { int64Value: String(n), kind: 'int64Value', isJson: false } })),
   );
   const either = await scan('filter', 'a', {
     filter: {

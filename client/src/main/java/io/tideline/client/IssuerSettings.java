@@ -61,7 +61,10 @@ public final class IssuerSettings {
       return this;
     }
 
-    /** Replaces the whole policy: at most 32 rules. By default users may read nothing. */
+    /**
+     * Replaces the whole policy: at most 32 rules. By default users may read nothing. A {@link
+     * io.tideline.client.access.Policy} can add receipts.
+     */
     public Builder policy(List<PolicyRule> rules) {
       wire.setPolicy(WireIssuers.toWire(rules));
       return this;

@@ -2,9 +2,9 @@ package io.tideline.client;
 
 import io.tideline.client.access.Issuer;
 import io.tideline.client.access.IssuerChange;
+import io.tideline.client.access.Policy;
 import io.tideline.client.access.PolicyRule;
 import io.tideline.proto.v1.IssuerKey;
-import io.tideline.proto.v1.Policy;
 import io.tideline.proto.v1.UserTimelines;
 import java.time.Duration;
 import java.time.Instant;
@@ -16,9 +16,10 @@ final class WireIssuers {
 
   private WireIssuers() {}
 
-  static Policy toWire(List<PolicyRule> rules) {
-    Policy.Builder policy = Policy.newBuilder();
-    for (PolicyRule rule : rules) {
+  static io.tideline.proto.v1.Policy toWire(List<PolicyRule> rules) {
+    Policy given = Policy.of(rules);
+    var policy = io.tideline.proto.v1.Policy.newBuilder();
+    for (PolicyRule rule : given) {
       policy
           .addRulesBuilder()
           .setStore(rule.store())
@@ -28,7 +29,7 @@ final class WireIssuers {
                   : UserTimelines.USER_TIMELINES_OWN)
           .setMembershipStore(rule.membershipStore().orElse(""))
           .setCommitCursors(rule.commitsCursors())
-          .setReadCursors(rule.readsCursors());
+          .setReadCursors(given.hasReceipts(rule.store()));
     }
     return policy.build();
   }
@@ -52,9 +53,7 @@ final class WireIssuers {
                         Instant.ofEpochMilli(key.getCreateTimeMs())))
             .toList(),
         nextKeyId(issuer),
-        issuer.getPolicy().getRulesList().stream()
-            .flatMap(rule -> fromWire(rule).stream())
-            .toList(),
+        fromWire(issuer.getPolicy()),
         Duration.ofMillis(issuer.getTtlMaxMs()),
         new Issuer.UserLimits(
             issuer.getLimits().getCallsPerSecond(),
@@ -75,6 +74,17 @@ final class WireIssuers {
     return Long.toString(highest + 1);
   }
 
+  private static Policy fromWire(io.tideline.proto.v1.Policy wire) {
+    Policy policy =
+        Policy.of(wire.getRulesList().stream().flatMap(rule -> fromWire(rule).stream()).toList());
+    for (io.tideline.proto.v1.PolicyRule rule : wire.getRulesList()) {
+      if (rule.getReadCursors() && fromWire(rule).isPresent()) {
+        policy = policy.withReceipts(rule.getStore());
+      }
+    }
+    return policy;
+  }
+
   private static Optional<PolicyRule> fromWire(io.tideline.proto.v1.PolicyRule rule) {
     Optional<PolicyRule> known =
         switch (rule.getTimelines()) {
@@ -83,8 +93,6 @@ final class WireIssuers {
               Optional.of(PolicyRule.member(rule.getStore(), rule.getMembershipStore()));
           case USER_TIMELINES_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
         };
-    return known
-        .map(one -> rule.getCommitCursors() ? one.withCursors() : one)
-        .map(one -> rule.getReadCursors() ? one.withReceipts() : one);
+    return rule.getCommitCursors() ? known.map(PolicyRule::withCursors) : known;
   }
 }

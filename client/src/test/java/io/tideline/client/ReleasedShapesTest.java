@@ -31,7 +31,6 @@ class ReleasedShapesTest {
           "io.tideline.client.Coverage", 8,
           "io.tideline.client.StoreOptions", 11,
           "io.tideline.client.TimelineHead", 10,
-          "io.tideline.client.access.PolicyRule", 4,
           "io.tideline.client.search.IndexField", 6,
           "io.tideline.client.search.Query", 13);
 

@@ -16,6 +16,7 @@ import io.tideline.client.Projection;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
+import io.tideline.client.access.Policy;
 import io.tideline.client.access.PolicyRule;
 import io.tideline.it.harness.InProcessCli;
 import io.tideline.proto.v1.SequenceMode;
@@ -232,12 +233,19 @@ class MetaBatchesAndCursorsTest {
       assertNotActive(() -> own.cursors().set(room, "ana", 0));
       assertNotActive(() -> own.cursors().tailAll("chat", rooms).next(PATIENCE));
       IssuerSettings receipts =
-          IssuerSettings.builder().policy(List.of(PolicyRule.own("chat").withReceipts())).build();
+          IssuerSettings.builder()
+              .policy(
+                  Policy.of(List.of(PolicyRule.own("chat"), PolicyRule.own("notes")))
+                      .withReceipts("chat"))
+              .build();
       assertNotActive(() -> own.access().createIssuer("app", receipts));
 
       var _ = own.admin().finalizeUpgrade();
-      assertThat(own.access().createIssuer("app", receipts).issuer().policy())
-          .allMatch(PolicyRule::readsCursors);
+      List<PolicyRule> read = own.access().createIssuer("app", receipts).issuer().policy();
+      IssuerSettings again = IssuerSettings.builder().policy(read).build();
+      Policy kept = Policy.of(own.access().alterIssuer("app", again).issuer().policy());
+      assertThat(kept.hasReceipts("chat")).isTrue();
+      assertThat(kept.hasReceipts("notes")).isFalse();
       try (CursorTail tail = own.cursors().tail("chat", "ana", rooms)) {
         assertThat(nextMove(tail).cursors()).extracting(Cursor::sequenceId).containsExactly(1L);
         one.stop(0);

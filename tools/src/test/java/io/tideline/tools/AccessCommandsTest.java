@@ -236,9 +236,9 @@ class AccessCommandsTest {
         .contains(
             "im_inboxes:own im_memberships:own im_conversations:member=im_memberships,cursors"
                 + " feeds:own");
-    admin(ExitCode.OK, "issuer policy news --preset im im_inboxes:own,cursors");
+    admin(ExitCode.OK, "issuer policy news --preset im im_inboxes:own,cursors,receipts");
     assertThat(admin(ExitCode.OK, "issuer show news"))
-        .contains("im_conversations:member=im_memberships,cursors im_inboxes:own,cursors");
+        .contains("im_conversations:member=im_memberships,cursors im_inboxes:own,cursors,receipts");
     assertThat(admin(ExitCode.OK, "issuer list"))
         .containsPattern("news +news.1 +1 h 00 min +7 +100 +9 ");
     assertThat(admin(ExitCode.OK, "issuer show news -o json"))

@@ -11,7 +11,8 @@ import java.util.List;
  * @param clusterId what its tokens must name as their audience
  * @param keys the oldest first; at most 2
  * @param nextKeyId a number above those of all keys that it has or had, like "2"
- * @param policy what its users may read, without rules that this client is too old to know
+ * @param policy what its users may read, without rules that this client is too old to know; a
+ *     {@link Policy}
  * @param ttlMax tokens that are valid for longer are refused
  * @param limits of each user
  * @param revokedUsers how many revocations are kept
@@ -31,7 +32,7 @@ public record Issuer(
   /** Keeps copies of the lists. */
   public Issuer {
     keys = List.copyOf(keys);
-    policy = List.copyOf(policy);
+    policy = Policy.of(policy);
   }
 
   /**

@@ -10,15 +10,8 @@ import java.util.Optional;
  * @param store a name, no prefix; it need not exist yet
  * @param membershipStore empty for his {@linkplain #own own} timelines, else see {@link #member}
  * @param commitsCursors whether he may also move the cursors of the readers USER and USER/ANYTHING
- * @param readsCursors whether members may also list and tail the cursors of all other readers
  */
-public record PolicyRule(
-    String store, Optional<String> membershipStore, boolean commitsCursors, boolean readsCursors) {
-
-  /** A rule that shows users only their own cursors. */
-  public PolicyRule(String store, Optional<String> membershipStore, boolean commitsCursors) {
-    this(store, membershipStore, commitsCursors, false);
-  }
+public record PolicyRule(String store, Optional<String> membershipStore, boolean commitsCursors) {
 
   /** The timelines whose first identifier field is the user. */
   public static PolicyRule own(String store) {
@@ -36,11 +29,6 @@ public record PolicyRule(
 
   /** The same, and he may move his cursors there. */
   public PolicyRule withCursors() {
-    return new PolicyRule(store, membershipStore, true, readsCursors);
-  }
-
-  /** The same, and members see all readers' cursors. It needs cluster version 0.4. */
-  public PolicyRule withReceipts() {
-    return new PolicyRule(store, membershipStore, commitsCursors, true);
+    return new PolicyRule(store, membershipStore, true);
   }
 }

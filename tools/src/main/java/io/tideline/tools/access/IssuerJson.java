@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.access.Issuer;
 import io.tideline.client.access.IssuerChange;
+import io.tideline.client.access.Policy;
 import io.tideline.client.access.PolicyRule;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.Humans;
@@ -67,7 +68,7 @@ final class IssuerJson {
               .addObject()
               .put("store", rule.store())
               .put("cursors", rule.commitsCursors())
-              .put("receipts", rule.readsCursors());
+              .put("receipts", Policy.of(issuer.policy()).hasReceipts(rule.store()));
       rule.membershipStore().ifPresent(store -> one.put("membership_store", store));
     }
     return json;

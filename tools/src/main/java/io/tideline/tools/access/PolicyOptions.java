@@ -1,5 +1,6 @@
 package io.tideline.tools.access;
 
+import io.tideline.client.access.Policy;
 import io.tideline.client.access.PolicyRule;
 import io.tideline.tools.im.Im;
 import java.util.ArrayList;
@@ -43,6 +44,13 @@ final class PolicyOptions {
     List<PolicyRule> own = written.stream().map(RuleText::read).toList();
     rules.removeIf(rule -> own.stream().map(PolicyRule::store).anyMatch(rule.store()::equals));
     rules.addAll(own);
-    return rules;
+
+    Policy policy = Policy.of(rules);
+    for (String text : written) {
+      if (RuleText.hasReceipts(text)) {
+        policy = policy.withReceipts(RuleText.read(text).store());
+      }
+    }
+    return policy;
   }
 }

@@ -1,5 +1,6 @@
 package io.tideline.tools.access;
 
+import io.tideline.client.access.Policy;
 import io.tideline.client.access.PolicyRule;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolException;
@@ -21,6 +22,8 @@ final class RuleText {
       With ,cursors after it they may also move their cursors there. With ,receipts after that,
       members see the cursors of all readers. Nothing else is allowed.""";
 
+  private static final String RECEIPTS = ",receipts";
+
   private static final Pattern RULE =
       Pattern.compile("([^:,=]+):(?:own|member=([^:,=]+))(,cursors)?(,receipts)?");
 
@@ -35,21 +38,25 @@ final class RuleText {
           "Write STORE:own or STORE:member=OTHER, with or without ,cursors and ,receipts after it.");
     }
     return new PolicyRule(
-        parts.group(1),
-        Optional.ofNullable(parts.group(2)),
-        parts.group(3) != null,
-        parts.group(4) != null);
+        parts.group(1), Optional.ofNullable(parts.group(2)), parts.group(3) != null);
+  }
+
+  /** Whether a rule that {@link #read} takes allows receipts. */
+  static boolean hasReceipts(String text) {
+    return text.endsWith(RECEIPTS);
   }
 
   /** As they are read, with blanks between them. */
   static String write(List<PolicyRule> rules) {
-    return rules.stream().map(RuleText::write).collect(Collectors.joining(" "));
+    Policy policy = Policy.of(rules);
+    return policy.stream()
+        .map(rule -> write(rule) + (policy.hasReceipts(rule.store()) ? RECEIPTS : ""))
+        .collect(Collectors.joining(" "));
   }
 
   private static String write(PolicyRule rule) {
     return rule.store()
         + rule.membershipStore().map(other -> ":member=" + other).orElse(":own")
-        + (rule.commitsCursors() ? ",cursors" : "")
-        + (rule.readsCursors() ? ",receipts" : "");
+        + (rule.commitsCursors() ? ",cursors" : "");
   }
 }

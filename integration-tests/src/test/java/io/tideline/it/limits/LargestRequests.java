@@ -168,10 +168,13 @@ final class LargestRequests {
 
   static LargestRequests create() {
     List<TimelineId> longNames = new ArrayList<>();
+    // Together just within what a call may name.
+    List<TimelineId> fittingNames = new ArrayList<>();
     List<TimelineId> large = new ArrayList<>();
     List<TimelineId> inboxes = new ArrayList<>();
     for (int i = 0; i < TIMELINES; i++) {
       longNames.add(Wire.id(LONG_NAME + i));
+      fittingNames.add(Wire.id("n".repeat(500) + i));
       large.add(largeTimeline(i));
     }
     for (int i = 0; i < 10 * TIMELINES; i++) {
@@ -349,18 +352,21 @@ final class LargestRequests {
                 "CursorService/SetCursors",
                 SetCursorsRequest.newBuilder()
                     .setStore(DENSE)
-                    .addAllCursors(cursors(longNames).getCursorsList())
+                    .addAllCursors(cursors(fittingNames).getCursorsList())
                     .setRequestId("i".repeat(128))
                     .build()),
             entry(
                 "CursorService/TailCursors",
-                TailCursorsRequest.newBuilder().setStore(DENSE).addAllTimelines(longNames).build()),
-            entry("MetaService/BatchPutMeta", metas(longNames)),
+                TailCursorsRequest.newBuilder()
+                    .setStore(DENSE)
+                    .addAllTimelines(fittingNames)
+                    .build()),
+            entry("MetaService/BatchPutMeta", metas(fittingNames)),
             entry(
                 "MetaService/BatchGetMeta",
                 BatchGetMetaRequest.newBuilder()
                     .setStore(DENSE)
-                    .addAllTimelines(longNames)
+                    .addAllTimelines(fittingNames)
                     .build()),
             entry(
                 "CursorService/GetCursors",
@@ -524,7 +530,8 @@ final class LargestRequests {
 
   private static Message metas(List<TimelineId> timelines) {
     BatchPutMetaRequest.Builder batch = BatchPutMetaRequest.newBuilder().setStore(DENSE);
-    timelines.forEach(id -> batch.addItemsBuilder().setTimeline(id).setFields(smallFields(300)));
+    timelines.forEach(
+        id -> batch.addItemsBuilder().setTimeline(id).setFields(Wire.text("x".repeat(3_500))));
     return batch.build();
   }
 

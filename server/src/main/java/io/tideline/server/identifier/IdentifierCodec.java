@@ -119,7 +119,7 @@ public final class IdentifierCodec {
   public static boolean isOf(byte[] key, List<IdentifierField> schema) {
     int offset = 0;
     for (int i = 0; i < schema.size(); i++) {
-      if (offset == key.length || typeOf(key[offset]) != schema.get(i).getType()) {
+      if (offset >= key.length || typeOf(key[offset]) != schema.get(i).getType()) {
         return false;
       }
       offset = fieldEnd(key, offset);

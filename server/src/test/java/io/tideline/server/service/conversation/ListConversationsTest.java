@@ -155,6 +155,46 @@ final class ListConversationsTest {
   }
 
   @Test
+  @Tag("slow")
+  void filterGivesUpAfterSixteenMebibytes() {
+    chat.send("files", said("bob", "hello"));
+    Message file = Message.newBuilder().putFields("file", text("x".repeat(1 << 20))).build();
+    for (int i = 0; i < 15; i++) {
+      chat.send("files", file);
+    }
+    ListConversationsRequest.Builder request = chat.named("files").setMessageFilter(exists("text"));
+    assertThat(chat.only(request).getLastMessage().getSequenceId()).isOne();
+
+    chat.send("files", file);
+    Conversation beyond = chat.only(request);
+    Conversation counted = chat.only(chat.named("files").setUnreadFilter(exists("file")));
+    Conversation unfiltered = chat.only(chat.named("files"));
+
+    assertThat(beyond.hasLastMessage()).isFalse();
+    assertThat(List.of(beyond, counted, unfiltered))
+        .extracting(one -> one.getUnreadCount() + (one.getUnreadCapped() ? "+" : ""))
+        .containsExactly("0+", "16+", "17");
+    assertThat(List.of(beyond.getCoverage(), counted.getCoverage()))
+        .allMatch(one -> one.getStatus() == COVERAGE_STATUS_MORE && one.getNextSequenceId() == 1);
+  }
+
+  @Test
+  void pageTokenThatIsCutShortIsRefused() {
+    sessions.send(pair("pager", "first"), said("bob", "hello"), 0);
+    sessions.send(pair("pager", "second"), said("bob", "hello"), 0);
+    ByteString token = sessions.page(sessionsOf("pager").setLimit(1)).getNextPageToken();
+
+    assertThat(token).isNotEmpty();
+    for (int size = 1; size < token.size(); size++) {
+      assertRefused(
+          sessionsOf("pager").setPageToken(token.substring(0, size)),
+          ERROR_REASON_INVALID_TOKEN,
+          "page_token",
+          "next_page_token of the same listing");
+    }
+  }
+
+  @Test
   void goneEntriesAreToldOnlyIfTheyMightHaveCounted() {
     appendAll(chat, 5, _ -> timeline("cut"), said("bob", "hello"));
     chat.markRead("cut", 1);

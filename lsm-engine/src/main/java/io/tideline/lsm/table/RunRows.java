@@ -67,8 +67,8 @@ final class RunRows implements RowSource {
       at.firstOfTable();
     }
     boolean found = at.find(key);
-    if (found && at.fragment().rowAtOrAbove(sequenceId) > 0) {
-      row = at.fragment().rowAtOrAbove(sequenceId) - 1;
+    row = found ? at.fragment().rowAtOrAbove(sequenceId) - 1 : -1;
+    if (row >= 0) {
       valid = true;
       return true;
     }

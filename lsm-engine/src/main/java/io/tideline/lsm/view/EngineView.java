@@ -219,7 +219,8 @@ public final class EngineView implements ReadView {
    */
   private long trimOf(byte[] timeline, byte[] internalKey, long hash) throws IOException {
     try {
-      for (Run run : version.runs()) {
+      for (int i = 0; i < version.runs().size(); i++) {
+        Run run = version.runs().get(i);
         if (run.hasTrims() && run.rows().mayContain(internalKey, hash)) {
           return fullHead(timeline).trimmedThrough();
         }

@@ -5,7 +5,6 @@ import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.server.text.Graphemes;
-import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -65,6 +64,9 @@ public final class IdentifierCodec {
 
   /** Enough to recognise an identifier; the longest have some kilobytes. */
   private static final int DESCRIBED_CHARACTERS_MAX = 100;
+
+  /** What decoding makes of bytes that are not UTF-8. */
+  private static final int REPLACEMENT_CHARACTER = 0xFFFD;
 
   static final int TAG_BYTES = 0x01;
   static final int TAG_STRING = 0x02;
@@ -263,21 +265,23 @@ public final class IdentifierCodec {
     private String readText() {
       byte[] utf8 = readEscaped();
       String text = new String(utf8, StandardCharsets.UTF_8);
-      if (!Arrays.equals(text.getBytes(StandardCharsets.UTF_8), utf8)) {
+      if (text.indexOf(REPLACEMENT_CHARACTER) >= 0
+          && !Arrays.equals(text.getBytes(StandardCharsets.UTF_8), utf8)) {
         throw malformed("a string that is not UTF-8");
       }
       return text;
     }
 
     private byte[] readEscaped() {
-      ByteArrayOutputStream value = new ByteArrayOutputStream(key.length - offset);
+      byte[] value = new byte[key.length - offset];
+      int size = 0;
       for (int b = readByte(); b != TERMINATOR; b = readByte()) {
-        value.write(b == ESCAPE ? readEscapedByte() : b);
+        value[size++] = (byte) (b == ESCAPE ? readEscapedByte() : b);
       }
-      if (value.size() == 0) {
+      if (size == 0) {
         throw malformed("an empty field");
       }
-      return value.toByteArray();
+      return Arrays.copyOf(value, size);
     }
 
     private int readEscapedByte() {

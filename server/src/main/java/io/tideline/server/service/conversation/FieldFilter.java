@@ -1,6 +1,5 @@
 package io.tideline.server.service.conversation;
 
-import com.google.protobuf.ByteString;
 import io.tideline.proto.v1.Filter;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.read.FilterEvaluator;
@@ -13,7 +12,7 @@ record FieldFilter(Filter filter, FieldSelection fields) {
     return new FieldFilter(filter, FieldSelection.of(filter));
   }
 
-  boolean matches(ByteString message, FieldParser parser, Pace pace)
+  boolean matches(WireFields message, FieldParser parser, Pace pace)
       throws IOException, InterruptedException {
     return FilterEvaluator.matches(filter, parser.parse(message, fields, pace), pace);
   }

@@ -1,12 +1,13 @@
 package io.tideline.server.service.conversation;
 
-import com.google.protobuf.ByteString;
 import io.tideline.proto.v1.Message;
+import io.tideline.proto.v1.Value;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.ObjectSize;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.call.ReusedMemory;
 import java.io.IOException;
+import java.util.Map;
 
 /**
  * Parses some fields of encoded messages, one message at a time, in memory of the call.
@@ -35,15 +36,15 @@ final class FieldParser {
     }
   }
 
-  Message parse(ByteString message, FieldSelection fields, Pace pace)
+  Map<String, Value> parse(WireFields message, FieldSelection fields, Pace pace)
       throws IOException, InterruptedException {
-    pace.work(message.size());
-    ByteString selected = fields.select(message);
-    if (selected.size() < MEASURED_BYTES_MIN) {
-      return Message.parseFrom(selected);
+    int size = message.remaining();
+    pace.work(size);
+    if (size < MEASURED_BYTES_MIN) {
+      return fields.parse(message);
     }
-    byte[] bytes = selected.toByteArray();
-    room.fit(message.size() + bytes.length + MESSAGE.measure(bytes, bytes.length));
-    return Message.parseFrom(bytes);
+    byte[] selected = fields.select(message).toByteArray();
+    room.fit(size + selected.length + MESSAGE.measure(selected, selected.length));
+    return fields.parse(new WireFields(selected));
   }
 }

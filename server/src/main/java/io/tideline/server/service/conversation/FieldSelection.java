@@ -1,20 +1,26 @@
 package io.tideline.server.service.conversation;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.WireFormat;
 import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.Projection;
+import io.tideline.proto.v1.Value;
 import io.tideline.server.projection.Projector;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts fields out of an encoded message by their names, without parsing any value.
+ * Cuts fields out of an encoded message by their names, without parsing any other.
  *
  * <p>Threading: immutable.
  */
@@ -25,16 +31,23 @@ final class FieldSelection {
   /** Protobuf encodes a map as a list of entries, each with its key in this field. */
   private static final int KEY_FIELD_NUMBER = 1;
 
-  /** Null for all. */
-  private final @Nullable Set<ByteString> names;
+  private static final int VALUE_FIELD_NUMBER = 2;
 
-  private FieldSelection(@Nullable Set<ByteString> names) {
+  private record Name(String text, byte[] utf8) {}
+
+  /** In the order of their bytes; null for all. */
+  private final @Nullable List<Name> names;
+
+  private FieldSelection(@Nullable List<Name> names) {
     this.names = names;
   }
 
   static FieldSelection of(Collection<String> names) {
-    Set<ByteString> encoded = new HashSet<>();
-    names.forEach(name -> encoded.add(ByteString.copyFromUtf8(name)));
+    List<Name> encoded = new ArrayList<>(names.size());
+    for (String name : names) {
+      encoded.add(new Name(name, name.getBytes(StandardCharsets.UTF_8)));
+    }
+    encoded.sort(Comparator.comparing(Name::utf8, Arrays::compareUnsigned));
     return new FieldSelection(encoded);
   }
 
@@ -76,39 +89,49 @@ final class FieldSelection {
   }
 
   /** An encoded message with the selected fields. It may share the bytes of the whole one. */
-  ByteString select(ByteString message) throws IOException {
+  ByteString select(WireFields message) {
     if (names == null) {
-      return message;
+      return message.rest();
     }
     ByteString selected = ByteString.EMPTY;
-    CodedInputStream in = aliasing(message);
-    for (int start = 0; in.readTag() != 0; start = in.getTotalBytesRead()) {
-      int outer = in.pushLimit(in.readRawVarint32());
-      boolean isWanted = names.contains(find(in, KEY_FIELD_NUMBER));
-      in.skipRawBytes(in.getBytesUntilLimit());
-      in.popLimit(outer);
-      if (isWanted) {
-        selected = selected.concat(message.substring(start, in.getTotalBytesRead()));
+    while (message.next()) {
+      if (find(names, message.inner()) != null) {
+        selected = selected.concat(message.field());
       }
     }
     return selected;
   }
 
-  /** Reads on to a length-delimited field, and returns its content; empty if there is none. */
-  static ByteString find(CodedInputStream in, int fieldNumber) throws IOException {
-    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-      if (WireFormat.getTagFieldNumber(tag) == fieldNumber) {
-        return in.readBytes();
+  /** The values of the selected fields. Not for a selection of all. */
+  Map<String, Value> parse(WireFields message) throws IOException {
+    List<Name> wanted = Objects.requireNonNull(names);
+    Map<String, Value> values = HashMap.newHashMap(1);
+    while (values.size() < wanted.size() && message.next()) {
+      WireFields entry = message.inner();
+      Name name = find(wanted, entry);
+      if (name != null) {
+        values.put(name.text(), entry.find(VALUE_FIELD_NUMBER).parseContent(Value.parser()));
       }
-      in.skipField(tag);
     }
-    return ByteString.EMPTY;
+    return values;
   }
 
-  /** A reader that copies no bytes. */
-  static CodedInputStream aliasing(ByteString bytes) {
-    CodedInputStream in = bytes.newCodedInput();
-    in.enableAliasing(true);
-    return in;
+  /** Moves to the key of a map's entry, and finds it among the names. */
+  private static @Nullable Name find(List<Name> names, WireFields entry) {
+    WireFields key = entry.find(KEY_FIELD_NUMBER);
+    int low = 0;
+    int high = names.size();
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      int order = key.compareContent(names.get(middle).utf8());
+      if (order == 0) {
+        return names.get(middle);
+      } else if (order < 0) {
+        high = middle;
+      } else {
+        low = middle + 1;
+      }
+    }
+    return null;
   }
 }

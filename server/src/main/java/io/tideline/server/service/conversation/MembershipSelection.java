@@ -51,7 +51,7 @@ final class MembershipSelection implements Selection {
   private static final int RECORD_BYTES = 256;
 
   /** A record with its encoded fields. */
-  private record Membership(byte[] key, ByteString fields) {}
+  private record Membership(byte[] key, byte[] fields) {}
 
   private final Stores stores;
   private final Forwarding forwarding;
@@ -124,12 +124,12 @@ final class MembershipSelection implements Selection {
     FieldParser parser = new FieldParser(context);
     try (Pace pace = new Pace(context)) {
       for (Membership membership : page.items()) {
-        ByteString fields = membership.fields();
-        if (filter != null && !filter.matches(fields, parser, pace)) {
+        byte[] fields = membership.fields();
+        if (filter != null && !filter.matches(new WireFields(fields), parser, pace)) {
           continue;
         }
         byte[] key = Arrays.copyOfRange(membership.key(), userBytes, membership.key().length);
-        Optional<Sight> sight = Sight.of(parser.parse(fields, RANGES, pace).getFieldsMap(), mode);
+        Optional<Sight> sight = Sight.of(parser.parse(new WireFields(fields), RANGES, pace), mode);
         if (sight.isPresent()) {
           candidates.add(new Candidate(key, null, sight.get(), project(fields)));
         } else {
@@ -142,10 +142,10 @@ final class MembershipSelection implements Selection {
   }
 
   /** A copy, so that the page does not keep the whole record. */
-  private @Nullable ByteString project(ByteString fields) throws IOException {
+  private @Nullable ByteString project(byte[] fields) {
     return projection == null
         ? null
-        : UnsafeByteOperations.unsafeWrap(projection.select(fields).toByteArray());
+        : UnsafeByteOperations.unsafeWrap(projection.select(new WireFields(fields)).toByteArray());
   }
 
   private Listing.Page<Membership> list(ByteString token, ReadOptions read, CallContext context)
@@ -169,14 +169,15 @@ final class MembershipSelection implements Selection {
     public void read(
         ReadView view, byte @Nullable [] start, byte @Nullable [] end, Listing<Membership> listing)
         throws IOException, InterruptedException {
+      SmallReservations memory = new SmallReservations(context);
       try (Pace pace = new Pace(context);
           RecordCursor records = view.records(RecordTables.META, start, end)) {
         while (!listing.isFull() && records.next()) {
           byte[] key = records.key();
           byte[] fields = MetaRecord.decode(records.value()).value();
           pace.work(RECORD_BYTES + fields.length);
-          context.reserve(RECORD_BYTES + 2L * (key.length + fields.length));
-          listing.add(key, new Membership(key, UnsafeByteOperations.unsafeWrap(fields)));
+          memory.take(RECORD_BYTES + 2L * (key.length + fields.length));
+          listing.add(key, new Membership(key, fields));
         }
       }
     }
@@ -195,7 +196,7 @@ final class MembershipSelection implements Selection {
       List<Membership> memberships = new ArrayList<>(there.getMetasCount());
       for (Meta meta : there.getMetasList()) {
         byte[] key = IdentifierCodec.encode(meta.getTimeline().getFieldsList());
-        memberships.add(new Membership(key, meta.getFields().toByteString()));
+        memberships.add(new Membership(key, meta.getFields().toByteArray()));
       }
       return new Listing.Page<>(memberships, there.getNextPageToken(), there.getSessionToken());
     }
@@ -207,7 +208,7 @@ final class MembershipSelection implements Selection {
 
     @Override
     public int sizeOf(Membership item) {
-      return item.key().length + item.fields().size();
+      return item.key().length + item.fields().length;
     }
   }
 }

@@ -1,7 +1,5 @@
 package io.tideline.server.service.conversation;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
@@ -30,8 +28,10 @@ final class NewestMessages {
   /** To step to a row takes as long as so many bytes. */
   private static final int ROW_BYTES = 64;
 
+  private static final byte[] NO_VALUE = {};
+
   /** A row as it is stored. */
-  record Row(long sequenceId, long timeMillis, ByteString value) {}
+  record Row(long sequenceId, long timeMillis, byte[] value) {}
 
   private final Query query;
   private final long cursor;
@@ -100,7 +100,7 @@ final class NewestMessages {
   private void takeMessage(RowCursor row, long id) throws IOException, InterruptedException {
     boolean isNeeded =
         last == null || query.messageFilter() != null || query.unreadFilter() != null;
-    ByteString value = isNeeded ? copyValue(row) : ByteString.EMPTY;
+    byte[] value = isNeeded ? copyValue(row) : NO_VALUE;
     if (!matches(query.messageFilter(), value)) {
       return;
     }
@@ -113,20 +113,19 @@ final class NewestMessages {
     }
   }
 
-  private ByteString copyValue(RowCursor row) throws InterruptedException {
+  private byte[] copyValue(RowCursor row) throws InterruptedException {
     pace.work(row.valueSize());
     parser.makeRoomFor(row.valueSize());
-    return UnsafeByteOperations.unsafeWrap(row.value());
+    return row.value();
   }
 
-  private boolean matches(@Nullable FieldFilter filter, ByteString value)
+  private boolean matches(@Nullable FieldFilter filter, byte[] value)
       throws IOException, InterruptedException {
     if (filter == null) {
       return true;
     }
-    bytesLeft -= value.size();
-    ByteString message =
-        FieldSelection.find(FieldSelection.aliasing(value), Entry.MESSAGE_FIELD_NUMBER);
+    bytesLeft -= value.length;
+    WireFields message = new WireFields(value).find(Entry.MESSAGE_FIELD_NUMBER).inner();
     return filter.matches(message, parser, pace);
   }
 

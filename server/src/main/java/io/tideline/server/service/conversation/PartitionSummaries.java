@@ -1,7 +1,6 @@
 package io.tideline.server.service.conversation;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
@@ -34,13 +33,13 @@ final class PartitionSummaries {
 
   private final Query query;
   private final ReadView view;
-  private final CallContext context;
+  private final SmallReservations memory;
   private final FieldParser parser;
 
   PartitionSummaries(Query query, ReadView view, CallContext context) {
     this.query = query;
     this.view = view;
-    this.context = context;
+    this.memory = new SmallReservations(context);
     this.parser = new FieldParser(context);
   }
 
@@ -83,19 +82,23 @@ final class PartitionSummaries {
             .setCoverage(coverage(facts, messages, candidate.sight()))
             .build();
     NewestMessages.Row last = messages.last();
-    ByteString entry = last == null ? null : entry(last);
+    ByteString stored = last == null ? ByteString.EMPTY : project(last.value());
     ByteString meta = candidate.sight().isMember() ? meta(candidate.key(), pace) : null;
     int size =
         counts.getSerializedSize()
-            + sizeOf(Conversation.LAST_MESSAGE_FIELD_NUMBER, entry)
+            + (last == null
+                ? 0
+                : sizeOf(Conversation.LAST_MESSAGE_FIELD_NUMBER, entrySize(last, stored)))
             + sizeOf(Conversation.META_FIELD_NUMBER, meta);
     TimelineSummary.Builder summary =
         TimelineSummary.newBuilder().setTimeMs(messages.timeMillis()).setSize(size);
     if (size <= bytesMax) {
-      context.reserve(size);
+      memory.take(size);
       byte[] content = new byte[size];
       CodedOutputStream out = CodedOutputStream.newInstance(content);
-      write(Conversation.LAST_MESSAGE_FIELD_NUMBER, entry, out);
+      if (last != null) {
+        writeLast(last, stored, out);
+      }
       write(Conversation.META_FIELD_NUMBER, meta, out);
       counts.writeTo(out);
       summary.setContent(UnsafeByteOperations.unsafeWrap(content));
@@ -150,33 +153,34 @@ final class PartitionSummaries {
     return false;
   }
 
-  /** The row as an encoded {@link Entry} with the fields that were asked for. */
-  private ByteString entry(NewestMessages.Row row) throws IOException {
-    ByteString rest = query.projection().isAll() ? row.value() : project(row.value());
-    int size =
-        CodedOutputStream.computeSInt64Size(Entry.SEQUENCE_ID_FIELD_NUMBER, row.sequenceId())
-            + CodedOutputStream.computeInt64Size(
-                Entry.APPEND_TIME_MS_FIELD_NUMBER, row.timeMillis())
-            + rest.size();
-    byte[] entry = new byte[size];
-    CodedOutputStream out = CodedOutputStream.newInstance(entry);
-    out.writeSInt64(Entry.SEQUENCE_ID_FIELD_NUMBER, row.sequenceId());
-    out.writeInt64(Entry.APPEND_TIME_MS_FIELD_NUMBER, row.timeMillis());
-    out.writeRawBytes(rest);
-    return UnsafeByteOperations.unsafeWrap(entry);
+  /** Of the row as an encoded {@link Entry}, whose other fields are {@code stored}. */
+  private static int entrySize(NewestMessages.Row row, ByteString stored) {
+    return CodedOutputStream.computeSInt64Size(Entry.SEQUENCE_ID_FIELD_NUMBER, row.sequenceId())
+        + CodedOutputStream.computeInt64Size(Entry.APPEND_TIME_MS_FIELD_NUMBER, row.timeMillis())
+        + stored.size();
   }
 
-  private ByteString project(ByteString value) throws IOException {
+  private static void writeLast(NewestMessages.Row row, ByteString stored, CodedOutputStream out)
+      throws IOException {
+    out.writeTag(Conversation.LAST_MESSAGE_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+    out.writeUInt32NoTag(entrySize(row, stored));
+    out.writeSInt64(Entry.SEQUENCE_ID_FIELD_NUMBER, row.sequenceId());
+    out.writeInt64(Entry.APPEND_TIME_MS_FIELD_NUMBER, row.timeMillis());
+    out.writeRawBytes(stored);
+  }
+
+  /** A row's value with the fields of its message that were asked for. */
+  private ByteString project(byte[] value) throws IOException {
+    if (query.projection().isAll()) {
+      return UnsafeByteOperations.unsafeWrap(value);
+    }
     ByteString others = ByteString.EMPTY;
     ByteString fields = ByteString.EMPTY;
-    CodedInputStream in = FieldSelection.aliasing(value);
-    for (int start = 0; !in.isAtEnd(); start = in.getTotalBytesRead()) {
-      int tag = in.readTag();
-      if (WireFormat.getTagFieldNumber(tag) == Entry.MESSAGE_FIELD_NUMBER) {
-        fields = query.projection().select(in.readBytes());
+    for (WireFields entry = new WireFields(value); entry.next(); ) {
+      if (entry.number() == Entry.MESSAGE_FIELD_NUMBER) {
+        fields = query.projection().select(entry.inner());
       } else {
-        in.skipField(tag);
-        others = others.concat(value.substring(start, in.getTotalBytesRead()));
+        others = others.concat(entry.field());
       }
     }
     if (query.request().getProjection().getIdsOnly()) {
@@ -199,11 +203,17 @@ final class PartitionSummaries {
     }
     pace.work(stored.get().length);
     parser.makeRoomFor(stored.get().length);
-    return fields.select(UnsafeByteOperations.unsafeWrap(MetaRecord.decode(stored.get()).value()));
+    return fields.select(new WireFields(MetaRecord.decode(stored.get()).value()));
   }
 
   private static int sizeOf(int fieldNumber, @Nullable ByteString content) {
-    return content == null ? 0 : CodedOutputStream.computeBytesSize(fieldNumber, content);
+    return content == null ? 0 : sizeOf(fieldNumber, content.size());
+  }
+
+  private static int sizeOf(int fieldNumber, int contentBytes) {
+    return CodedOutputStream.computeTagSize(fieldNumber)
+        + CodedOutputStream.computeUInt32SizeNoTag(contentBytes)
+        + contentBytes;
   }
 
   private static void write(int fieldNumber, @Nullable ByteString content, CodedOutputStream out)

@@ -12,6 +12,7 @@ import io.tideline.server.json.JsonPath.Reach;
 import io.tideline.server.json.JsonValues;
 import io.tideline.server.service.call.Pace;
 import java.math.BigDecimal;
+import java.util.Map;
 import java.util.OptionalInt;
 import java.util.function.Predicate;
 
@@ -29,7 +30,12 @@ public final class FilterEvaluator {
 
   private FilterEvaluator() {}
 
-  public static boolean matches(Filter filter, Message fields, Pace pace)
+  public static boolean matches(Filter filter, Message message, Pace pace)
+      throws InterruptedException {
+    return matches(filter, message.getFieldsMap(), pace);
+  }
+
+  public static boolean matches(Filter filter, Map<String, Value> fields, Pace pace)
       throws InterruptedException {
     pace.work(CONDITION_BYTES);
     return switch (filter.getConditionCase()) {
@@ -44,7 +50,8 @@ public final class FilterEvaluator {
   }
 
   /** Whether one of the filters gives this answer. */
-  private static boolean any(FilterList filters, Message fields, boolean answer, Pace pace)
+  private static boolean any(
+      FilterList filters, Map<String, Value> fields, boolean answer, Pace pace)
       throws InterruptedException {
     for (Filter filter : filters.getFiltersList()) {
       if (matches(filter, fields, pace) == answer) {
@@ -54,12 +61,12 @@ public final class FilterEvaluator {
     return false;
   }
 
-  private static boolean exists(String name, Message fields, Pace pace)
+  private static boolean exists(String name, Map<String, Value> fields, Pace pace)
       throws InterruptedException {
-    return fields.containsFields(name) || anyInJson(name, fields, Reach.WHOLE, _ -> true, pace);
+    return fields.containsKey(name) || anyInJson(name, fields, Reach.WHOLE, _ -> true, pace);
   }
 
-  private static boolean matches(Comparison comparison, Message fields, Pace pace)
+  private static boolean matches(Comparison comparison, Map<String, Value> fields, Pace pace)
       throws InterruptedException {
     String name = comparison.getFieldName();
     ComparisonOperator operator = comparison.getOperator();
@@ -76,7 +83,7 @@ public final class FilterEvaluator {
               found -> JsonValues.text(found).equals(text) == isEqual,
               pace);
     }
-    Value found = fields.getFieldsMap().get(name);
+    Value found = fields.get(name);
     if (found != null && !JsonValues.isJson(found)) {
       if (matchesPlain(found, operator, operand, pace)) {
         return true;
@@ -90,13 +97,13 @@ public final class FilterEvaluator {
   }
 
   private static boolean anyInJson(
-      String name, Message fields, Reach reach, Predicate<Value> test, Pace pace)
+      String name, Map<String, Value> fields, Reach reach, Predicate<Value> test, Pace pace)
       throws InterruptedException {
     JsonPath path = new JsonPath(name);
-    long chars = path.jsonChars(fields.getFieldsMap());
+    long chars = path.jsonChars(fields);
     // Each dot costs a look-up, also in a message without JSON.
     pace.work(chars + (long) CONDITION_BYTES * (path.fieldNames().size() - 1));
-    return chars > 0 && path.anyMatch(fields.getFieldsMap(), reach, test);
+    return chars > 0 && path.anyMatch(fields, reach, test);
   }
 
   private static boolean matchesPlain(

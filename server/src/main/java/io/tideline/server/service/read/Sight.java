@@ -66,17 +66,25 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
    */
   public static Optional<Sight> of(Map<String, Value> fields, SequenceMode mode) {
     long lowest = TimelineReads.firstIdOf(mode) - 1;
-    Value after = fields.getOrDefault("after", number(lowest));
-    Value through = fields.getOrDefault("through", number(OPEN));
+    Value after = fields.get("after");
+    Value through = fields.get("through");
     Value earlier = fields.get("earlier");
-    if (!after.hasInt64Value()
-        || !through.hasInt64Value()
+    if ((after != null && !after.hasInt64Value())
+        || (through != null && !through.hasInt64Value())
         || (earlier != null && !earlier.hasStringListValue())) {
       return Optional.empty();
     }
+    Range latest =
+        range(
+            after == null ? lowest : after.getInt64Value(),
+            through == null ? OPEN : through.getInt64Value(),
+            lowest);
+    if (earlier == null) {
+      return Optional.of(of(List.of(latest), through == null, lowest));
+    }
     List<Range> ranges = new ArrayList<>();
-    ranges.add(range(after.getInt64Value(), through.getInt64Value(), lowest));
-    List<String> texts = earlier == null ? List.of() : earlier.getStringListValue().getValuesList();
+    ranges.add(latest);
+    List<String> texts = earlier.getStringListValue().getValuesList();
     for (String text : texts.subList(Math.max(0, texts.size() - EARLIER_MAX), texts.size())) {
       Matcher bounds = EARLIER.matcher(text);
       boolean matches = bounds.matches();
@@ -87,14 +95,13 @@ public record Sight(List<Range> ranges, boolean isMember, boolean isWhole) {
       }
       ranges.add(range(from, to, lowest));
     }
-    List<Range> merged = ranges.size() == 1 ? List.of(ranges.getFirst()) : merged(ranges);
-    boolean isMember = !fields.containsKey("through");
-    return Optional.of(
-        new Sight(merged, isMember, isMember && merged.equals(List.of(new Range(lowest, OPEN)))));
+    return Optional.of(of(merged(ranges), through == null, lowest));
   }
 
-  private static Value number(long value) {
-    return Value.newBuilder().setInt64Value(value).build();
+  private static Sight of(List<Range> merged, boolean isMember, long lowest) {
+    Range first = merged.getFirst();
+    return new Sight(
+        merged, isMember, isMember && first.after() == lowest && first.through() == OPEN);
   }
 
   private static Range range(long after, long through, long lowest) {

@@ -32,7 +32,8 @@ public record ClusterVersions(String active, List<Node> nodes) {
    * Whether all nodes answer and are upgraded, so that {@link AdminClient#finalizeUpgrade} is due.
    */
   public boolean isFinalizeDue() {
-    return nodes.stream().allMatch(this::isAhead);
+    return nodes.stream().allMatch(this::isAhead)
+        && nodes.stream().map(Node::supported).distinct().count() <= 1;
   }
 
   /** Whether some node supports a newer version than the active one. */

@@ -13,8 +13,10 @@ import io.tideline.tools.cli.OutputOptions;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.data.ConnectionOptions;
+import java.lang.module.ModuleDescriptor;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -43,8 +45,14 @@ public final class UpgradeCommands {
   }
 
   private static String waitedFor(ClusterVersions versions) {
+    String newest =
+        versions.nodes().stream()
+            .map(ClusterVersions.Node::supported)
+            .filter(supported -> !supported.isEmpty())
+            .max(Comparator.comparing(ModuleDescriptor.Version::parse))
+            .orElseThrow();
     return versions.nodes().stream()
-        .filter(node -> node.supported().isEmpty() || node.supported().equals(versions.active()))
+        .filter(node -> !node.supported().equals(newest))
         .map(
             node ->
                 node.nodeId()

@@ -1,6 +1,7 @@
 package io.tideline.server.formats;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.base.Splitter;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -122,6 +123,37 @@ final class UpgradeTest {
       var _ =
           node.call(SampleNode.ADMIN, "Restore", "target: '" + directory.resolve(BACKUPS) + "'");
       SampleRepository.assertRestored(node);
+    }
+  }
+
+  @Test
+  void aClusterOfVersion03TakesWhatIsOf04OnlyAfterFinalize(@TempDir Path directory)
+      throws Exception {
+    Archive.unpack(ARCHIVES.resolve("unreleased.zip"), directory);
+    Path newer = Files.createDirectory(directory.resolve("newer"));
+    Archive.unpack(REPOSITORIES.resolve("unreleased-0.4.zip"), newer);
+    String restore =
+        "target: '%s' store: '%s' new_name: 'newer'"
+            .formatted(newer.resolve(BACKUPS), SampleRepository.STORE);
+    String count =
+        ArchiveMaker.at("dense", "new")
+            + " create_if_absent: true operations { key: 'n' value { increment { int64_value: 1 } } }";
+    try (SampleNode node =
+        new SampleNode(
+            directory.resolve(DATA),
+            directory.resolve("certs"),
+            InstantSource.fixed(NOW),
+            "cluster.auto_finalize=false")) {
+      assertThatThrownBy(() -> node.call(SampleNode.ADMIN, "UpdateMeta", count))
+          .hasMessageContaining("needs cluster version 0.4, but 0.3 is active");
+      assertThatThrownBy(() -> node.call(SampleNode.ADMIN, "Restore", restore))
+          .hasMessageContaining("needs cluster version 0.4, but 0.3 is active");
+
+      var _ = node.call(SampleNode.ADMIN, "FinalizeUpgrade", "");
+
+      assertThat(text(node.call(SampleNode.ADMIN, "UpdateMeta", count))).contains("int64_value: 1");
+      assertThat(text(node.call(SampleNode.ADMIN, "Restore", restore)))
+          .contains("RESTORE_STAGE_DONE");
     }
   }
 

@@ -1,12 +1,14 @@
 package io.tideline.server.backup.restore;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_DISK_FULL;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FEATURE_NOT_ACTIVE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_QUOTA_EXCEEDED;
 
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.manager.CatalogImage;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.AccessChange;
@@ -95,6 +97,7 @@ final class RestoreJob {
     OptionalLong time =
         request.getTimeMs() == 0 ? OptionalLong.empty() : OptionalLong.of(request.getTimeMs());
     try (Replay replay = replay(time, "replay")) {
+      requireVersionOf(replay);
       List<PlannedStore> stores =
           new StorePlanner(order, replay, node.catalog(), node.clock().millis(), plan::addWarnings)
               .plan();
@@ -129,6 +132,20 @@ final class RestoreJob {
         repository, time, directory.resolve(name), node.resources(), node.engineOptions());
   }
 
+  /** What a newer cluster version has written must not reach a node that may still go back. */
+  private void requireVersionOf(Replay replay) throws RestoreException {
+    ClusterVersion needed = replay.catalog().activeVersion();
+    ClusterVersion active = node.catalog().image().activeVersion();
+    if (!active.isAtLeast(needed)) {
+      throw new RestoreException(
+          ERROR_REASON_FEATURE_NOT_ACTIVE,
+          "",
+          ("this backup needs cluster version %s, but %s is active; upgrade all nodes, then run"
+                  + " `tideline cluster finalize`")
+              .formatted(needed, active));
+    }
+  }
+
   private RestoredAccess planAccess(Replay replay) throws IOException {
     RestoreRequest request = order.request();
     if (!request.getStore().isEmpty() || request.getWithoutAccounts()) {
@@ -138,6 +155,7 @@ final class RestoreJob {
       return accessOf(replay);
     }
     try (Replay newest = replay(OptionalLong.empty(), "newest")) {
+      requireVersionOf(newest);
       return accessOf(newest);
     }
   }

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.tideline.client.Entry;
 import io.tideline.client.EntryUpdate;
 import io.tideline.client.EntryUpdateResult;
 import io.tideline.client.ErrorCode;
@@ -26,8 +28,10 @@ import io.tideline.it.harness.InProcessCli;
 import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.GetMetaRequest;
 import io.tideline.proto.v1.GetMetaResponse;
+import io.tideline.proto.v1.RecallRequest;
 import io.tideline.proto.v1.UpdateMetaRequest;
 import io.tideline.proto.v1.UpdateMetaResponse;
+import io.tideline.proto.v1.UpdateRequest;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import io.tideline.tools.cli.ExitCode;
@@ -35,8 +39,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -199,6 +208,79 @@ final class OperationsTest {
   }
 
   @Test
+  void aRecallGetsThroughAStreamOfReactionsOnAllNodes() throws Exception {
+    TimelineKey room = TimelineKey.of("chat", "viral");
+    long id = client.append(room, Message.of("text", "oops")).sequenceId();
+    UpdateRequest reaction =
+        UpdateRequest.newBuilder()
+            .setStore("chat")
+            .setTimeline(TestNode.timeline("viral"))
+            .setSequenceId(id)
+            .putOperations("n", addOne())
+            .build();
+    RecallRequest recall =
+        RecallRequest.newBuilder()
+            .setStore("chat")
+            .setTimeline(reaction.getTimeline())
+            .setSequenceId(id)
+            .setAnnounce(true)
+            .build();
+    AtomicInteger revision = new AtomicInteger();
+    AtomicBoolean isOver = new AtomicBoolean();
+
+    try (ExecutorService users = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (int user = 0; user < 4 * NODES; user++) {
+        TestNode asked = cluster.node(user % NODES);
+        users.execute(() -> reactUntil(isOver, asked, reaction, revision));
+      }
+      try {
+        await().atMost(PATIENCE).until(() -> revision.get() > USERS);
+        int follower = (leaderOf("chat") + 1) % NODES;
+        await()
+            .atMost(PATIENCE)
+            .ignoreExceptionsMatching(
+                e -> isUnavailable(e) && !String.valueOf(e.getMessage()).contains("by others"))
+            .until(() -> cluster.node(follower).timelines().recall(recall), Objects::nonNull);
+      } finally {
+        isOver.set(true);
+      }
+    }
+
+    Entry recalled = client.get(room, id).orElseThrow();
+    assertThat(recalled.recalled()).isTrue();
+    assertThat(recalled.message().fields()).isEmpty();
+    assertThat(recalled.revision()).isGreaterThan(revision.get());
+    assertThat(client.head(room).appendedCount()).isEqualTo(2);
+  }
+
+  private static void reactUntil(
+      AtomicBoolean isOver, TestNode asked, UpdateRequest reaction, AtomicInteger revision) {
+    while (!isOver.get()) {
+      try {
+        revision.accumulateAndGet(asked.timelines().update(reaction).getRevision(), Math::max);
+      } catch (StatusRuntimeException e) {
+        if (String.valueOf(e.getMessage()).contains("was recalled")) {
+          return;
+        }
+        if (!isUnavailable(e)) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private static boolean isUnavailable(Throwable failure) {
+    Status.Code code = Status.fromThrowable(failure).getCode();
+    return code == Status.Code.UNAVAILABLE || code == Status.Code.DEADLINE_EXCEEDED;
+  }
+
+  private static FieldOperation addOne() {
+    FieldOperation.Builder operation = FieldOperation.newBuilder();
+    operation.getIncrementBuilder().setInt64Value(1);
+    return operation.build();
+  }
+
+  @Test
   void whatOnlyThePartitionCanSeeIsRefusedByFieldAndLimit() {
     TimelineKey room = TimelineKey.of("chat", "limits");
     var _ =
@@ -292,8 +374,6 @@ final class OperationsTest {
   @Test
   void nodesWithoutAReplicaPassOperationsOn() {
     var _ = client.stores().create(spec("single", 1).build());
-    FieldOperation.Builder addOne = FieldOperation.newBuilder();
-    addOne.getIncrementBuilder().setInt64Value(1);
 
     for (int node = 0; node < NODES; node++) {
       TestNode asked = cluster.node(node);
@@ -301,7 +381,7 @@ final class OperationsTest {
           UpdateMetaRequest.newBuilder()
               .setStore("single")
               .setTimeline(TestNode.timeline("room"))
-              .putOperations("n", addOne.build())
+              .putOperations("n", addOne())
               .setCreateIfAbsent(true)
               .setRequestId("node " + node)
               .build();

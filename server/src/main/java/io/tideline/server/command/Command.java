@@ -159,7 +159,8 @@ public sealed interface Command {
    * <p>Merging fields is the caller's: it reads the entry, merges, and puts the outcome on
    * condition of what it has read; on {@link EditResult.Conflict} it starts over.
    *
-   * @param expectedFingerprint {@link #fingerprint} of the content to replace
+   * @param expectedFingerprint {@link #fingerprint} of the content to replace, or {@link
+   *     #NOT_RECALLED}
    * @param announcement appended beside it; null for none
    * @param announceOnce whether an announcement of this change to this entry is appended once only:
    *     within the dedup window a repetition answers the id of the first. For changes that are the
@@ -178,6 +179,12 @@ public sealed interface Command {
       boolean announceOnce,
       byte[] requestId)
       implements Command {
+
+    /**
+     * From cluster version 0.4 on, it replaces any content of this kind that is not recalled. The
+     * value has no revision, and gets the next one.
+     */
+    public static final long NOT_RECALLED = -1;
 
     public ReplaceEntry {
       Objects.requireNonNull(timeline, "timeline");

@@ -1,5 +1,6 @@
 package io.tideline.server.command;
 
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
 import java.io.IOException;
 import java.util.Arrays;
@@ -37,14 +38,13 @@ final class Edits {
     if (row == null) {
       return new EditResult.Missing();
     }
-    if (Command.ReplaceEntry.fingerprint(row.kind(), row.value())
-        != replace.expectedFingerprint()) {
+    byte[] value = replacement(context, replace, row);
+    if (value == null) {
       return new EditResult.Conflict();
     }
-    if (row.kind() != replace.kind() || !Arrays.equals(row.value(), replace.value())) {
+    if (row.kind() != replace.kind() || !Arrays.equals(row.value(), value)) {
       // The time stays that of the append: an edit does not put off expiry.
-      context.out.put(
-          timeline, replace.sequenceId(), row.timestampMillis(), replace.kind(), replace.value());
+      context.out.put(timeline, replace.sequenceId(), row.timestampMillis(), replace.kind(), value);
     }
     Command.Announcement announcement = replace.announcement();
     if (announcement == null) {
@@ -60,6 +60,21 @@ final class Edits {
       return new EditResult.Done(first.sequenceId());
     }
     return new EditResult.Done(announceAndRemember(context, timeline, key, announcement));
+  }
+
+  /** What a row becomes; null if it is not as the command expects. */
+  private static byte @Nullable [] replacement(
+      ApplyContext context, Command.ReplaceEntry replace, ApplyContext.Row row)
+      throws FormatException {
+    long expected = replace.expectedFingerprint();
+    if (expected == Command.ReplaceEntry.NOT_RECALLED && context.isActive(ClusterVersion.V0_4)) {
+      return row.kind() == replace.kind() && !Revision.isRecalled(row.value())
+          ? Revision.set(replace.value(), Revision.of(row.value()) + 1)
+          : null;
+    }
+    return Command.ReplaceEntry.fingerprint(row.kind(), row.value()) == expected
+        ? replace.value()
+        : null;
   }
 
   static EditResult delete(ApplyContext context, Command.DeleteEntry delete) throws IOException {

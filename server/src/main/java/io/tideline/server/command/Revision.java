@@ -3,8 +3,8 @@ package io.tideline.server.command;
 import java.util.Arrays;
 
 /**
- * The one thing that commands know of an entry's content: how often it was changed. So a Put at an
- * id that had an entry can go on counting, and nobody takes the new entry for the old one.
+ * How often an entry was changed, and whether it was recalled, read without decoding it. So a Put
+ * at an id that had an entry can go on counting, and nobody takes the new entry for the old one.
  *
  * <p>A row's value is a protobuf message whose field 5, a varint, is the revision; absent for 0. Of
  * several the last counts, as protobuf has it, so one is set by adding it at the end.
@@ -12,6 +12,7 @@ import java.util.Arrays;
 final class Revision {
 
   private static final int TAG = 5 << 3;
+  private static final int RECALLED_TAG = 6 << 3;
   private static final int VARINT_BYTES_MAX = 10;
 
   private final byte[] value;
@@ -23,7 +24,11 @@ final class Revision {
 
   /** The revision of a row's value. */
   static int of(byte[] value) throws FormatException {
-    return new Revision(value).read();
+    return new Revision(value).read(TAG);
+  }
+
+  static boolean isRecalled(byte[] value) throws FormatException {
+    return new Revision(value).read(RECALLED_TAG) != 0;
   }
 
   /** The value with another revision. */
@@ -39,15 +44,15 @@ final class Revision {
     return Arrays.copyOf(with, end);
   }
 
-  private int read() throws FormatException {
-    int revision = 0;
+  private int read(int wanted) throws FormatException {
+    int found = 0;
     while (position < value.length) {
       long tag = varint();
       switch ((int) tag & 7) {
         case 0 -> {
           long number = varint();
-          if (tag == TAG) {
-            revision = (int) number;
+          if (tag == wanted) {
+            found = (int) number;
           }
         }
         case 1 -> skip(Long.BYTES);
@@ -56,7 +61,7 @@ final class Revision {
         default -> throw malformed();
       }
     }
-    return revision;
+    return found;
   }
 
   private long varint() throws FormatException {

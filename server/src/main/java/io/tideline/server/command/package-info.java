@@ -73,6 +73,9 @@
  * Replicas check it when they decode the entry, to detect damage in memory, log or network.
  * Durations and times are milliseconds.
  *
+ * <p>From cluster version 0.4 on, the {@code expectedFingerprint} -1 is {@link
+ * io.tideline.server.command.Command.ReplaceEntry#NOT_RECALLED}.
+ *
  * <p><b>Example</b>, appending "hi" to timeline 0x61 at time 1 (crc in the last four bytes):
  *
  * <pre>

@@ -10,11 +10,14 @@ import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.testing.Seeds;
+import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.SequenceMode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -52,6 +55,32 @@ final class EditsTest {
     assertThat(fixture.applyOne(30, replace("a", 4, "one", "x", null)))
         .isEqualTo(new EditResult.Missing());
     assertThat(rows("a")).containsExactly("1@10 edited", "2@10 two", "3@20 notice");
+  }
+
+  @Test
+  void aRecallOfAnyContentTakesTheNextRevisionOnce() throws Exception {
+    fixture.apply(1, options(SequenceMode.SEQUENCE_MODE_DENSE, 0, DAY));
+    byte[] edited = Entry.newBuilder().setRevision(7).build().toByteArray();
+    Command recall =
+        new Command.ReplaceEntry(
+            bytes("a"),
+            1,
+            Command.ReplaceEntry.NOT_RECALLED,
+            KIND,
+            Entry.newBuilder().setRecalled(true).build().toByteArray(),
+            null,
+            true,
+            new byte[0]);
+    fixture.apply(
+        10, new Command.Append(bytes("a"), new byte[0], OptionalLong.empty(), 0, KIND, edited));
+
+    assertThat(fixture.apply(20, recall, recall))
+        .containsExactly(new EditResult.Done(0), new EditResult.Conflict());
+    try (ReadView view = fixture.engine.view();
+        RowCursor row = view.scan(bytes("a"), 1, 2, Direction.FORWARD)) {
+      assertThat(row.next()).isTrue();
+      assertThat(HexFormat.of().formatHex(row.value())).isEqualTo("3001" + "2808");
+    }
   }
 
   @Test

@@ -45,6 +45,7 @@ final class FormatConstantsTest {
           "lsm.table.BoundsCodec",
           "lsm.table.TableProperties",
           "server.command.Command$PutMeta",
+          "server.command.Command$ReplaceEntry",
           "server.command.CommandBatch",
           "server.command.CommandFormat",
           "server.command.DedupRecord",

@@ -198,8 +198,7 @@ public final class MetaCalls {
             .setDuplicate(updated.done().getDuplicate())
             .setSessionToken(updated.sessionToken())
             .build(),
-        UpdateMetaResponse.VALUES_FIELD_NUMBER,
-        context);
+        UpdateMetaResponse.VALUES_FIELD_NUMBER);
   }
 
   private Reply update(

@@ -4,7 +4,8 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABL
 
 import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
+import com.google.protobuf.Message;
+import com.google.protobuf.UnknownFieldSet;
 import io.tideline.lsm.ReadView;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.FieldUpdate;
@@ -22,7 +23,6 @@ import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
-import io.tideline.server.service.call.ReplyBuffer;
 import io.tideline.server.service.call.SessionToken;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
@@ -79,14 +79,20 @@ public final class OperationWrites {
   /** What an update gave, and the session token that tells of it. */
   public record Updated(FieldUpdateOutcome.Done done, ByteString sessionToken) {
 
-    /** A reply of {@code head} and the values, which are not decoded. */
-    public Reply reply(MessageLite head, int valuesField, CallContext context) {
-      ReplyBuffer reply = new ReplyBuffer(context);
-      reply.append(head);
-      if (!done.getValues().isEmpty()) {
-        reply.encoded(valuesField, done.getValues().toByteArray());
+    /**
+     * A reply of {@code head} and the values, which are not decoded. Its memory was reserved before
+     * the write: a refusal now would invite the caller to repeat what is done.
+     */
+    public Reply reply(Message head, int valuesField) {
+      if (done.getValues().isEmpty()) {
+        return Reply.of(head);
       }
-      return reply.toReply();
+      UnknownFieldSet.Field values =
+          UnknownFieldSet.Field.newBuilder().addLengthDelimited(done.getValues()).build();
+      return Reply.of(
+          head.toBuilder()
+              .setUnknownFields(UnknownFieldSet.newBuilder().addField(valuesField, values).build())
+              .build());
     }
   }
 
@@ -103,6 +109,11 @@ public final class OperationWrites {
 
   public void requireActive() {
     versions.require(ClusterVersion.V0_4, "an update with operations");
+  }
+
+  /** Whether operations are allowed, by what this node has heard so far. */
+  boolean isActiveHere() {
+    return versions.isActiveHere(ClusterVersion.V0_4);
   }
 
   /** Only the node that the client called can tell, so ask before the call is passed on. */

@@ -60,8 +60,9 @@ import org.jspecify.annotations.Nullable;
  * The writes of TimelineService that change what a timeline has.
  *
  * <p>Update and Recall read the entry, decide what it becomes, and put that on condition that the
- * entry still is what was read; if it is not they start over. An Update with operations goes to
- * {@link OperationWrites} instead.
+ * entry still is what was read; if it is not they start over. A Recall then drops that condition,
+ * because operations through other nodes could come between every time. An Update with operations
+ * goes to {@link OperationWrites} instead.
  */
 public final class TimelineEdits {
 
@@ -228,8 +229,7 @@ public final class TimelineEdits {
             .setDuplicate(updated.done().getDuplicate())
             .setSessionToken(updated.sessionToken())
             .build(),
-        UpdateResponse.VALUES_FIELD_NUMBER,
-        context);
+        UpdateResponse.VALUES_FIELD_NUMBER);
   }
 
   private Entry updated(
@@ -385,7 +385,7 @@ public final class TimelineEdits {
       EditTarget target,
       Change change,
       Command.@Nullable Announcement announcement,
-      boolean announceOnce,
+      boolean isRecall,
       String requestId,
       CallContext context)
       throws Exception {
@@ -404,6 +404,11 @@ public final class TimelineEdits {
           present = present(view, target, context);
         }
         Entry entry = change.of(present);
+        long expected = Command.ReplaceEntry.fingerprint(present.kind(), present.value());
+        if (isRecall && round > 0 && !present.entry().getRecalled() && operations.isActiveHere()) {
+          expected = Command.ReplaceEntry.NOT_RECALLED;
+          entry = entry.toBuilder().clearRevision().build();
+        }
         WriteOutcome.Applied<EditResult> applied =
             context.awaitApplied(
                 target
@@ -412,11 +417,11 @@ public final class TimelineEdits {
                         new Command.ReplaceEntry(
                             target.key(),
                             target.id(),
-                            Command.ReplaceEntry.fingerprint(present.kind(), present.value()),
+                            expected,
                             present.kind(),
                             StoredEntry.encode(entry),
                             announcement,
-                            announceOnce,
+                            isRecall,
                             request)));
         switch (applied.result()) {
           case EditResult.Done done -> {

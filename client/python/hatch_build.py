@@ -1,16 +1,18 @@
 """Generates the stubs from the protos, and the blocking client from the asyncio one.
 
-Every build runs this. Run it as a script before mypy, or to work in the source tree.
+Every build in a checkout runs this. Run it as a script before mypy, or to work in the source tree.
 """
 
 import re
 import shutil
+import tempfile
 from importlib import metadata, resources
 from pathlib import Path
 from typing import Any
 
 from grpc_tools import protoc
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
+from hatchling.metadata.plugin.interface import MetadataHookInterface
 
 HERE = Path(__file__).resolve().parent
 PROTOS = HERE.parents[1] / "proto/src/main/proto"
@@ -37,13 +39,16 @@ def generate() -> None:
 
 def generate_stubs() -> None:
     protos = sorted(str(proto) for proto in PROTOS.glob("tideline/v1/*.proto"))
-    includes = [f"-I{PROTOS}", f"-I{resources.files('grpc_tools') / '_proto'}"]
+    if not protos:
+        raise RuntimeError(f"{PROTOS} has no protos; build in a checkout of Tideline")
     outputs = [f"--python_out={PACKAGE.parent}", f"--pyi_out={PACKAGE.parent}"]
-    if protoc.main(["protoc", *includes, *outputs, *protos]) != 0:
-        raise RuntimeError(
-            f"cannot compile the protos in {PROTOS}; build in a checkout of Tideline"
-        )
+    run_protoc(f"-I{PROTOS}", *outputs, *protos)
     (PACKAGE / "v1/__init__.py").touch()
+
+
+def run_protoc(*arguments: str) -> None:
+    if protoc.main(["protoc", f"-I{resources.files('grpc_tools') / '_proto'}", *arguments]) != 0:
+        raise RuntimeError(f"protoc failed with the arguments {arguments}")
 
 
 def generate_blocking_client() -> None:
@@ -57,15 +62,24 @@ def generate_blocking_client() -> None:
 
 def requirements() -> list[str]:
     """Stubs refuse to load on a protobuf that is older than their generator."""
-    stub = (PACKAGE / "v1/types_pb2.py").read_text(encoding="utf-8")
+    with tempfile.TemporaryDirectory() as folder:
+        run_protoc(f"--python_out={folder}", "google/protobuf/empty.proto")
+        stub = Path(folder, "google/protobuf/empty_pb2.py").read_text(encoding="utf-8")
     [protobuf] = re.findall(r"# Protobuf Python Version: (\S+)", stub)
     return [f"grpcio>={metadata.version('grpcio-tools')}", f"protobuf>={protobuf}"]
 
 
+class DependenciesHook(MetadataHookInterface):
+    """Installers such as uv ask for the dependencies before anything is built."""
+
+    def update(self, project: dict[str, Any]) -> None:
+        project["dependencies"] = requirements()
+
+
 class GenerateHook(BuildHookInterface):
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
-        generate()
-        build_data["dependencies"] += requirements()
+        if not (HERE / "PKG-INFO").exists():  # An sdist has the generated files, and no protos.
+            generate()
 
 
 if __name__ == "__main__":

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The wheel of {@code client/python}, built and installed once for all JVMs of a run. Its tools and
+ * The wheel of {@code client/python}, built from its sdist and installed once for all JVMs of a run. Its tools and
  * dependencies are those of the interpreter in {@code TIDELINE_PYTHON}; without them a test is
  * skipped.
  */
@@ -34,12 +34,15 @@ public final class PythonPackage {
       rm -rf next
       mkdir next
       tar -cf - -C "$CHECKOUT" --exclude=__pycache__ --exclude='.*_cache' --exclude=tests \\
-        --exclude=_sync --exclude=src/tideline/v1 client/python proto/src/main/proto | tar -xf - -C next
+        --exclude=_sync --exclude=src/tideline/v1 --exclude=dist \\
+        client/python proto/src/main/proto | tar -xf - -C next
       "$PYTHON" -m pip freeze --all >next/packages.txt
       diff -r next built >/dev/null 2>&1 && exit
       rm -rf built work dist venv
       cp -R next work
-      "$PYTHON" -m pip wheel --no-index --no-deps --no-build-isolation -w dist work/client/python
+      (cd work/client/python && "$PYTHON" -m hatchling build -t sdist)
+      "$PYTHON" -m pip wheel --no-index --no-deps --no-build-isolation --no-cache-dir -w dist \\
+        work/client/python/dist/*.tar.gz
       %s venv
       venv/bin/python -m pip install --no-index dist/*.whl
       mv next built

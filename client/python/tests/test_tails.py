@@ -1,4 +1,5 @@
 import asyncio
+import json
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -72,3 +73,31 @@ def test_a_tail_goes_on_after_a_wait_for_it_was_cancelled(address, store, room):
             assert (await anext(tail)).id == 2
 
     asyncio.run(main())
+
+
+def test_events_go_on_after_a_wait_for_them_was_cancelled(address, store, room):
+    async def main():
+        async with tideline.aio.Client(address, timeout=120) as client:
+            events = client.store(store.name).tail({room: 0}).events()
+            waiting = asyncio.ensure_future(anext(events))
+            await asyncio.sleep(0)
+            waiting.cancel()
+            with pytest.raises(asyncio.CancelledError):
+                await waiting
+            assert isinstance(await anext(events), Heartbeat)
+
+    asyncio.run(main())
+
+
+def test_a_tail_loses_nothing_when_ctrl_c_meets_it_reading_a_reply(store, room, monkeypatch):
+    def interrupt(_):
+        raise KeyboardInterrupt
+
+    store.append(room, {"tool": {"name": "look"}})
+    with store.tail({room: 0}) as tail:
+        with monkeypatch.context() as patch:
+            patch.setattr(json, "loads", interrupt)
+            with pytest.raises(KeyboardInterrupt):
+                next(tail)
+        store.append(room, {"text": "b"})
+        assert next(tail).id == 1

@@ -1,5 +1,6 @@
 """The errors of calls, and what each says about a retry."""
 
+import re
 from collections.abc import Sequence
 from enum import Enum, auto
 from typing import Any
@@ -113,6 +114,12 @@ _STATUS_NAMES = {status.value[0]: status.name for status in grpc.StatusCode}
 # gRPC tells only by its text that a request never left. Any other text counts as sent.
 _NEVER_SENT = ("failed to connect to all addresses", "dns resolution failed", "errors resolving")
 
+# A stream that a proxy has reset, or whose connection broke, may have the status of a bug.
+_BROKEN = ("Received RST_STREAM", "Stream removed")
+
+# This client sends no value without a kind. A node that misses one does not know JSON values.
+_VALUE = re.compile(r'.*fields\[".*"]|.*\.comparison\.value', re.DOTALL)
+
 # The number of `details` in google.rpc.Status.
 _DETAILS_FIELD = 3
 
@@ -135,7 +142,10 @@ def of_call(failure: Any, kind: Kind) -> TidelineError:
     """From a `grpc.RpcError`, whose blocking and asyncio forms share methods but no type."""
     trailers = dict(tuple(failure.trailing_metadata() or ()))
     detail = _detail(trailers.get("grpc-status-details-bin", b""))
-    return _judge(failure.code().name, failure.details() or "", detail, kind)
+    status, text = failure.code().name, failure.details() or ""
+    if not detail.reason and status in {"INTERNAL", "UNKNOWN"} and text.startswith(_BROKEN):
+        status = "UNAVAILABLE"
+    return _judge(status, text, detail, kind)
 
 
 def of_item(failure: types_pb2.ItemError, kind: Kind) -> TidelineError:
@@ -163,6 +173,11 @@ def _judge(status: str, text: str, detail: error_pb2.ErrorDetail, kind: Kind) ->
         reason = "NOT_IMPLEMENTED"
 
     error: TidelineError
+    if reason == "REQUIRED" and _VALUE.fullmatch(detail.field):
+        error = TidelineError("a JSON value needs cluster version 0.4; upgrade and finalize")
+        error.reason, error.status = "FEATURE_NOT_ACTIVE", "FAILED_PRECONDITION"
+        error.field, error.limit = detail.field, "0.4"
+        return error
     if reason == "UNAVAILABLE" and text.lower().startswith(_NEVER_SENT):
         error = UnavailableError(f"{text}; check that the node runs, and that tls fits it")
         error.retryable = True

@@ -7,6 +7,7 @@ from typing import Any, TypeAlias, TypeVar
 
 import grpc
 
+from tideline import _forks
 from tideline._nodes import CHANNEL_OPTIONS
 
 T = TypeVar("T")
@@ -74,10 +75,11 @@ class Channel:
         return Replies(self._open().unary_stream(method)(request, metadata=headers))
 
     async def close(self) -> None:
-        if self._channel is not None:
+        if self._channel is not None and not _forks.is_inherited():
             await self._channel.close(None)
 
     def _open(self) -> grpc.aio.Channel:
+        _forks.claim_grpc()
         if self._channel is None:
             self._channel = (
                 grpc.aio.insecure_channel(self._target, CHANNEL_OPTIONS)

@@ -1,10 +1,12 @@
 """The input and output of the blocking client. `_io_async` has the same names."""
 
+import threading
 import time
 from typing import Annotated, Any, TypeAlias, TypeVar
 
 import grpc
 
+from tideline import _errors, _forks
 from tideline._nodes import CHANNEL_OPTIONS
 
 T = TypeVar("T")
@@ -38,25 +40,42 @@ class Replies:
 
 
 class Channel:
-    """A connection to one node. Thread-safe."""
+    """A connection to one node. It opens at the first call, which may follow a fork."""
 
     def __init__(self, address: str, credentials: grpc.ChannelCredentials | None) -> None:
-        target = f"dns:///{address}"
-        self._channel = (
-            grpc.insecure_channel(target, CHANNEL_OPTIONS)
-            if credentials is None
-            else grpc.secure_channel(target, credentials, CHANNEL_OPTIONS)
-        )
+        self._target = f"dns:///{address}"
+        self._credentials = credentials
+        self._channel: grpc.Channel | None = None
+        self._is_closed = False
+        self._lock = threading.Lock()  # Guards the two fields above.
 
     def unary(
         self, method: str, request: bytes, headers: Headers, seconds: float
     ) -> tuple[bytes, dict[str, str]]:
-        stub: Any = self._channel.unary_unary(method)
+        stub: Any = self._open().unary_unary(method)
         reply, call = stub.with_call(request, metadata=headers, timeout=seconds)
         return reply, dict(call.initial_metadata() or ())
 
     def stream(self, method: str, request: bytes, headers: Headers) -> Replies:
-        return Replies(self._channel.unary_stream(method)(request, metadata=headers))
+        return Replies(self._open().unary_stream(method)(request, metadata=headers))
 
     def close(self) -> None:
-        self._channel.close()
+        if _forks.is_inherited():  # The connection is the parent's.
+            return
+        with self._lock:
+            self._is_closed, channel = True, self._channel
+        if channel is not None:
+            channel.close()
+
+    def _open(self) -> grpc.Channel:
+        _forks.claim_grpc()
+        with self._lock:
+            if self._is_closed:
+                raise _errors.closed()
+            if self._channel is None:
+                self._channel = (
+                    grpc.insecure_channel(self._target, CHANNEL_OPTIONS)
+                    if self._credentials is None
+                    else grpc.secure_channel(self._target, self._credentials, CHANNEL_OPTIONS)
+                )
+            return self._channel

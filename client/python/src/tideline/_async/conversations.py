@@ -34,6 +34,9 @@ class Conversations(StoreCalls):
         Choose named `timelines`, those with a `prefix`, or the `memberships` (store, user).
         Only entries that match `where` are messages, and only messages that match `unread_where`
         are unread. `meta` and `membership_fields` name the fields to return, or are True for all.
+
+        A timeline that cannot be read comes at the end of every page, with its `error`. One that
+        gets a message while the pages are read can be missed or repeated.
         """
         if [timelines, prefix, memberships].count(None) != 2:
             raise ValueError("give exactly one of timelines, prefix and memberships")

@@ -121,7 +121,13 @@ class InboxSync:
     async def _find_restarts(self, progress: Progress, references: list[Reference]) -> None:
         """A known id is that of a late copy, unless its conversation has begun anew."""
         suspects = {r.conversation for r in references if r.id <= progress.position(r.conversation)}
-        for head in await self._conversations.heads(suspects):
+        try:
+            heads = await self._conversations.heads(suspects)
+        except AccessError as error:
+            if error.reason != "PERMISSION_DENIED":
+                raise
+            return  # The user has lost access to one. The others' next late copies ask again.
+        for head in heads:
             if head.last_id < progress.position(head.timeline):
                 membership = (await self._ask()).get(head.timeline, _ALL)
                 if progress.is_beyond(head.timeline, head.last_id, membership):

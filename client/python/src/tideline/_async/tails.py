@@ -62,10 +62,9 @@ class _Stream(ABC, Generic[Event]):
     def __aiter__(self) -> Self:
         return self
 
-    async def events(self) -> AsyncIterator[Event]:
+    def events(self) -> AsyncIterator[Event]:
         """All events, including heartbeats and damage."""
-        while (event := await self._next_event()) is not None:
-            yield event
+        return _Events(self)
 
     async def _next_event(self) -> Event | None:
         attempts = Attempts(Kind.READ, math.inf)
@@ -73,25 +72,24 @@ class _Stream(ABC, Generic[Event]):
             if self._events:
                 return self._events.popleft()
             try:
-                reply = await self._read()
+                await self._fetch()
             except grpc.RpcError as failure:
                 if self._is_open():
                     await self._recover(failure, attempts)
-            else:
-                self._events.extend(() if reply is None else self._decode(reply))
         return None
 
     def _is_open(self) -> bool:
         return not self._is_closed and not self._caller.is_closed
 
-    async def _read(self) -> bytes | None:
-        caller, replies, reply = self._caller, self._replies, None
-        is_new = replies is None
+    async def _fetch(self) -> None:
+        """Queues the events of one reply. If that fails at any point, the stream begins anew."""
+        caller, replies = self._caller, self._replies
+        is_new, is_queued = replies is None, False
         try:
             if replies is None:
                 self._address, self._token = caller.nodes.current, await caller.token()
                 if not self._is_open():
-                    return None
+                    return
                 request = self._request()
                 replies = self._replies = caller.channels[self._address].stream(
                     METHODS[request.DESCRIPTOR.full_name],
@@ -100,11 +98,14 @@ class _Stream(ABC, Generic[Event]):
                 )
             # Asked after the stream is known, so that `close` either finds it or is seen here.
             reply = await replies.read() if self._is_open() else None
-            if is_new and reply is not None:
-                caller.nodes.answered(await replies.headers())
-            return reply
-        finally:
             if reply is None:
+                return
+            if is_new:
+                caller.nodes.answered(await replies.headers())
+            self._events.extend(list(self._decode(reply)))
+            is_queued = True
+        finally:
+            if not is_queued:
                 self._hang_up()
 
     async def _recover(self, failure: grpc.RpcError, attempts: Attempts) -> None:
@@ -120,6 +121,22 @@ class _Stream(ABC, Generic[Event]):
         replies, self._replies = self._replies, None
         if replies is not None:
             replies.cancel()
+
+
+class _Events(Generic[Event]):
+    """Unlike a generator, it goes on after an error or a cancelled wait."""
+
+    def __init__(self, stream: _Stream[Event]) -> None:
+        self._stream = stream
+
+    def __aiter__(self) -> Self:
+        return self
+
+    async def __anext__(self) -> Event:
+        event = await self._stream._next_event()
+        if event is None:
+            raise StopAsyncIteration
+        return event
 
 
 class Tail(_Stream[TailEvent]):

@@ -79,3 +79,17 @@ a device whose inbox was trimmed falls back to the conversations, and returns:
   - inbox: {store: inbox, timeline: [~ana], conversationStore: chat,
             conversations: [{timeline: [~a], after: 0}, {timeline: [~z], after: 1}]}
     gives: {fellBack: false, delivered: [{timeline: [~z], id: 3}]}
+
+a late copy from a conversation that the user may not read does not block their inbox:
+  - append: {timeline: [~ana], message: {text: one, conversation: ~room, conversation_sequence_id: 1}}
+    by: admin
+  - newToken: {user: ~ana}
+  - connect: {addresses: [<secured>], ca: <ca>, token: <token>}
+  - inbox: {timeline: [~ana], conversationStore: chat, conversations: []}
+    gives: {delivered: [{timeline: [~room], id: 1}]}
+  - append: {timeline: [~ana], message: {text: one, conversation: ~room, conversation_sequence_id: 1}}
+    by: admin
+  - append: {timeline: [~ana], message: {text: two, conversation: ~other, conversation_sequence_id: 1}}
+    by: admin
+  - inbox: {timeline: [~ana], conversationStore: chat, conversations: []}
+    gives: {delivered: [{timeline: [~other], id: 1}]}

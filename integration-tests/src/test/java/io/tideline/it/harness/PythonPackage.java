@@ -14,9 +14,9 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The wheel of {@code client/python}, built from its sdist and installed once for all JVMs of a run. Its tools and
- * dependencies are those of the interpreter in {@code TIDELINE_PYTHON}; without them a test is
- * skipped.
+ * The wheel of {@code client/python}, built from its sdist and installed once for all JVMs of a
+ * run. Its tools and dependencies are those of the interpreter in {@code TIDELINE_PYTHON}; without
+ * them a test is skipped.
  */
 public final class PythonPackage {
 

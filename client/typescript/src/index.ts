@@ -1,4 +1,5 @@
 export { filter } from "./data/filters.js";
+export { jsonReplacer } from "./data/json.js";
 export { query } from "./data/queries.js";
 export { double, GeoPoint, json } from "./data/values.js";
 export { BatchError, TidelineError } from "./errors.js";
@@ -20,7 +21,7 @@ export type { Filter } from "./data/filters.js";
 export type { Query } from "./data/queries.js";
 export type { Int64 } from "./data/scalars.js";
 export type { Timeline } from "./data/timelines.js";
-export type { Fields, Typed } from "./data/values.js";
+export type { Fields, Stored, Typed } from "./data/values.js";
 export type { Reason } from "./errors.js";
 export type { InboxBatch, InboxEvent, InboxOptions, InboxReference, Membership } from "./inbox/events.js";
 export type { InboxSync } from "./inbox/sync.js";

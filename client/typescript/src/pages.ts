@@ -15,8 +15,16 @@ export interface Page<T> {
 
 /** A result of any length. Each iteration begins anew, and fetches a page only when it needs one. */
 export class Pages<T, P extends Page<T> = Page<T>> implements AsyncIterable<T> {
-  /** @param page fetches one page: the first, or the one that an earlier page of the same request names */
-  constructor(readonly page: (token?: string) => Promise<P>) {}
+  readonly #fetch: (token: string | undefined) => Promise<P>;
+
+  constructor(fetch: (token: string | undefined) => Promise<P>) {
+    this.#fetch = fetch;
+  }
+
+  /** The page that an earlier one of the same request names. Without a token, or with an empty one, the first. */
+  page(token?: string | null): Promise<P> {
+    return this.#fetch(token === null || token === "" ? undefined : token);
+  }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<T, void> {
     let token: string | undefined;

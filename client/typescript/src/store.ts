@@ -18,6 +18,7 @@ import { promised, unless } from "./errors.js";
 import { TimelineService } from "./gen/tideline/v1/timeline_pb.js";
 import type { Pages } from "./pages.js";
 import type { CallOptions } from "./rpc/caller.js";
+import { interruptible } from "./rpc/waits.js";
 
 const { method } = TimelineService;
 
@@ -114,7 +115,7 @@ export class Store<M extends object = Fields> {
    * It resumes on any node for as long as failures are temporary. Leave the loop, or close the client, to end it.
    */
   tail(positions: readonly reads.Position[], options: TailOptions = {}): AsyncGenerator<Entry<M>, void> {
-    return tail<M>(this.#target, positions, options);
+    return interruptible(options.signal, (signal) => tail<M>(this.#target, positions, { ...options, signal }));
   }
 
   /** The heads of any number of timelines, in their order. */

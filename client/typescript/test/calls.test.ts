@@ -1,7 +1,8 @@
 // The calls and options that the table of ClientBehavioursIT does not have.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { BatchError, filter, type Gap, query } from "@tideline/client";
+import { getTextEncoding } from "@bufbuild/protobuf/wire";
+import { BatchError, double, filter, type Gap, jsonReplacer, query } from "@tideline/client";
 import { newStore, tideline } from "./real-node.js";
 
 const rooms = await newStore({ index: { text: "text", n: "long" }, metaIndex: { kind: "keyword" } });
@@ -23,6 +24,86 @@ test("JSON comes back as it was given", async () => {
 
   const message = { value, time: 1000, inner: { time: "1970-01-01T00:00:01.000Z" } };
   assert.deepEqual((await rooms.get("json", id))?.message, message);
+});
+
+test("the type of a message that is read tells what has become of dates and bigints", async () => {
+  type Json = string | Json[] | { [name: string]: Json };
+  const typed = tideline.store<{ at: Date; n: bigint; inner: { at: Date[] }; any?: Json }>(rooms.name);
+  const { id } = await typed.append("typed", { at: new Date(5), n: 7n, inner: { at: [new Date(0)] } });
+
+  const message = (await typed.get("typed", id))?.message ?? {};
+
+  const expected: typeof message = { at: 5, n: 7, inner: { at: ["1970-01-01T00:00:00.000Z"] } };
+  assert.deepEqual(message, expected);
+});
+
+test("meta and changes may be typed by an interface", async () => {
+  interface Room {
+    title: string;
+  }
+  const room: Room = { title: "Team" };
+
+  await rooms.meta.put("titled", room);
+  await rooms.meta.update("titled", { set: room });
+
+  assert.deepEqual((await rooms.meta.get("titled"))?.fields, room);
+});
+
+test("a result can be written as JSON", async () => {
+  await rooms.append("written", { large: 2n ** 60n, bytes: Buffer.of(1, 2) });
+
+  const text = JSON.stringify(await rooms.get("written", 1), jsonReplacer);
+
+  assert.match(text, /"id":"1"/);
+  assert.match(text, /"large":"1152921504606846976"/);
+  assert.match(text, /"bytes":"AQI="/);
+});
+
+test("a leading U+FEFF is kept, and other users of Protobuf-ES keep its default", async () => {
+  await rooms.append("\uFEFFmarked", { text: "\uFEFFa" });
+
+  const { value } = await rooms.tail([{ timeline: "\uFEFFmarked" }]).next();
+
+  assert.deepEqual([value?.timeline, value?.message], ["\uFEFFmarked", { text: "\uFEFFa" }]);
+  assert.equal(getTextEncoding().decodeUtf8(Buffer.from("\uFEFFa")), "a");
+});
+
+test("a filter compares numbers as JavaScript does, however they are stored", async () => {
+  const numbers = [-1e30, -2, -1.5, 0, 1, 1.1, 1.2, 2, 2.5, 2 ** 53 - 1, 1e30];
+  const messages = numbers.flatMap((n) => [n, double(n)].map((price) => ({ price, inner: { price } })));
+  await rooms.appendAll(messages.map((message) => ({ timeline: "prices", message })));
+
+  for (const operand of [-1e30, -1.5, 1, 1.2, 2 ** 60, 2 ** 63]) {
+    const holds = {
+      eq: (n: number) => n === operand,
+      ne: (n: number) => n !== operand,
+      lt: (n: number) => n < operand,
+      lte: (n: number) => n <= operand,
+      gt: (n: number) => n > operand,
+      gte: (n: number) => n >= operand,
+    };
+    for (const name of ["eq", "ne", "lt", "lte", "gt", "gte"] as const) {
+      for (const field of ["price", "inner.price"]) {
+        const found = await rooms.scan("prices", { where: filter[name](field, operand) }).toArray();
+        const expected = numbers.filter(holds[name]).flatMap((n) => [n, n]);
+        assert.deepEqual(
+          found.map(({ message }) => message.price),
+          expected,
+          `${field} ${name} ${operand}`,
+        );
+      }
+    }
+  }
+});
+
+test("a page token cannot widen a scan, and an absent one may be null or empty", async () => {
+  await fill("range", 5);
+
+  assert.deepEqual(ids((await rooms.scan("range", { from: 4 }).page("1")).items), [4, 5]);
+  assert.deepEqual(ids((await rooms.scan("range", { backward: true, to: 3 }).page("9")).items), [2, 1]);
+  assert.deepEqual(ids((await rooms.scan("range", { from: new Date("2999-01-01") }).page("1")).items), []);
+  assert.equal((await rooms.scan("range").page("")).items.length, 5);
+  assert.equal((await rooms.timelines({ prefix: "range" }).page(null)).items.length, 1);
 });
 
 test("a scan pages in both directions, from a time too, and tells of a gap once", async () => {

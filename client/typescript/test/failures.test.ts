@@ -1,6 +1,7 @@
 // The retry rules where the table of ClientBehavioursIT does not reach.
 import assert from "node:assert/strict";
-import { EventEmitter, once } from "node:events";
+import { EventEmitter, getEventListeners, once } from "node:events";
+import { Readable } from "node:stream";
 import { test } from "node:test";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { BatchError, Tideline, TidelineError } from "@tideline/client";
@@ -124,6 +125,65 @@ test("a signal ends a call with its reason, and closing with an unknown outcome"
   await assert.rejects(rooms.append("team", { n: 3 }), { reason: "CLIENT_CLOSED", outcomeUnknown: false });
 });
 
+test("calls share one listener of their signal, which goes with the last", async (t) => {
+  const rooms = connect(t, await fakeNode(t, { append: (_, call) => hang(call), get: () => ({ entry: {} }) })).store(
+    "rooms",
+  );
+  const stop = new AbortController();
+  const { signal } = stop;
+  await rooms.get("team", 1, { signal });
+  assert.equal(getEventListeners(signal, "abort").length, 0);
+
+  const sending = Array.from({ length: 20 }, (_, n) => rooms.append("team", { n }, { signal }));
+  await rooms.get("team", 1, { signal });
+  assert.equal(getEventListeners(signal, "abort").length, 1);
+  stop.abort();
+
+  await Promise.all(sending.map((one) => assert.rejects(one, { name: "AbortError" })));
+});
+
+test("more tails than a connection has streams get their entries, and hold up no call", async (t) => {
+  const node = await fakeNode(t, {
+    append: () => ({ sequenceId: 2n }),
+    async *tail({ positions: [position] }, call) {
+      const value = { timeline: position?.timeline, entries: [{ sequenceId: 1n }], coverage: {} };
+      yield { event: { case: "entries", value } };
+      await hang(call);
+    },
+  });
+  const rooms = connect(t, node).store("rooms");
+
+  const firsts = await Promise.all(Array.from({ length: 101 }, () => rooms.tail([{ timeline: "team" }]).next()));
+
+  assert.ok(firsts.every(({ value }) => value?.id === 1n));
+  assert.equal((await rooms.append("team", { n: 2 })).id, 2n);
+});
+
+test("a quiet tail ends when its reader leaves", async (t) => {
+  const events = new EventEmitter();
+  const node = await fakeNode(t, {
+    async *tail(_, call) {
+      events.emit("open");
+      call.signal.addEventListener("abort", () => events.emit("closed"));
+      yield await hang(call);
+    },
+  });
+  const tideline = connect(t, node);
+  const inbox = { store: "inboxes", timeline: "ana" };
+  const options = { inbox, conversationStore: "rooms", reference: () => undefined, memberships: () => [], state: null };
+
+  const following = tideline.inboxSync(options).follow();
+  const waiting = following.next();
+  await once(events, "open");
+  await Promise.all([once(events, "closed"), following.return()]);
+  assert.equal((await waiting).done, true);
+
+  const stream = Readable.from(tideline.store("rooms").tail([{ timeline: "team" }])).resume();
+  await once(events, "open");
+  stream.destroy(new RangeError("the page has closed"));
+  await Promise.all([once(events, "closed"), assert.rejects(once(stream, "close"), RangeError)]);
+});
+
 test("calls that share a failed token function keep their own keys", async (t) => {
   let asked = 0;
   const token = () => Promise.reject(new Error(`logged out ${++asked}`));
@@ -209,6 +269,7 @@ test("arguments that would be changed or misread are refused before they are sen
 
   await assert.rejects(append({ inner: NaN }), { reason: "NOT_FINITE", field });
   await assert.rejects(append(new Date(NaN)), { reason: "NOT_FINITE", field });
+  await assert.rejects(append({ inner: new Date(NaN) }), { reason: "NOT_FINITE", field });
   await assert.rejects(append(2n ** 63n), { reason: "OUT_OF_RANGE", field });
   await assert.rejects(append(["\ud800"]), { reason: "INVALID_UTF8", field: `${field}[0]` });
   await assert.rejects(append(new Map([[1, 2]])), { reason: "MALFORMED_REQUEST", value: "an instance of Map" });

@@ -11,7 +11,10 @@ import { TimelineService } from "../dist/gen/tideline/v1/timeline_pb.js";
 
 /** Serves on loopback until the test ends, and returns its address. */
 export async function fakeNode(t: TestContext, calls: Partial<ServiceImpl<typeof TimelineService>>): Promise<string> {
-  const server = createServer(connectNodeAdapter({ routes: (router) => router.service(TimelineService, calls) }));
+  const server = createServer(
+    { settings: { maxConcurrentStreams: 100 } },
+    connectNodeAdapter({ routes: (router) => router.service(TimelineService, calls) }),
+  );
   const sessions: Http2Session[] = [];
   server.on("session", (session) => sessions.push(session));
   t.after(() => {

@@ -9,6 +9,7 @@ import { outcomeOf, sendBatch } from "../rpc/batch.js";
 import type { CallOptions } from "../rpc/caller.js";
 import { ofItem } from "../rpc/failures.js";
 import { attemptTimes, withKey } from "../rpc/keys.js";
+import { interruptible } from "../rpc/waits.js";
 import { TIMELINES_MAX } from "./reads.js";
 import { type StreamOptions, timing } from "./tail.js";
 import type { Target } from "./target.js";
@@ -93,7 +94,11 @@ export class CursorCalls {
    * The present cursors of up to 1,000 timelines, then each that moves, at its newest position. It resumes by itself.
    * A cursor may come again unchanged.
    */
-  async *tail(timelines: readonly Timeline[], options: CursorTailOptions = {}): AsyncGenerator<Cursor, void> {
+  tail(timelines: readonly Timeline[], options: CursorTailOptions = {}): AsyncGenerator<Cursor, void> {
+    return interruptible(options.signal, (signal) => this.#tail(timelines, { ...options, signal }));
+  }
+
+  async *#tail(timelines: readonly Timeline[], options: CursorTailOptions): AsyncGenerator<Cursor, void> {
     const { caller, store } = this.#target;
     const { heartbeatIntervalMs, silenceMs } = timing(options);
     const reader = encodeText(options.reader ?? "", "reader");

@@ -25,7 +25,7 @@ export interface Meta {
 
 export interface MetaItem {
   timeline: Timeline;
-  fields: Fields;
+  fields: object;
   /** Fails with META_ALREADY_EXISTS instead of replacing meta. */
   ifAbsent?: boolean;
 }
@@ -56,7 +56,7 @@ export class MetaCalls {
   }
 
   /** Replaces all fields, and returns the revision. It is not repeated after an unknown outcome; `putAll` is. */
-  async put(timeline: Timeline, fields: Fields, options: CallOptions & Pick<MetaItem, "ifAbsent"> = {}) {
+  async put(timeline: Timeline, fields: object, options: CallOptions & Pick<MetaItem, "ifAbsent"> = {}) {
     const { caller, store } = this.#target;
     const request = { store, ...encodeItem({ timeline, fields, ifAbsent: options.ifAbsent }, "") };
     return (await caller.call("single", method.putMeta, request, options)).revision;

@@ -34,12 +34,19 @@ export function scan<M>({ caller, store }: Target, timeline: Timeline, options: 
   return new Pages<Entry<M>, EntryPage<M>>(async (token) => {
     if (token !== undefined && !/^-?\d{1,19}$/.test(token)) throw invalidPageToken(token);
     const moved = token === undefined ? undefined : BigInt(token);
-    const from = backward ? options.from : (moved ?? options.from);
+    const { from } = options;
     const range = {
       fromTimeMs: from instanceof Date ? encodeTime(from, "from_time_ms") : undefined,
       fromSequenceId: from instanceof Date ? undefined : encodeOptionalInt64(from, "from_sequence_id"),
-      toSequenceId: encodeOptionalInt64(backward ? (moved ?? options.to) : options.to, "to_sequence_id"),
+      toSequenceId: encodeOptionalInt64(options.to, "to_sequence_id"),
     };
+    // A token may come from a stranger, so it only narrows the range.
+    if (moved !== undefined && backward) {
+      if (moved < (range.toSequenceId ?? Infinity)) range.toSequenceId = moved;
+    } else if (moved !== undefined && moved > (range.fromSequenceId ?? -Infinity)) {
+      range.fromSequenceId = moved;
+      range.fromTimeMs = undefined;
+    }
     const projection = encodeProjection(options.fields);
     const request = { store, timeline: id, direction, filter, limit, projection, ...range };
     const reply = await caller.call("read", TimelineService.method.scan, request, options);
@@ -52,7 +59,11 @@ export function scan<M>({ caller, store }: Target, timeline: Timeline, options: 
       told = firstRetainedId;
       onGap?.({ timeline: name, firstRetainedId });
     }
-    const items = reply.entries.map((entry) => decodeEntry<M>(name, entry));
+    // The node takes a time or an id, not both.
+    const entries = reply.entries.filter(
+      ({ appendTimeMs }) => !(from instanceof Date) || appendTimeMs >= from.getTime(),
+    );
+    const items = entries.map((entry) => decodeEntry<M>(name, entry));
     return { items, coverage, next: hasMore ? String(backward ? nextId + 1n : nextId) : undefined };
   });
 }

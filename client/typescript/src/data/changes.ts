@@ -2,13 +2,13 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { invalid, TidelineError } from "../errors.js";
 import type { FieldOperationSchema } from "../gen/tideline/v1/operation_pb.js";
 import { encodeTexts, type Int64 } from "./scalars.js";
-import { encodeMap, encodeValue, type Fields, type Typed } from "./values.js";
+import { encodeMap, encodeValue, type Typed } from "./values.js";
 
 /** Changes of whole fields, at most one for each. They are applied together, and need no read before. */
 export interface Changes {
-  set?: Fields;
+  set?: object;
   remove?: readonly string[];
-  setIfAbsent?: Fields;
+  setIfAbsent?: object;
   /** An absent field counts as 0. A fraction cannot be added to an integer, so begin such a sum with `double`. */
   increment?: Record<string, Int64 | Typed>;
   /** Appends the strings that a list lacks. An absent field counts as an empty list. */

@@ -2,14 +2,14 @@ import { promised } from "../errors.js";
 import * as wire from "../gen/tideline/v1/types_pb.js";
 import { decodeTime } from "./scalars.js";
 import { decodeTimeline, type Timeline } from "./timelines.js";
-import { decodeMessage, type Fields } from "./values.js";
+import { decodeMessage, type Fields, type Stored } from "./values.js";
 
 export interface Entry<M = Fields> {
   timeline: Timeline;
   id: bigint;
   time: Date;
   /** Empty if the entry is recalled or announces a change. */
-  message: Partial<M>;
+  message: Stored<M>;
   revision: number;
   recalled: boolean;
   /** Set if this entry announces that another one has changed. */
@@ -61,7 +61,7 @@ export function decodeEntry<M>(timeline: Timeline, entry: wire.Entry): Entry<M> 
     timeline,
     id: entry.sequenceId,
     time: decodeTime(entry.appendTimeMs),
-    message: decodeMessage(entry.message) as Partial<M>,
+    message: decodeMessage(entry.message) as Stored<M>,
     revision: entry.revision,
     recalled: entry.recalled,
     ...(type && { change: { type, target: entry.targetSequenceId } }),

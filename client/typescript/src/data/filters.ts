@@ -1,9 +1,12 @@
 import { create } from "@bufbuild/protobuf";
 import { ComparisonOperator, type Filter, FilterSchema } from "../gen/tideline/v1/types_pb.js";
 import { encodeText } from "./scalars.js";
-import { encodeValue } from "./values.js";
+import { double, encodeValue } from "./values.js";
 
 export type { Filter };
+
+const { EQUAL, NOT_EQUAL, LESS, LESS_OR_EQUAL, GREATER, GREATER_OR_EQUAL } = ComparisonOperator;
+const [INT64_MIN, INT64_MAX] = [-(2n ** 63n), 2n ** 63n - 1n];
 
 function comparing(operator: ComparisonOperator) {
   return (field: string, operand: unknown): Filter => {
@@ -12,14 +15,40 @@ function comparing(operator: ComparisonOperator) {
   };
 }
 
-/** Conditions on the fields of a message or of meta. A field that is absent or of another type does not match. */
+/** Numbers are stored as int64 or as double, and a node compares within one type. So a number is compared as both. */
+function comparingNumbers(operator: ComparisonOperator) {
+  return (field: string, operand: unknown): Filter => {
+    if (typeof operand !== "number") return comparing(operator)(field, operand);
+    const ofDoubles = comparing(operator)(field, double(operand));
+    return filter.or(ofDoubles, ...ofIntegers(field, operator, operand));
+  };
+}
+
+/** Conditions of which one holds for just the integers that compare so with the number. */
+function ofIntegers(field: string, operator: ComparisonOperator, operand: number): Filter[] {
+  const [floor, ceiling] = [BigInt(Math.floor(operand)), BigInt(Math.ceil(operand))];
+  if (floor === ceiling && floor >= INT64_MIN && floor <= INT64_MAX) return [comparing(operator)(field, floor)];
+  const conditions = [];
+  if ([NOT_EQUAL, LESS, LESS_OR_EQUAL].includes(operator) && floor >= INT64_MIN) {
+    conditions.push(comparing(LESS_OR_EQUAL)(field, floor < INT64_MAX ? floor : INT64_MAX));
+  }
+  if ([NOT_EQUAL, GREATER, GREATER_OR_EQUAL].includes(operator) && ceiling <= INT64_MAX) {
+    conditions.push(comparing(GREATER_OR_EQUAL)(field, ceiling > INT64_MIN ? ceiling : INT64_MIN));
+  }
+  return conditions;
+}
+
+/**
+ * Conditions on the fields of a message or of meta. A field that is absent or of another type does not match. A number
+ * compares with both int64 and double, and counts as up to four conditions on two levels; a bigint only with int64.
+ */
 export const filter = {
-  eq: comparing(ComparisonOperator.EQUAL),
-  ne: comparing(ComparisonOperator.NOT_EQUAL),
-  lt: comparing(ComparisonOperator.LESS),
-  lte: comparing(ComparisonOperator.LESS_OR_EQUAL),
-  gt: comparing(ComparisonOperator.GREATER),
-  gte: comparing(ComparisonOperator.GREATER_OR_EQUAL),
+  eq: comparingNumbers(EQUAL),
+  ne: comparingNumbers(NOT_EQUAL),
+  lt: comparingNumbers(LESS),
+  lte: comparingNumbers(LESS_OR_EQUAL),
+  gt: comparingNumbers(GREATER),
+  gte: comparingNumbers(GREATER_OR_EQUAL),
   startsWith: comparing(ComparisonOperator.PREFIX),
   /** The list of strings has this element. */
   includes: comparing(ComparisonOperator.CONTAINS),

@@ -1,4 +1,5 @@
 // JSON whose integers keep all their digits. JSON.stringify refuses bigints, and turns NaN and a Map into other values.
+import { base64Encode } from "@bufbuild/protobuf/wire";
 import { invalid } from "../errors.js";
 import { decodeInteger, describe, encodeDouble, encodeText, isPlainObject } from "./scalars.js";
 
@@ -6,6 +7,8 @@ import { decodeInteger, describe, encodeDouble, encodeText, isPlainObject } from
 const DEPTH_MAX = 64;
 
 export function encodeJson(given: unknown, field: string, depth = 0): string {
+  // The JSON of an invalid date is null.
+  if (given instanceof Date) encodeDouble(given.getTime(), field);
   const value = hasToJson(given) ? given.toJSON() : given;
   if (value === null || typeof value === "boolean" || typeof value === "bigint") return String(value);
   if (typeof value === "string") return JSON.stringify(encodeText(value, field));
@@ -26,6 +29,12 @@ export function encodeJson(given: unknown, field: string, depth = 0): string {
 /** A Buffer has the method too, but would not come back as bytes. */
 function hasToJson(value: unknown): value is { toJSON(): unknown } {
   return !ArrayBuffer.isView(value) && typeof (value as { toJSON?: unknown } | null | undefined)?.toJSON === "function";
+}
+
+/** Lets `JSON.stringify` write results: a bigint becomes a string of its digits, and bytes become base64. */
+export function jsonReplacer(_name: string, value: unknown): unknown {
+  if (typeof value === "bigint") return String(value);
+  return value instanceof Uint8Array ? base64Encode(value) : value;
 }
 
 /** A string, with the colon after it if it is a name; or a number. */

@@ -17,6 +17,25 @@ import {
 /** The fields of a message or of meta. Fields that are undefined are left out. */
 export type Fields = Record<string, unknown>;
 
+/** What a read returns for a message of the type M. Any field may be absent, and dates and bigints change their type. */
+export type Stored<M> = { [K in keyof M]?: StoredField<M[K]> };
+
+type StoredField<V> = V extends Date ? number : V extends Uint8Array ? Uint8Array : StoredJson<V>;
+
+type StoredJson<V> = V extends Date
+  ? string
+  : V extends bigint
+    ? number | bigint
+    : V extends Typed
+      ? unknown
+      : V extends readonly [unknown, ...unknown[]]
+        ? { [K in keyof V]: StoredJson<V[K]> }
+        : V extends readonly (infer E)[]
+          ? StoredJson<E>[]
+          : V extends object
+            ? { [K in keyof V]: StoredJson<V[K]> }
+            : V;
+
 /** A point on the earth, in degrees. */
 export class GeoPoint {
   constructor(

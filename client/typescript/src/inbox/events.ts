@@ -11,7 +11,7 @@ export interface InboxOptions {
   /** The user's conversations, without a cache. Of one that is missing, the device skips what its inbox lacks. */
   memberships: () => Iterable<Membership> | AsyncIterable<Membership> | Promise<Iterable<Membership>>;
   /** The state of an earlier batch. Without it, the device is new. */
-  state?: string;
+  state?: string | null;
   /** About how many entries a batch has: by default 200, at most 1,000. */
   limit?: number;
 }

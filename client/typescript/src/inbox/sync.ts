@@ -4,6 +4,7 @@ import type { Fields } from "../data/values.js";
 import { promised, TidelineError } from "../errors.js";
 import { TimelineService } from "../gen/tideline/v1/timeline_pb.js";
 import type { Caller, CallOptions } from "../rpc/caller.js";
+import { interruptible } from "../rpc/waits.js";
 import type { InboxBatch, InboxOptions } from "./events.js";
 import { beginFallBack, continueFallBack } from "./fall-back.js";
 import { deliverPage } from "./page.js";
@@ -27,7 +28,7 @@ export class InboxSync {
   constructor(caller: Caller, options: InboxOptions) {
     this.#caller = caller;
     this.#options = options;
-    this.#state = decodeState(options.state);
+    this.#state = decodeState(options.state ?? undefined);
   }
 
   /** Has the next pulls read every conversation. That finds at once what a crashed sender wrote to no inbox. */
@@ -62,7 +63,11 @@ export class InboxSync {
   }
 
   /** Catches up, and again whenever the inbox has news. It outlasts temporary failures, as a tail does. */
-  async *follow(options: StreamOptions = {}): AsyncGenerator<InboxBatch, void> {
+  follow(options: StreamOptions = {}): AsyncGenerator<InboxBatch, void> {
+    return interruptible(options.signal, (signal) => this.#follow({ ...options, signal }));
+  }
+
+  async *#follow(options: StreamOptions): AsyncGenerator<InboxBatch, void> {
     const { store, timeline } = this.#options.inbox;
     const { heartbeatIntervalMs, silenceMs } = timing(options);
     const request = () => {

@@ -9,8 +9,9 @@ import { Code, ConnectError } from "@connectrpc/connect";
 import { createAsyncIterable } from "@connectrpc/connect/protocol";
 import { TidelineError } from "../errors.js";
 import { type CallKind, ofCall } from "./failures.js";
-import type { Link } from "./link.js";
+import type { Connection, Link } from "./link.js";
 import type { Nodes } from "./nodes.js";
+import { parseReply, withRawReply } from "./replies.js";
 import { forward, within } from "./waits.js";
 
 /** One try of a call on one node. It fails with a TidelineError, or with the reason of its signal. */
@@ -34,13 +35,19 @@ export class Attempt {
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
   ): Promise<MessageShape<O>> {
-    const headers = await this.#connect();
+    const headers = await this.#connect(this.link.calls);
     // For Connect, 0 means no timeout.
     const timeoutMs = Math.max(1, Math.ceil(this.endsAt.call - performance.now()));
     try {
-      const reply = await this.link.transport.unary(method, this.signal, timeoutMs, headers, request);
+      const reply = await this.link.calls.transport.unary(
+        withRawReply(method),
+        this.signal,
+        timeoutMs,
+        headers,
+        request,
+      );
       this.nodes.learn(reply.header);
-      return reply.message;
+      return parseReply(method.output, reply.message);
     } catch (error) {
       throw this.#decode(error);
     }
@@ -52,30 +59,34 @@ export class Attempt {
     request: MessageInitShape<I>,
     silenceMs: number,
   ): AsyncGenerator<MessageShape<O>, never> {
-    const headers = await this.#connect();
+    const connection = this.link.reserve();
     const stream = new AbortController();
     const detach = forward(this.signal, stream);
     const heard = <T>(promise: Promise<T>) =>
       within(promise, silenceMs, this.signal, () => new ConnectError(`no heartbeat for ${silenceMs} ms`));
     try {
+      const headers = await this.#connect(connection);
       const requests = createAsyncIterable([request]);
-      const reply = await heard(this.link.transport.stream(method, stream.signal, undefined, headers, requests));
+      const reply = await heard(
+        connection.transport.stream(withRawReply(method), stream.signal, undefined, headers, requests),
+      );
       this.nodes.learn(reply.header);
       const messages = reply.message[Symbol.asyncIterator]();
       for (;;) {
         const next = await heard(messages.next());
         if (next.done) throw new ConnectError("the stream has ended", Code.Unavailable);
-        yield next.value;
+        yield parseReply(method.output, next.value);
       }
     } catch (error) {
       throw this.#decode(error);
     } finally {
       detach();
       stream.abort();
+      connection.release();
     }
   }
 
-  async #connect(): Promise<Headers> {
+  async #connect(connection: Connection): Promise<Headers> {
     const headers = this.nodes.headers();
     if (this.token) {
       const late = () => new TidelineError("DEADLINE_EXCEEDED", "the token function is late", { retryable: true });
@@ -84,7 +95,7 @@ export class Attempt {
     }
     try {
       const late = () => new Error("no answer in time");
-      await within(this.link.connect(), this.endsAt.connecting - performance.now(), this.signal, late);
+      await within(connection.connect(), this.endsAt.connecting - performance.now(), this.signal, late);
     } catch (cause) {
       this.signal.throwIfAborted();
       const message = `no connection to ${this.link.address}: ${ConnectError.from(cause).rawMessage}`;

@@ -10,7 +10,6 @@ import { Attempt } from "./attempt.js";
 import { type CallKind, withOutcome } from "./failures.js";
 import type { TlsOptions } from "./link.js";
 import { Nodes } from "./nodes.js";
-import { keepByteOrderMarks } from "./text-encoding.js";
 import { Tokens, type TokenSource } from "./tokens.js";
 import { forward, sleep, within } from "./waits.js";
 
@@ -56,9 +55,9 @@ export class Caller {
     this.#tokens = token === undefined ? undefined : new Tokens(token);
     this.#timeoutMs = checkTimeout(timeoutMs);
     this.#onRetry = onRetry;
-    keepByteOrderMarks();
   }
 
+  /** @internal */
   call<I extends DescMessage, O extends DescMessage>(
     kind: CallKind,
     method: DescMethodUnary<I, O>,
@@ -68,7 +67,11 @@ export class Caller {
     return this.retry(kind, options, (attempt) => attempt.send(method, request));
   }
 
-  /** Runs `work` until it succeeds, fails for good or runs out of time. Only reads may send several requests each time. */
+  /**
+   * Runs `work` until it succeeds, fails for good or runs out of time. Only reads may send several requests each time.
+   *
+   * @internal
+   */
   async retry<T>(kind: CallKind, options: CallOptions, work: (attempt: Attempt) => Promise<T>): Promise<T> {
     const timeoutMs = checkTimeout(options.timeoutMs ?? this.#timeoutMs);
     const deadline = performance.now() + timeoutMs;

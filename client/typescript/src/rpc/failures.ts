@@ -3,6 +3,7 @@ import { Code, type ConnectError } from "@connectrpc/connect";
 import { type Reason, TidelineError } from "../errors.js";
 import { type ErrorDetail, ErrorDetailSchema, ErrorReason } from "../gen/tideline/v1/error_pb.js";
 import type { ItemError } from "../gen/tideline/v1/types_pb.js";
+import { keepingByteOrderMarks } from "./replies.js";
 
 /** A repeatable write has no second effect when it is sent twice; a single one might. */
 export type CallKind = "read" | "repeatable" | "single";
@@ -40,7 +41,7 @@ const WITHOUT_DETAIL: Partial<Record<Code, Reason>> = {
 
 /** The error of an attempt that may have reached the node. */
 export function ofCall(error: ConnectError, kind: CallKind, address: string): TidelineError {
-  const [detail] = error.findDetails(ErrorDetailSchema);
+  const [detail] = keepingByteOrderMarks(() => error.findDetails(ErrorDetailSchema));
   if (detail) return ofDetail(detail, error.code, error.rawMessage, kind);
   if (error.rawMessage.startsWith("serialize binary")) {
     return new TidelineError("MALFORMED_REQUEST", error.rawMessage, { cause: error });

@@ -9,12 +9,24 @@ export interface TlsOptions {
   key?: string | Uint8Array;
 }
 
-/** The way to one node. `#link` in package.json chooses the implementation for Node.js or for browsers. */
-export interface Link {
-  readonly address: string;
-  readonly isEncrypted: boolean;
+/** @internal */
+export interface Connection {
   readonly transport: Transport;
   /** Rejects if the node is known to be unreachable. No request has been sent then. */
   connect(): Promise<void>;
+}
+
+/**
+ * The way to one node. `#link` in package.json chooses the implementation for Node.js or for browsers.
+ *
+ * @internal
+ */
+export interface Link {
+  readonly address: string;
+  readonly isEncrypted: boolean;
+  /** For calls with one reply. */
+  readonly calls: Connection;
+  /** A connection with room for one more stream, until `release`. */
+  reserve(): Connection & { release(): void };
   close(): void;
 }

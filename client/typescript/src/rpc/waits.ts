@@ -39,12 +39,53 @@ async function race<T>(
   }
 }
 
+/** One listener serves all calls that share a signal. Node.js warns of the eleventh, and walks all to add one. */
+const followers = new WeakMap<AbortSignal, Set<AbortController>>();
+
+function abortFollowers(this: AbortSignal): void {
+  for (const controller of followers.get(this) ?? []) controller.abort(this.reason);
+}
+
 /** Aborts the controller when the signal does. Returns the function that ends this. */
 export function forward(signal: AbortSignal | undefined, controller: AbortController): () => void {
-  const abort = () => {
-    controller.abort(signal?.reason);
+  if (!signal) return () => undefined;
+  if (signal.aborted) controller.abort(signal.reason);
+  const controllers = followers.get(signal) ?? new Set();
+  if (controllers.size === 0) signal.addEventListener("abort", abortFollowers);
+  followers.set(signal, controllers.add(controller));
+  return () => {
+    controllers.delete(controller);
+    if (controllers.size === 0) signal.removeEventListener("abort", abortFollowers);
   };
-  if (signal?.aborted) abort();
-  signal?.addEventListener("abort", abort);
-  return () => signal?.removeEventListener("abort", abort);
+}
+
+const LEFT = Symbol("the reader has left");
+
+/**
+ * A generator whose `return` and `throw` also end a waiting `next`. A plain one puts them off until its next item,
+ * so the tail of a quiet timeline would outlive the stream or subscription that has read it.
+ */
+export function interruptible<T>(
+  outer: AbortSignal | undefined,
+  open: (signal: AbortSignal) => AsyncGenerator<T, void>,
+): AsyncGenerator<T, void> {
+  const stop = new AbortController();
+  const generator = (async function* () {
+    const detach = forward(outer, stop);
+    try {
+      yield* open(stop.signal);
+    } catch (error) {
+      if (error !== LEFT) throw error;
+    } finally {
+      detach();
+    }
+  })();
+  for (const name of ["return", "throw"] as const) {
+    const leave = generator[name].bind(generator);
+    generator[name] = (value: undefined) => {
+      stop.abort(LEFT);
+      return leave(value);
+    };
+  }
+  return generator;
 }

@@ -7,11 +7,15 @@ export function openLink(address: string): Link {
   if (!/^https?:\/\/./.test(address)) {
     throw invalid("INVALID_NAME", "address", address, "the URL of a node's HTTP port, like https://node-1:7422");
   }
+  const calls = {
+    transport: createConnectTransport({ baseUrl: address, useBinaryFormat: true }),
+    connect: () => Promise.resolve(),
+  };
   return {
     address,
     isEncrypted: address.startsWith("https:"),
-    transport: createConnectTransport({ baseUrl: address, useBinaryFormat: true }),
-    connect: () => Promise.resolve(),
+    calls,
+    reserve: () => ({ ...calls, release: () => undefined }),
     close: () => undefined,
   };
 }

@@ -1,0 +1,39 @@
+// Protobuf-ES drops U+FEFF at the start of a string, which would change a text or name another timeline. Its only
+// setting for that is global. So the client parses replies itself, in one step during which no other code can run.
+import {
+  type DescMessage,
+  type DescMethod,
+  fromBinary,
+  type Message,
+  type MessageShape,
+  toBinary,
+} from "@bufbuild/protobuf";
+import { configureTextEncoding, getTextEncoding } from "@bufbuild/protobuf/wire";
+import { EmptySchema } from "@bufbuild/protobuf/wkt";
+import { Code, ConnectError } from "@connectrpc/connect";
+
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true, fatal: true });
+
+/** The same method, whose replies keep all their fields as unknown ones. */
+export function withRawReply<M extends DescMethod>(method: M): Omit<M, "output"> & { output: typeof EmptySchema } {
+  return { ...method, output: EmptySchema };
+}
+
+export function parseReply<O extends DescMessage>(schema: O, raw: Message<"google.protobuf.Empty">): MessageShape<O> {
+  const bytes = toBinary(EmptySchema, raw);
+  try {
+    return keepingByteOrderMarks(() => fromBinary(schema, bytes));
+  } catch (cause) {
+    throw ConnectError.from(cause, Code.Internal);
+  }
+}
+
+export function keepingByteOrderMarks<T>(parse: () => T): T {
+  const usual = getTextEncoding();
+  configureTextEncoding({ ...usual, decodeUtf8: (bytes) => decoder.decode(bytes) });
+  try {
+    return parse();
+  } finally {
+    configureTextEncoding(usual);
+  }
+}

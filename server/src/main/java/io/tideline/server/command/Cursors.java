@@ -25,9 +25,8 @@ final class Cursors {
     for (Command.CursorMove move : commit.moves()) {
       CursorRecord present = present(context, move);
       boolean stays =
-          present != null
-              && (move.sequenceId() <= present.sequenceId()
-                  || wasSetWithin(context, move, commit.retryAgeMillis()));
+          (present != null && move.sequenceId() <= present.sequenceId())
+              || wasSetWithin(context, move, commit.retryAgeMillis());
       results.add(stays ? standing(present) : put(context, move, present));
     }
     return new CursorsResult(results);

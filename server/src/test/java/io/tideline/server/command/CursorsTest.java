@@ -89,6 +89,17 @@ final class CursorsTest {
     }
   }
 
+  @Test
+  void aRetriedFirstCommitUndoesNoSetToZero() throws Exception {
+    try (MachineFixture fixture = new MachineFixture()) {
+      fixture.apply(1, options(SequenceMode.SEQUENCE_MODE_DENSE, 0, DAY), append("t", "", "v"));
+      assertThat(fixture.applyOne(20, set(0, "unread"))).isEqualTo(stored(0, 0));
+      assertThat(fixture.applyOne(30, new Command.CommitCursors(moves(1), 11)))
+          .isEqualTo(stored(0, 0));
+      assertThat(fixture.applyOne(40, commit("t", "r", 1))).isEqualTo(stored(1, 40));
+    }
+  }
+
   private static MachineFixture withCursorAtThree() throws Exception {
     MachineFixture fixture = new MachineFixture();
     fixture.apply(1, options(SequenceMode.SEQUENCE_MODE_DENSE, 0, DAY));

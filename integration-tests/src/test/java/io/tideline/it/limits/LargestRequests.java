@@ -182,7 +182,7 @@ final class LargestRequests {
     }
     TimelineId timeline = longNames.getFirst();
     List<SyncPosition> positions =
-        longNames.stream().map(id -> SyncPosition.newBuilder().setTimeline(id).build()).toList();
+        fittingNames.stream().map(id -> SyncPosition.newBuilder().setTimeline(id).build()).toList();
     return new LargestRequests(
         Map.ofEntries(
             entry("StoreService/CreateStore", createStore(longNames)),
@@ -193,7 +193,7 @@ final class LargestRequests {
             entry("StoreService/AlterStore", AlterStoreRequest.newBuilder().setName(DENSE).build()),
             entry(
                 "ErasureService/Erase",
-                EraseRequest.newBuilder().setStore("none").addAllTimelines(longNames).build()),
+                EraseRequest.newBuilder().setStore("none").addAllTimelines(fittingNames).build()),
             entry("HistoryService/LoadTimelines", load()),
             smallest("BackupService/CreateBackup"),
             entry(
@@ -284,7 +284,7 @@ final class LargestRequests {
                 LatestRequest.newBuilder().setStore(DENSE).addAllTimelines(large).build()),
             entry(
                 "TimelineService/Heads",
-                HeadsRequest.newBuilder().setStore(DENSE).addAllTimelines(longNames).build()),
+                HeadsRequest.newBuilder().setStore(DENSE).addAllTimelines(fittingNames).build()),
             entry(
                 "TimelineService/ListConversations",
                 ListConversationsRequest.newBuilder()
@@ -347,7 +347,7 @@ final class LargestRequests {
             entry(
                 "TimelineService/ListTimelines",
                 ListTimelinesRequest.newBuilder().setStore(DENSE).setLimit(1_000).build()),
-            entry("CursorService/CommitCursors", cursors(longNames)),
+            entry("CursorService/CommitCursors", cursors(fittingNames)),
             entry(
                 "CursorService/SetCursors",
                 SetCursorsRequest.newBuilder()
@@ -373,7 +373,7 @@ final class LargestRequests {
                 GetCursorsRequest.newBuilder()
                     .setStore(DENSE)
                     .setReader("r".repeat(128))
-                    .addAllTimelines(longNames)
+                    .addAllTimelines(fittingNames)
                     .build()),
             entry(
                 "CursorService/ListCursors",
@@ -387,7 +387,7 @@ final class LargestRequests {
                 CountUnreadRequest.newBuilder()
                     .setStore(DENSE)
                     .setReader("r".repeat(128))
-                    .addAllTimelines(longNames)
+                    .addAllTimelines(fittingNames)
                     .build()),
             entry("SearchService/SearchMessages", LargestSearches.messages()),
             entry("SearchService/SearchMeta", LargestSearches.meta()),

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
+import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.node.TestNode;
@@ -240,8 +241,10 @@ final class MonitoringTest {
       return told;
     }
     assertThat(told).contains("TimelineService/Append");
-    return TimelineServiceGrpc.getServiceDescriptor().getMethods().stream()
-        .map(method -> "TimelineService/" + method.getBareMethodName())
+    return Stream.of(
+            TimelineServiceGrpc.getServiceDescriptor(), CursorServiceGrpc.getServiceDescriptor())
+        .flatMap(service -> service.getMethods().stream())
+        .map(method -> method.getFullMethodName().replace("tideline.v1.", ""))
         .toList();
   }
 

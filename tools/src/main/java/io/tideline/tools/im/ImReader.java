@@ -117,8 +117,8 @@ public final class ImReader {
   }
 
   /**
-   * Says that he has read a conversation up to an id, or all that is his; this never moves the
-   * cursor back.
+   * Says that the user has read a conversation up to an id, or all that is theirs; this never moves
+   * the cursor back.
    */
   public void markRead(String conversation, long id) {
     TimelineKey timeline = ImStores.conversation(conversation);

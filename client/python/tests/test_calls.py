@@ -1,3 +1,4 @@
+import operator
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -84,6 +85,21 @@ def test_filters(store, room):
         ({}, [1, 2, 3]),
     ]:
         assert ids(store.scan(room, where=where)) == expected
+
+
+@pytest.mark.parametrize("compare", ["eq", "ne", "lt", "le", "gt", "ge"])
+def test_a_filter_compares_numbers_as_python_does(store, room, compare):
+    holds = getattr(operator, compare)
+    small = [-1.5, -1, -0.0, 0, 1, 1.0, 1.5, 2]
+    large = [-1e19, -(2**63), -(2.0**63), 2**53, 2.0**53, 2**53 + 1, 2**63 - 1, 2.0**63]
+    numbers = small + large
+    store.append_all([(room, {"price": n, "item": {"price": n}}) for n in numbers])
+    store.append(room, {"price": True, "item": {"price": "1"}})
+    for operand in numbers:
+        expected = [i for i, n in enumerate(numbers, 1) if holds(n, operand)]
+        for name in ("price", "item.price"):
+            found = ids(store.scan(room, where=holds(Field(name), operand)))
+            assert found == expected, (name, operand)
 
 
 def test_queries_with_order_highlights_and_pages(store, test, room):

@@ -60,6 +60,18 @@ def test_closing_ends_the_loop_of_another_task(address, store, room, closed):
     asyncio.run(main())
 
 
+def test_more_tails_than_a_connection_has_streams_hold_up_no_call(address, store, room):
+    async def main():
+        async with tideline.aio.Client(address, timeout=120) as client, asyncio.timeout(120):
+            rooms = client.store(store.name)
+            tails = [rooms.tail({room: 0}) for _ in range(1001)]
+            assert {entry.id for entry in await asyncio.gather(*map(anext, tails))} == {1}
+            assert (await rooms.heads([room]))[0].last_id == 1
+
+    store.append(room, {"text": "a"})
+    asyncio.run(main())
+
+
 def test_a_tail_goes_on_after_a_wait_for_it_was_cancelled(address, store, room):
     store.append(room, {"text": "a"})
     client = tideline.aio.Client(address, timeout=120)  # Made outside the event loop.

@@ -1,8 +1,10 @@
 """Sends requests to the nodes, and repeats them where that is safe."""
 
 import math
+import threading
 from collections.abc import Callable, Iterable
 from typing import TypeAlias, TypeVar
+from weakref import WeakSet
 
 import grpc
 from google.protobuf.message import Message
@@ -10,7 +12,7 @@ from google.protobuf.message import Message
 from tideline import _errors
 from tideline._attempts import RENEWALS_MAX, Attempts
 from tideline._errors import Kind, TidelineError
-from tideline._io_async import Channel, Supplied, resolve, sleep
+from tideline._io_async import Channel, Replies, Supplied, resolve, sleep
 from tideline._nodes import Nodes, Tls, credentials
 from tideline.v1 import cursor_pb2, meta_pb2, search_pb2, store_pb2, timeline_pb2
 
@@ -25,6 +27,10 @@ METHODS = {
     for service in module.DESCRIPTOR.services_by_name.values()
     for method in service.methods
 }
+
+# A call waits while its connection has all the streams that the peer allows, and a tail keeps its
+# stream. So tails have separate connections. Nodes allow 1,000 by default, and proxies often 100.
+_TAILS_PER_CONNECTION = 100
 
 
 class Caller:
@@ -44,13 +50,35 @@ class Caller:
         self.timeout = timeout
         self.is_closed = False
         self._token = token
-        trust = None if tls is None else credentials(tls)
-        self.channels = {address: Channel(address, trust) for address in self.nodes.addresses}
+        self._trust = None if tls is None else credentials(tls)
+        self._channels = {each: Channel(each, self._trust) for each in self.nodes.addresses}
+        # Address, channel and streams. A tail gives its place back by dropping its `Replies`.
+        self._of_tails: list[tuple[str, Channel, WeakSet[Replies]]] = []
+        self._lock = threading.Lock()  # Guards the choice of a place.
 
     async def close(self) -> None:
         self.is_closed = True
-        for channel in self.channels.values():
+        for channel in [*self._channels.values(), *(each for _, each, _ in self._of_tails)]:
             await channel.close()
+
+    def stream(self, address: str, request: Message, token: str | None) -> Replies:
+        with self._lock:
+            channel, streams = self._with_room(address)
+            replies = channel.stream(
+                METHODS[request.DESCRIPTOR.full_name],
+                request.SerializeToString(),
+                self.nodes.headers(token),
+            )
+            streams.add(replies)
+            return replies
+
+    def _with_room(self, address: str) -> tuple[Channel, WeakSet[Replies]]:
+        for node, channel, streams in self._of_tails:
+            if node == address and len(streams) < _TAILS_PER_CONNECTION:
+                return channel, streams
+        channel, streams = Channel(address, self._trust), WeakSet()
+        self._of_tails.append((address, channel, streams))
+        return channel, streams
 
     async def call(
         self,
@@ -81,11 +109,11 @@ class Caller:
             raise _errors.closed()
         address = self.nodes.current
         try:
-            reply, headers = await self.channels[address].unary(
+            reply, headers = await self._channels[address].unary(
                 METHODS[request.DESCRIPTOR.full_name],
                 request.SerializeToString(),
                 self.nodes.headers(token),
-                attempts.limit(len(self.channels)),
+                attempts.limit(len(self._channels)),
             )
         except grpc.RpcError as failure:
             raise await self.judge(failure, address, token, attempts) from None

@@ -11,7 +11,7 @@ import grpc
 from google.protobuf.message import Message
 
 from tideline import _errors, _replies
-from tideline._async.caller import METHODS, Caller
+from tideline._async.caller import Caller
 from tideline._attempts import Attempts
 from tideline._errors import Kind
 from tideline._io_async import Replies, sleep
@@ -90,12 +90,7 @@ class _Stream(ABC, Generic[Event]):
                 self._address, self._token = caller.nodes.current, await caller.token()
                 if not self._is_open():
                     return
-                request = self._request()
-                replies = self._replies = caller.channels[self._address].stream(
-                    METHODS[request.DESCRIPTOR.full_name],
-                    request.SerializeToString(),
-                    caller.nodes.headers(self._token),
-                )
+                replies = self._replies = caller.stream(self._address, self._request(), self._token)
             # Asked after the stream is known, so that `close` either finds it or is seen here.
             reply = await replies.read() if self._is_open() else None
             if reply is None:

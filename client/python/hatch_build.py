@@ -17,6 +17,7 @@ from hatchling.metadata.plugin.interface import MetadataHookInterface
 HERE = Path(__file__).resolve().parent
 PROTOS = HERE.parents[1] / "proto/src/main/proto"
 PACKAGE = HERE / "src/tideline"
+IS_SDIST = (HERE / "PKG-INFO").exists()  # It has the generated files, and no protos.
 
 # Besides these words, the two clients differ only in _io_async.py and _io_sync.py.
 BLOCKING_FORMS = {
@@ -69,16 +70,18 @@ def requirements() -> list[str]:
     return [f"grpcio>={metadata.version('grpcio-tools')}", f"protobuf>={protobuf}"]
 
 
-class DependenciesHook(MetadataHookInterface):
-    """Installers such as uv ask for the dependencies before anything is built."""
+class MetadataHook(MetadataHookInterface):
+    """Installers such as uv ask for the metadata before anything is built."""
 
     def update(self, project: dict[str, Any]) -> None:
         project["dependencies"] = requirements()
+        if not IS_SDIST:  # Hatchling takes a licence only from this folder.
+            shutil.copyfile(HERE.parents[1] / "LICENSE", HERE / "LICENSE")
 
 
 class GenerateHook(BuildHookInterface):
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
-        if not (HERE / "PKG-INFO").exists():  # An sdist has the generated files, and no protos.
+        if not IS_SDIST:
             generate()
 
 

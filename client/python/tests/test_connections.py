@@ -35,6 +35,10 @@ def test_the_package_names_its_dependencies():
     assert names == ["grpcio", "protobuf"]
 
 
+def test_the_package_has_its_licence():
+    assert "Apache License" in metadata.distribution("tideline").read_text("licenses/LICENSE")
+
+
 def test_a_forked_process_can_call_unless_its_parent_has_called(address, store):
     command = [sys.executable, "-c", FORKS, address, store.name]
     output = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True, timeout=240)

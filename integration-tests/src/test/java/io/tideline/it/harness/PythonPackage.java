@@ -35,7 +35,7 @@ public final class PythonPackage {
       mkdir next
       tar -cf - -C "$CHECKOUT" --exclude=__pycache__ --exclude='.*_cache' --exclude=tests \\
         --exclude=_sync --exclude=src/tideline/v1 --exclude=dist \\
-        client/python proto/src/main/proto | tar -xf - -C next
+        client/python proto/src/main/proto LICENSE | tar -xf - -C next
       "$PYTHON" -m pip freeze --all >next/packages.txt
       diff -r next built >/dev/null 2>&1 && exit
       rm -rf built work dist venv

@@ -1,12 +1,13 @@
 // The retry rules where the table of ClientBehavioursIT does not reach.
 import assert from "node:assert/strict";
 import { EventEmitter, getEventListeners, once } from "node:events";
+import { constants } from "node:http2";
 import { Readable } from "node:stream";
 import { test } from "node:test";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { BatchError, Tideline, TidelineError } from "@tideline/client";
 import { ErrorReason } from "../dist/gen/tideline/v1/error_pb.js";
-import { connect, fakeNode, hang, refusal } from "./fake-node.js";
+import { connect, fakeNode, hang, refusal, resettingProxy } from "./fake-node.js";
 
 const written = (sequenceId: bigint) => ({ result: { case: "ok" as const, value: { sequenceId } } });
 const failed = (code: Code, reason: ErrorReason) => ({
@@ -258,6 +259,39 @@ test("a node that does not know operations is named as such", async (t) => {
 
   await assert.rejects(rooms.update("team", 1, { increment: { n: 1 } }), { reason: "FEATURE_NOT_ACTIVE" });
   await assert.rejects(rooms.update("team", 1, {}), { reason: "REQUIRED" });
+});
+
+test("a node that does not know JSON values is named as such", async (t) => {
+  const field = 'message.fields["tool"]';
+  const node = await fakeNode(t, {
+    append() {
+      throw refusal(Code.InvalidArgument, ErrorReason.REQUIRED, field);
+    },
+  });
+
+  const appending = connect(t, node).store("rooms").append("team", { tool: null });
+
+  await assert.rejects(appending, { reason: "FEATURE_NOT_ACTIVE", field, outcomeUnknown: false });
+});
+
+test("after a proxy resets a stream, only a write without a key is not repeated", async (t) => {
+  const node = await fakeNode(t, {
+    append: () => ({ sequenceId: 7n }),
+    async *tail({ positions: [position] }, call) {
+      const value = { timeline: position?.timeline, entries: [{ sequenceId: 7n }], coverage: {} };
+      yield { event: { case: "entries", value } };
+      await hang(call);
+    },
+  });
+  for (const code of [constants.NGHTTP2_INTERNAL_ERROR, constants.NGHTTP2_CANCEL, constants.NGHTTP2_REFUSED_STREAM]) {
+    const proxy = await resettingProxy(t, code);
+    const rooms = () => connect(t, [proxy, node]).store("rooms");
+
+    assert.equal((await rooms().append("team", { n: 1 })).id, 7n);
+    const tail = rooms().tail([{ timeline: "team" }]);
+    assert.equal((await tail.next()).value?.id, 7n);
+    await assert.rejects(rooms().meta.put("team", { n: 1 }), { reason: "UNAVAILABLE", outcomeUnknown: true });
+  }
 });
 
 test("arguments that would be changed or misread are refused before they are sent", async (t) => {

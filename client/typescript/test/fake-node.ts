@@ -1,6 +1,6 @@
 // A stand-in for a node, for failures that a real one does not show on demand.
 import { once } from "node:events";
-import { createServer, type Http2Session } from "node:http2";
+import { createServer, type Http2Server, type Http2Session } from "node:http2";
 import type { AddressInfo } from "node:net";
 import type { TestContext } from "node:test";
 import { type Code, ConnectError, type HandlerContext, type ServiceImpl } from "@connectrpc/connect";
@@ -10,11 +10,24 @@ import { ErrorDetailSchema, type ErrorReason } from "../dist/gen/tideline/v1/err
 import { TimelineService } from "../dist/gen/tideline/v1/timeline_pb.js";
 
 /** Serves on loopback until the test ends, and returns its address. */
-export async function fakeNode(t: TestContext, calls: Partial<ServiceImpl<typeof TimelineService>>): Promise<string> {
+export function fakeNode(t: TestContext, calls: Partial<ServiceImpl<typeof TimelineService>>): Promise<string> {
   const server = createServer(
     { settings: { maxConcurrentStreams: 100 } },
     connectNodeAdapter({ routes: (router) => router.service(TimelineService, calls) }),
   );
+  return serve(t, server);
+}
+
+/** Resets each stream with this HTTP/2 code, as a proxy does that has lost its node. */
+export function resettingProxy(t: TestContext, code: number): Promise<string> {
+  const server = createServer().on("stream", (stream) => {
+    // Node.js reports the reset as an error on this side too.
+    stream.on("error", () => undefined).close(code);
+  });
+  return serve(t, server);
+}
+
+async function serve(t: TestContext, server: Http2Server): Promise<string> {
   const sessions: Http2Session[] = [];
   server.on("session", (session) => sessions.push(session));
   t.after(() => {

@@ -39,6 +39,9 @@ const WITHOUT_DETAIL: Partial<Record<Code, Reason>> = {
   [Code.Unimplemented]: "NOT_IMPLEMENTED",
 };
 
+/** This client sends no value without a kind. A node that misses one does not know JSON values. */
+const VALUE = /(fields\[".*"]|\.comparison\.value)$/s;
+
 /** The error of an attempt that may have reached the node. */
 export function ofCall(error: ConnectError, kind: CallKind, address: string): TidelineError {
   const [detail] = keepingByteOrderMarks(() => error.findDetails(ErrorDetailSchema));
@@ -66,6 +69,10 @@ function ofDetail(detail: ErrorDetail, code: number, message: string, kind: Call
   const { field, value, limit } = detail;
   const isKnown = detail.reason !== ErrorReason.UNSPECIFIED && detail.reason in ErrorReason;
   const reason = isKnown ? (ErrorReason[detail.reason] as Reason) : "OTHER";
+  if (reason === "REQUIRED" && VALUE.test(field)) {
+    const advice = "a JSON value needs cluster version 0.4; upgrade every node, then finalize";
+    return new TidelineError("FEATURE_NOT_ACTIVE", advice, { field, limit: "0.4" });
+  }
   const retryAfterMs = Number(detail.retryAfterMs);
   return new TidelineError(reason, message, { field, value, limit, retryAfterMs, ...verdict(reason, code, kind) });
 }

@@ -1,7 +1,6 @@
 package io.tideline.server.node;
 
 import io.tideline.lsm.fs.FileSystem;
-import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.proto.v1.ListNodesRequest;
 import io.tideline.proto.v1.NodeDescriptor;
 import io.tideline.server.FreePorts;
@@ -173,7 +172,7 @@ public final class TestCluster implements AutoCloseable {
     return new Machine(
         () -> InstantSource.system().instant().plusMillis(ahead.get()),
         MonotonicClock.SYSTEM,
-        new RealFileSystem());
+        new HalfEmptyDisk());
   }
 
   /** Changes what a node is started with from now on. */

@@ -50,6 +50,8 @@ import org.junit.jupiter.api.io.TempDir;
 class MixedVersionsIT {
 
   private static final Duration PATIENCE = Duration.ofSeconds(120);
+
+  private static final int STARTS_MAX = 5;
   private static final TimelineKey TIMELINE = TimelineKey.of("chat", "a");
 
   /** Where node-2 listens, behind a link that the test can slow down. */
@@ -177,7 +179,7 @@ class MixedVersionsIT {
     assertThat(contentHashes(data(0))).isEqualTo(before);
 
     String tooOld = "is too old: the cluster was finalized at version 0.4";
-    assertRefused(startEarlier(directory.resolve("empty"), place(0)), tooOld);
+    assertRefused(startEarlierFounderOnAnEmptyDisk(), tooOld);
     List<String> joining =
         List.of(
             "node.id=node-4",
@@ -186,6 +188,23 @@ class MixedVersionsIT {
             "raft.port=" + ports.get(3).raft(),
             "http.port=0");
     assertRefused(startEarlier(data(3), joining), tooOld);
+  }
+
+  /**
+   * Release 0.2.0 asks the others once, and goes on without an answer after three seconds. A cold
+   * JVM on a busy machine can miss that deadline, so such a start is repeated.
+   */
+  private ChildProcess startEarlierFounderOnAnEmptyDisk() throws IOException {
+    for (int start = 1; ; start++) {
+      ChildProcess node = startEarlier(directory.resolve("empty-" + start), place(0));
+      await()
+          .atMost(PATIENCE)
+          .until(() -> !node.isAlive() || node.output().contains("waiting for a majority"));
+      if (!node.isAlive() || start == STARTS_MAX) {
+        return node;
+      }
+      node.kill9();
+    }
   }
 
   private static void assertRefused(ChildProcess node, String cause) {

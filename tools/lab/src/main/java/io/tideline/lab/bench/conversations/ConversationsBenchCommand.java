@@ -12,9 +12,11 @@ import io.tideline.tools.cli.Output;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.node.LocalCluster;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -85,6 +87,13 @@ public final class ConversationsBenchCommand extends LabCommand {
       description = "Calls of each kind and length before that (default: ${DEFAULT-VALUE}).")
   private int warmUpCalls;
 
+  @Option(
+      names = "--directory",
+      paramLabel = "DIR",
+      description =
+          "A new or empty directory for data and logs (default: a temporary one, removed).")
+  private @Nullable Path directory;
+
   public ConversationsBenchCommand(ToolContext context) {
     super(context);
   }
@@ -97,7 +106,7 @@ public final class ConversationsBenchCommand extends LabCommand {
     requireInRange("--warm-up", warmUpCalls, 0, Integer.MAX_VALUE);
     lengths.forEach(length -> requireInRange("--lengths", length, Rooms.UNREAD + 1, 1_000_000));
     Output output = output();
-    try (WorkDirectory where = new WorkDirectory(context, null);
+    try (WorkDirectory where = new WorkDirectory(context, directory);
         LocalCluster cluster = where.cluster(1, List.of())) {
       cluster.startAll();
       try (TidelineClient client = cluster.connect(DEADLINE)) {

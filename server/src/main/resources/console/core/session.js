@@ -1,0 +1,4 @@
+/** @returns {Record<string, string>} */
+export function sessionHeaders() {
+  return {};
+}

@@ -1,0 +1,125 @@
+// The frame of the console: the menu, the node's state, and the page that the address names.
+import { html } from "lit";
+import { NO_ANSWER } from "../core/api.js";
+import { Component } from "../core/element.js";
+import { time } from "../core/format.js";
+import { currentRoute, link } from "../core/router.js";
+import { prose, userText } from "../core/text.js";
+import { HOME, PAGES } from "./pages.js";
+import { Presence } from "./presence.js";
+
+/** @import { ApiError } from "../core/api.js" */
+/** @import { Page } from "../core/element.js" */
+/** @import { DescribeCallerResponseJson } from "#proto/access_pb.js" */
+
+class App extends Component {
+  #presence = new Presence(this);
+  #route = currentRoute();
+
+  /** @type {Page | undefined} */
+  #page;
+
+  /** @override */
+  connectedCallback() {
+    super.connectedCallback();
+    window.addEventListener("hashchange", () => {
+      const before = this.#entry;
+      this.#route = currentRoute();
+      this.requestUpdate();
+      if (this.#entry === before) return;
+      window.scrollTo(0, 0);
+      this.#focusMain();
+    });
+  }
+
+  get #entry() {
+    return PAGES.find(({ path }) => path === this.#route.page) ?? HOME;
+  }
+
+  #focusMain = () => {
+    this.querySelector("main")?.focus({ preventScroll: true });
+  };
+
+  /** @override */
+  willUpdate() {
+    const { state } = this.#presence;
+    document.title = `${this.#entry.title} · Tideline`;
+    if (state.is !== "served") {
+      // Its figures, and whatever the last user has revealed, go with it.
+      this.#page = undefined;
+      return;
+    }
+    if (!(this.#page instanceof this.#entry.Element)) this.#page = new this.#entry.Element();
+    this.#page.params = this.#route.params;
+    if (JSON.stringify(this.#page.caller) !== JSON.stringify(state.caller)) this.#page.caller = state.caller;
+  }
+
+  /** @override */
+  render() {
+    const { state } = this.#presence;
+    return html`<header class="side">
+        <button type="button" class="skip" @click=${this.#focusMain}>Skip to content</button>
+        <a class="brand" href=${link(HOME.path)}><img src="icon.svg" alt="" width="26" height="26" />Tideline</a>
+        <nav aria-label="Pages">
+          ${PAGES.map(
+            (entry) =>
+              html`<a href=${link(entry.path)} aria-current=${entry === this.#entry ? "page" : "false"}
+                >${entry.title}</a
+              >`,
+          )}
+        </nav>
+        ${state.is === "served" ? identity(state.caller) : undefined}
+      </header>
+      <main tabindex="-1">${this.#content()}</main>`;
+  }
+
+  #content() {
+    const { state, answeredMillis } = this.#presence;
+    switch (state.is) {
+      case "unknown":
+        return html`<p class="loading" role="status" aria-busy="true">Loading…</p>`;
+      case "served":
+        return html`${modeWarning(state.caller)}${this.#page}`;
+      case "signed-out":
+        return html`<h1>Sign in</h1>`;
+      case "gone":
+        return gone(state.error, answeredMillis);
+    }
+  }
+}
+
+/** @param {DescribeCallerResponseJson} caller */
+function identity(caller) {
+  return html`<div class="identity">
+    <p>${userText(caller.nodeId)} · ${caller.version}</p>
+    ${caller.mode === "ACCESS_MODE_OPEN" ? undefined : html`<p>${userText(caller.name)}</p>`}
+  </div>`;
+}
+
+/** @param {DescribeCallerResponseJson} caller */
+function modeWarning({ mode }) {
+  if (mode === "ACCESS_MODE_ENFORCE") return undefined;
+  return html`<p class="mode">
+    <strong>${mode === "ACCESS_MODE_OPEN" ? "This node is open." : "This node only observes rights."}</strong>
+    Whoever can reach it may read and change everything.
+  </p>`;
+}
+
+/**
+ * @param {ApiError} error
+ * @param {number} answeredMillis
+ */
+function gone(error, answeredMillis) {
+  const isSilent = error.code === NO_ANSWER;
+  return html`<div class="card alone stack" role="alert">
+    <h1>${isSilent ? "This node does not answer" : "This node does not serve the console now"}</h1>
+    ${isSilent ? undefined : html`<p>It says: ${prose(error.message)}</p>`}
+    ${answeredMillis ? html`<p>It last answered at ${time(answeredMillis)}, so its figures are hidden.</p>` : undefined}
+    <p>
+      The rest of the cluster may be well: open the console of another node, or run
+      <code>tideline cluster health</code>. This page keeps trying.
+    </p>
+  </div>`;
+}
+
+customElements.define("tl-app", App);

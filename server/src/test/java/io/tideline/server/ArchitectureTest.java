@@ -41,6 +41,7 @@ final class ArchitectureTest {
           .layer(PARENT)
           .layer("node")
           .layer("http", "host", "config")
+          .layer("console")
           .layer("service")
           .layer("backup")
           .layer("erasure")

@@ -7,6 +7,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABL
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PERMISSION_DENIED;
 
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.console.ConsoleFiles;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
@@ -45,6 +46,7 @@ final class FrontDoor extends Handler.Abstract {
 
   private final Untaken untaken = new Untaken(UNTAKEN_MAX);
   private final Untaken untakenPages = new Untaken(UNTAKEN_PAGES_MAX);
+  private final ConsoleFiles console = new ConsoleFiles(FrontDoor.class.getClassLoader());
   private final Origins origins;
   private final Supplier<@Nullable Api> served;
   private final Supplier<String> metrics;
@@ -90,6 +92,9 @@ final class FrontDoor extends Handler.Abstract {
     if (origin == null) {
       return false;
     }
+    if (origins.isOwn(origin, request)) {
+      return false;
+    }
     if (!origins.allows(origin)) {
       throw Failure.of(
               ERROR_REASON_PERMISSION_DENIED,
@@ -109,7 +114,14 @@ final class FrontDoor extends Handler.Abstract {
   private void route(Request request, Response response, Callback done) throws IOException {
     String path = String.valueOf(request.getHttpURI().getPath());
     boolean isPage = List.of("/health/live", "/health/ready", "/metrics").contains(path);
-    if (!isPage) {
+    ConsoleFiles.File file =
+        path.startsWith("/console/")
+            ? console.find(path.equals("/console/") ? ConsoleFiles.INDEX : path.substring(9))
+            : null;
+    if (file != null) {
+      response.getHeaders().put("Content-Type", file.contentType());
+      untaken.send(file.bytes(), response, done);
+    } else if (!isPage) {
       call(path, request, response, done);
     } else if (!List.of("GET", "HEAD").contains(request.getMethod())) {
       refuseMethod("GET, HEAD", request, response, done);

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Supplier;
 import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.server.Request;
 
 /**
  * The web sites whose pages may call this node (CORS).
@@ -39,6 +40,13 @@ final class Origins {
   Origins(Supplier<List<String>> sites, InetSocketAddress own) {
     this.own = own;
     this.sites = sites;
+  }
+
+  /** Whether the page is one that this node has served. */
+  boolean isOwn(String origin, Request request) {
+    String host = String.valueOf(request.getHttpURI().getHost());
+    return origin.endsWith("://" + request.getHttpURI().getAuthority())
+        && (InetAddresses.isUriInetAddress(host) || host.equals("localhost"));
   }
 
   boolean allows(String origin) {

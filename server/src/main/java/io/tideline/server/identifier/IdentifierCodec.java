@@ -4,12 +4,14 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.text.Graphemes;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -196,6 +198,15 @@ public final class IdentifierCodec {
       throw reader.malformed("no field");
     }
     return List.copyOf(fields);
+  }
+
+  /** The border of a range as a timeline; empty for an open end, or bytes that are no identifier. */
+  public static Optional<TimelineId> border(byte[] key) {
+    try {
+      return Optional.of(TimelineId.newBuilder().addAllFields(decode(key)).build());
+    } catch (IllegalArgumentException noIdentifier) {
+      return Optional.empty();
+    }
   }
 
   /** An encoded identifier for logs and reasons: on one line, and cut if it is long. */

@@ -144,11 +144,15 @@ public final class StoreCalls {
         request.getSelfOnly()
             ? stores.require(request.getName(), context)
             : stores.requireCurrent(request.getName(), context);
-    return Reply.of(
+    DescribeStoreResponse.Builder reply =
         DescribeStoreResponse.newBuilder()
-            .setStore(OptionsLayout.ofCaller().write(StoreProtos.store(store)))
-            .addAllPartitions(protos.partitions(store))
-            .build());
+            .setStore(OptionsLayout.ofCaller().write(StoreProtos.store(store)));
+    if (request.getWithoutPartitions()) {
+      reply.setPartitionCount(store.partitions().size());
+    } else {
+      reply.addAllPartitions(protos.partitions(store));
+    }
+    return Reply.of(reply.build());
   }
 
   /** Without partitions: their bounds are other users' names. */

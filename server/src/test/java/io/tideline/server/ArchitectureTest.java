@@ -59,7 +59,7 @@ final class ArchitectureTest {
           .layer("search")
           .layer("command", "log", "projection")
           .layer("fields", "identifier", "receipt")
-          .layer("clock", "failpoint", "json", "text");
+          .layer("clock", "failpoint", "json", "text", "trace");
 
   private static final PackageOrder SERVICE =
       new PackageOrder(SERVER + ".service")

@@ -35,6 +35,7 @@ import io.tideline.server.service.rpc.InboundGuard;
 import io.tideline.server.service.rpc.RetryBackoff;
 import io.tideline.server.service.rpc.SenderGuard;
 import io.tideline.server.service.rpc.StockStreams;
+import io.tideline.server.service.rpc.TracedCalls;
 import io.tideline.server.service.tail.Tails;
 import io.tideline.server.tls.GrpcTls;
 import io.tideline.server.tls.NodeTls;
@@ -142,7 +143,8 @@ final class GrpcPort {
     List<ServerInterceptor> guards =
         List.of(
             new AccessGuard(door, runner, transport.plainNodes()),
-            new ClusterGuard(host.members(), host::generation));
+            new ClusterGuard(host.members(), host::generation),
+            new TracedCalls());
     guards.forEach(builder::intercept);
     builder.intercept(new RetryBackoff());
     builder.intercept(new JavaCallers());

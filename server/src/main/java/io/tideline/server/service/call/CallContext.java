@@ -17,6 +17,7 @@ import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.Outcomes;
+import io.tideline.server.trace.Trace;
 import java.net.SocketAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -160,6 +161,17 @@ public final class CallContext {
   /** What the caller may do. */
   public Permit permit() {
     return permit;
+  }
+
+  /** The W3C trace that the caller has named; null if there is none. */
+  public @Nullable Trace trace() {
+    return Trace.of(caller);
+  }
+
+  /** The id of its {@link #trace}; empty if there is none. */
+  public String traceId() {
+    Trace trace = trace();
+    return trace == null ? "" : trace.id();
   }
 
   /** Whose share of the node the call takes; null for a node, and where nobody is asked. */

@@ -65,6 +65,7 @@ final class ArchitectureTest {
       new PackageOrder(SERVER + ".service")
           .layer(PARENT)
           .layer("user")
+          .layer("monitor")
           .layer("admin")
           .layer("search")
           .layer("tail")

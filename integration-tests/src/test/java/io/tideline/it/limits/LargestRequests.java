@@ -441,6 +441,8 @@ final class LargestRequests {
             entry(
                 "AdminService/ListPartitions",
                 ListPartitionsRequest.newBuilder().setStore(DENSE).build()),
+            smallest("AdminService/ListRanges"),
+            smallest("AdminService/GetUsage"),
             smallest("AdminService/FlushPartitions"),
             entry(
                 "AdminService/TransferLeader",

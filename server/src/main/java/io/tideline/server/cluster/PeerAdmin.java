@@ -2,6 +2,8 @@ package io.tideline.server.cluster;
 
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.CompactStoreRequest;
+import io.tideline.proto.v1.GetUsageRequest;
+import io.tideline.proto.v1.GetUsageResponse;
 import io.tideline.proto.v1.HotTimeline;
 import io.tideline.proto.v1.ListHotTimelinesRequest;
 import io.tideline.proto.v1.ListNodesRequest;
@@ -70,10 +72,21 @@ public final class PeerAdmin {
 
   /** A node's own replicas. */
   public CompletableFuture<List<PartitionStatus>> replicas(Member member, String store) {
+    return replicas(member, ListPartitionsRequest.newBuilder().setStore(store).build());
+  }
+
+  /** Those of them that a request asks for. An older node ignores its partition_ids. */
+  public CompletableFuture<List<PartitionStatus>> replicas(
+      Member member, ListPartitionsRequest request) {
     return Answers.of(
-        stub(member, LIST_MILLIS)
-            .listPartitions(ListPartitionsRequest.newBuilder().setStore(store).build()),
+        stub(member, LIST_MILLIS).listPartitions(request.toBuilder().clearAllNodes().build()),
         reply -> new ArrayList<>(reply.getPartitionsList()));
+  }
+
+  /** The sums over a node's own replicas. */
+  public CompletableFuture<GetUsageResponse> usage(Member member, String store) {
+    GetUsageRequest own = GetUsageRequest.newBuilder().setStore(store).setSelfOnly(true).build();
+    return Answers.of(stub(member, LIST_MILLIS).getUsage(own), reply -> reply);
   }
 
   /** All replicas of all partitions, the catalog's included, each as its own node tells. */

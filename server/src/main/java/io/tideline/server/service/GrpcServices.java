@@ -60,6 +60,8 @@ import io.tideline.server.service.admin.StoreCalls;
 import io.tideline.server.service.admin.UpgradeCalls;
 import io.tideline.server.service.conversation.ConversationCalls;
 import io.tideline.server.service.conversation.Summaries;
+import io.tideline.server.service.monitor.RangeListing;
+import io.tideline.server.service.monitor.UsageCalls;
 import io.tideline.server.service.multiplex.Multiplexer;
 import io.tideline.server.service.read.BatchReads;
 import io.tideline.server.service.read.ManyTimelineReads;
@@ -630,6 +632,12 @@ public final class GrpcServices {
         .on(AdminServiceGrpc.getGetNodeStatusMethod(), admin::nodeStatus)
         .on(AdminServiceGrpc.getListNodesMethod(), nodes::listNodes)
         .on(AdminServiceGrpc.getListPartitionsMethod(), partitions::listPartitions)
+        .on(
+            AdminServiceGrpc.getListRangesMethod(),
+            new RangeListing(catalog, stores, partitions)::list)
+        .on(
+            AdminServiceGrpc.getGetUsageMethod(),
+            new UsageCalls(catalog, localReplicas, members, peers, stores)::get)
         .on(AdminServiceGrpc.getFlushPartitionsMethod(), admin::flush)
         .on(AdminServiceGrpc.getCompactStoreMethod(), compaction::compact)
         .on(AdminServiceGrpc.getTransferLeaderMethod(), leaders::transferLeader)

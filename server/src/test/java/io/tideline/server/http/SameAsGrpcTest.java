@@ -114,6 +114,8 @@ final class SameAsGrpcTest {
       GetNodeStatus {}
       ListNodes {}
       ListPartitions {$S,"allNodes":true}
+      ListRanges {$S,$T}
+      GetUsage {$S}
       DrainNode {"nodeId":"<GetNodeStatus.node_id>","undo":true}
       RemoveNode {"nodeId":"gone"}
       SetBalance {"enabled":true}

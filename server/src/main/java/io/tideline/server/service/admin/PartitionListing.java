@@ -17,6 +17,8 @@ import io.tideline.server.replica.PartitionStatus.Role;
 import io.tideline.server.replica.Replica;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.error.Check;
+import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.Texts;
 import io.tideline.server.service.routing.StoreProtos;
@@ -33,6 +35,9 @@ import java.util.concurrent.CompletableFuture;
 
 /** Lists the replicas of partitions for operators: those of this node, or of all. */
 public final class PartitionListing {
+
+  /** Partitions that a request may name. */
+  public static final int IDS_MAX = 100;
 
   /** Damaged tables named of one partition: enough to act on, and a reply of bounded size. */
   private static final int DAMAGES_LISTED_MAX = 100;
@@ -64,26 +69,40 @@ public final class PartitionListing {
 
   public Reply listPartitions(ListPartitionsRequest request, CallContext context)
       throws InterruptedException {
+    return Reply.of(list(request, context));
+  }
+
+  public ListPartitionsResponse list(ListPartitionsRequest request, CallContext context)
+      throws InterruptedException {
+    Check.countAtMost(
+        FieldPath.of("partition_ids"),
+        request.getPartitionIdsCount(),
+        IDS_MAX,
+        "name none to list all");
     Map<Member, CompletableFuture<List<PartitionStatus>>> asked = new LinkedHashMap<>();
     if (request.getAllNodes()) {
-      members
-          .others()
-          .forEach(member -> asked.put(member, peers.replicas(member, request.getStore())));
+      members.others().forEach(member -> asked.put(member, peers.replicas(member, request)));
     }
-    List<PartitionStatus> all = new ArrayList<>(ownReplicas(request.getStore(), context));
+    List<PartitionStatus> all = new ArrayList<>(ownReplicas(request, context));
     ListPartitionsResponse.Builder reply = ListPartitionsResponse.newBuilder();
     for (Map.Entry<Member, CompletableFuture<List<PartitionStatus>>> one : asked.entrySet()) {
       ClusterNodes.answer(one.getValue())
           .ifPresentOrElse(all::addAll, () -> reply.addSilentNodeIds(one.getKey().nodeId()));
     }
     if (request.getAllNodes()) {
-      all.addAll(
-          untold(partitionsOf(request.getStore(), context), all, reply.getSilentNodeIdsList()));
+      all.addAll(untold(partitionsOf(request, context), all, reply.getSilentNodeIdsList()));
     }
+    // The catalog, and what an older node tells unasked.
+    all.removeIf(status -> !isAsked(request, status.getPartition().getPartitionId()));
     all.sort(
         Comparator.comparingLong((PartitionStatus s) -> s.getPartition().getPartitionId())
             .thenComparing(PartitionStatus::getNodeId));
-    return Reply.of(reply.addAllPartitions(all).build());
+    return reply.addAllPartitions(all).build();
+  }
+
+  private static boolean isAsked(ListPartitionsRequest request, long partitionId) {
+    return request.getPartitionIdsCount() == 0
+        || request.getPartitionIdsList().contains(partitionId);
   }
 
   /**
@@ -118,7 +137,9 @@ public final class PartitionListing {
     return untold;
   }
 
-  private List<PartitionDescriptor> partitionsOf(String store, CallContext context) {
+  private List<PartitionDescriptor> partitionsOf(
+      ListPartitionsRequest request, CallContext context) {
+    String store = request.getStore();
     List<PartitionDescriptor> partitions = new ArrayList<>();
     List<StoreDescriptor> named;
     if (store.isEmpty()) {
@@ -128,12 +149,15 @@ public final class PartitionListing {
       named = List.of(stores.require(store, context));
     }
     for (StoreDescriptor each : named) {
-      each.partitions().forEach(p -> partitions.add(protos.partition(each.name(), p)));
+      each.partitions().stream()
+          .filter(p -> isAsked(request, p.partitionId()))
+          .forEach(p -> partitions.add(protos.partition(each.name(), p)));
     }
     return partitions;
   }
 
-  private List<PartitionStatus> ownReplicas(String store, CallContext context) {
+  private List<PartitionStatus> ownReplicas(ListPartitionsRequest request, CallContext context) {
+    String store = request.getStore();
     ListPartitionsResponse.Builder own = ListPartitionsResponse.newBuilder();
     if (store.isEmpty()) {
       PartitionDescriptor ofCatalog = protos.catalogPartition();
@@ -142,16 +166,18 @@ public final class PartitionListing {
               .partition(ofCatalog.getPartitionId())
               .map(partition -> status(ofCatalog, partition))
               .orElseGet(() -> notRunning(ofCatalog)));
-      catalog.list(false).forEach(each -> addPartitions(own, each));
+      catalog.list(false).forEach(each -> addPartitions(own, each, request));
     } else {
-      addPartitions(own, stores.require(store, context));
+      addPartitions(own, stores.require(store, context), request);
     }
     return own.getPartitionsList();
   }
 
-  private void addPartitions(ListPartitionsResponse.Builder reply, StoreDescriptor store) {
+  private void addPartitions(
+      ListPartitionsResponse.Builder reply, StoreDescriptor store, ListPartitionsRequest request) {
     for (var descriptor : store.partitions()) {
-      if (!descriptor.members().isPlacedOn(cluster.self())) {
+      if (!isAsked(request, descriptor.partitionId())
+          || !descriptor.members().isPlacedOn(cluster.self())) {
         continue;
       }
       PartitionDescriptor proto = protos.partition(store.name(), descriptor);

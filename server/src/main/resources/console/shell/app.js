@@ -1,14 +1,16 @@
 // The frame of the console: the menu, the node's state, and the page that the address names.
 import { html } from "lit";
-import { NO_ANSWER } from "../core/api.js";
+import { ApiError, NO_ANSWER } from "../core/api.js";
 import { Component } from "../core/element.js";
 import { time } from "../core/format.js";
 import { currentRoute, link } from "../core/router.js";
+import { storedProof } from "../core/session.js";
 import { prose, userText } from "../core/text.js";
+import { signOut } from "./account.js";
 import { HOME, PAGES } from "./pages.js";
-import { Presence } from "./presence.js";
+import { isAnonymous, Presence } from "./presence.js";
+import "./sign-in.js";
 
-/** @import { ApiError } from "../core/api.js" */
 /** @import { Page } from "../core/element.js" */
 /** @import { DescribeCallerResponseJson } from "#proto/access_pb.js" */
 
@@ -19,12 +21,16 @@ class App extends Component {
   /** @type {Page | undefined} */
   #page;
 
+  /** On a node that also serves those who have not signed in. */
+  #wantsToSignIn = false;
+
   /** @override */
   connectedCallback() {
     super.connectedCallback();
     window.addEventListener("hashchange", () => {
       const before = this.#entry;
       this.#route = currentRoute();
+      this.#wantsToSignIn = false;
       this.requestUpdate();
       if (this.#entry === before) return;
       window.scrollTo(0, 0);
@@ -40,16 +46,36 @@ class App extends Component {
     this.querySelector("main")?.focus({ preventScroll: true });
   };
 
+  #askForToken = () => {
+    this.#wantsToSignIn = true;
+    this.requestUpdate();
+  };
+
+  #changeUser = () => {
+    this.#wantsToSignIn = false;
+    this.#presence.restart();
+    this.#focusMain();
+  };
+
+  #signOut = () => {
+    signOut().catch((/** @type {unknown} */ error) => {
+      // The page has forgotten the session, and will tell of a node that does not answer.
+      if (!(error instanceof ApiError)) throw error;
+    });
+    this.#changeUser();
+  };
+
   /** @override */
   willUpdate() {
     const { state } = this.#presence;
-    document.title = `${this.#entry.title} · Tideline`;
+    document.title = `${state.is === "signed-out" ? "Sign in" : this.#entry.title} · Tideline`;
     if (state.is !== "served") {
       // Its figures, and whatever the last user has revealed, go with it.
       this.#page = undefined;
       return;
     }
-    if (!(this.#page instanceof this.#entry.Element)) this.#page = new this.#entry.Element();
+    if (!(this.#page instanceof this.#entry.Element) || this.#page.caller.name !== state.caller.name)
+      this.#page = new this.#entry.Element();
     this.#page.params = this.#route.params;
     if (JSON.stringify(this.#page.caller) !== JSON.stringify(state.caller)) this.#page.caller = state.caller;
   }
@@ -68,9 +94,29 @@ class App extends Component {
               >`,
           )}
         </nav>
-        ${state.is === "served" ? identity(state.caller) : undefined}
+        <div class="identity">
+          ${state.is === "served" ? identity(state.caller) : undefined}${this.#sessionButton()}
+        </div>
       </header>
       <main tabindex="-1">${this.#content()}</main>`;
+  }
+
+  #sessionButton() {
+    const { state } = this.#presence;
+    if (storedProof()) return html`<button type="button" class="small" @click=${this.#signOut}>Sign out</button>`;
+    const isOffered = state.is === "served" && state.caller.mode !== "ACCESS_MODE_OPEN" && isAnonymous(state);
+    return isOffered && !this.#wantsToSignIn
+      ? html`<button type="button" class="small" @click=${this.#askForToken}>Sign in</button>`
+      : undefined;
+  }
+
+  #signInForm() {
+    const { state, hasSessionEnded } = this.#presence;
+    return html`<tl-sign-in
+      .hasEnded=${hasSessionEnded}
+      .isOptional=${state.is === "served"}
+      @done=${this.#changeUser}
+    ></tl-sign-in>`;
   }
 
   #content() {
@@ -79,9 +125,9 @@ class App extends Component {
       case "unknown":
         return html`<p class="loading" role="status" aria-busy="true">Loading…</p>`;
       case "served":
-        return html`${modeWarning(state.caller)}${this.#page}`;
+        return this.#wantsToSignIn ? this.#signInForm() : html`${modeWarning(state.caller)}${this.#page}`;
       case "signed-out":
-        return html`<h1>Sign in</h1>`;
+        return this.#signInForm();
       case "gone":
         return gone(state.error, answeredMillis);
     }
@@ -90,10 +136,8 @@ class App extends Component {
 
 /** @param {DescribeCallerResponseJson} caller */
 function identity(caller) {
-  return html`<div class="identity">
-    <p>${userText(caller.nodeId)} · ${caller.version}</p>
-    ${caller.mode === "ACCESS_MODE_OPEN" ? undefined : html`<p>${userText(caller.name)}</p>`}
-  </div>`;
+  return html`<p>${userText(caller.nodeId)} · ${caller.version}</p>
+    ${caller.mode === "ACCESS_MODE_OPEN" ? undefined : html`<p>${userText(caller.name)}</p>`}`;
 }
 
 /** @param {DescribeCallerResponseJson} caller */
@@ -110,6 +154,12 @@ function modeWarning({ mode }) {
  * @param {number} answeredMillis
  */
 function gone(error, answeredMillis) {
+  if (error.code === "permission_denied") {
+    return html`<div class="card alone stack" role="alert">
+      <h1>The console cannot be used at this address</h1>
+      <p>The node says: ${prose(error.message)}</p>
+    </div>`;
+  }
   const isSilent = error.code === NO_ANSWER;
   return html`<div class="card alone stack" role="alert">
     <h1>${isSilent ? "This node does not answer" : "This node does not serve the console now"}</h1>

@@ -68,6 +68,7 @@ public final class AuditLog implements AutoCloseable {
     MANAGE(OTHER_CHARS_MAX),
     OPERATE(OTHER_CHARS_MAX),
     SECURE(OTHER_CHARS_MAX),
+    SESSIONS(OTHER_CHARS_MAX),
     REFUSALS(OTHER_CHARS_MAX);
 
     private final long charsMax;

@@ -32,8 +32,16 @@ public sealed interface Caller {
   /** Has a token of an account. */
   record Bearer(String name, String tokenId) implements Caller {}
 
+  /** Has shown a token to the console, and has a session in its place. */
+  record SignedIn(Session session) implements Caller {
+    @Override
+    public String name() {
+      return session.bearer().name();
+    }
+  }
+
   /**
-   * Has neither.
+   * Has none of these.
    *
    * @param lacks in a word
    * @param problem why, and what to do
@@ -42,7 +50,7 @@ public sealed interface Caller {
     /** What most lack. */
     static final String CREDENTIALS = "credentials";
 
-    Stranger(String problem) {
+    public Stranger(String problem) {
       this(CREDENTIALS, problem);
     }
 

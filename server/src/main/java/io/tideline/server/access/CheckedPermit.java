@@ -107,7 +107,7 @@ final class CheckedPermit implements Permit {
         new Offences.Kind(caller.name(), address(), refusal.limit(), refusal.store());
     if (!isLetPass) {
       isRefused = true;
-      door.refused(kind, rule, refusal);
+      door.refused(kind, rule.name(), refusal);
       throw refusal;
     }
     door.letPass(kind, !kind.equals(passed));
@@ -197,6 +197,8 @@ final class CheckedPermit implements Permit {
     AuditLine begun = new AuditLine(caller.name(), address(), rule.name());
     if (caller instanceof Caller.Bearer bearer) {
       begun.put("token_id", bearer.tokenId());
+    } else if (caller instanceof Caller.SignedIn(Session session)) {
+      begun.put("token_id", session.bearer().tokenId());
     }
     if (rule.isAboutAStore()) {
       begun.addStore(shorten(store));

@@ -1,5 +1,7 @@
 package io.tideline.server.access;
 
+import io.grpc.Attributes;
+import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.tideline.manager.AccessImage;
 import io.tideline.proto.internal.v1.AccountRecord;
@@ -42,18 +44,21 @@ final class Credentials {
    * A token counts before a certificate, also a wrong one: a proxy with a certificate of its own
    * must not lend it to those whose calls it passes on.
    *
-   * @param session null on a connection without TLS
+   * @param connection may have a TLS session, and {@link Doorkeeper#PAGE_CALLER}
    */
   static Caller identify(
-      Metadata headers, @Nullable SSLSession session, String clusterId, AccessImage accounts) {
+      Metadata headers, Attributes connection, String clusterId, AccessImage accounts) {
+    SSLSession session = connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     if (session == null) {
       return PLAIN;
     }
     String authorization = headers.get(AUTHORIZATION);
     if (authorization != null) {
-      return authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())
-          ? bearer(tokenOf(authorization), accounts)
-          : DAMAGED;
+      return ofToken(authorization, session, accounts);
+    }
+    Caller ofPage = connection.get(Doorkeeper.PAGE_CALLER);
+    if (ofPage != null) {
+      return ofPage;
     }
     if (session.getValue(KEPT) instanceof Caller kept) {
       return kept;
@@ -61,6 +66,20 @@ final class Credentials {
     Caller caller = certified(session, clusterId);
     session.putValue(KEPT, caller);
     return caller;
+  }
+
+  /**
+   * By the header authorization alone.
+   *
+   * @param session null on a connection without TLS
+   */
+  static Caller ofToken(String authorization, @Nullable SSLSession session, AccessImage accounts) {
+    if (session == null) {
+      return PLAIN;
+    }
+    return authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())
+        ? bearer(tokenOf(authorization), accounts)
+        : DAMAGED;
   }
 
   /**

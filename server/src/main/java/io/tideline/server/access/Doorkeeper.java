@@ -37,6 +37,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: safe for many threads. Nothing blocks: calls are admitted on the network's thread.
  */
 public final class Doorkeeper {
+  /** Of a call from a page in a browser: who calls, whatever certificate the connection has. */
+  public static final Attributes.Key<Caller> PAGE_CALLER = Attributes.Key.create("page-caller");
+
   /** How old the catalog's note of a token's last use may get: each note is a log entry. */
   private static final long USE_MILLIS = Duration.ofDays(1).toMillis();
 
@@ -65,6 +68,7 @@ public final class Doorkeeper {
   private final long userBytes;
   private final LongAdder limitedUsers = new LongAdder();
   private final Offences offences = new Offences();
+  private final Sessions sessions = new Sessions(this);
 
   /** When the catalog was told last that a token is in use, by its id. */
   private final Map<String, Long> toldUses = new ConcurrentHashMap<>();
@@ -130,7 +134,7 @@ public final class Doorkeeper {
         new CheckedPermit(
             this,
             rule,
-            Credentials.identify(headers, session, cluster.id(), accounts()),
+            Credentials.identify(headers, connection, cluster.id(), accounts()),
             connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
     permit.admit();
     return permit;
@@ -154,13 +158,17 @@ public final class Doorkeeper {
     } catch (AccessRefusal refusal) {
       refused(
           new Offences.Kind(Caller.ANONYMOUS, address, Caller.Stranger.CREDENTIALS, ""),
-          rule,
+          rule.name(),
           refusal);
       throw refusal;
     }
     UserPermit permit = new UserPermit(this, rule, user, address);
     permit.admit();
     return permit;
+  }
+
+  public Sessions sessions() {
+    return sessions;
   }
 
   /** Heap for the memberships of end users: what their tokens leave. */
@@ -278,10 +286,10 @@ public final class Doorkeeper {
     }
   }
 
-  void refused(Offences.Kind kind, MethodRule rule, AccessRefusal refusal) {
+  void refused(Offences.Kind kind, String method, AccessRefusal refusal) {
     boolean isDenied = refusal.reason() == ErrorReason.ERROR_REASON_PERMISSION_DENIED;
     (isDenied ? denied : unauthenticated).increment();
-    audit().refused(new AuditLog.Refusal(kind, rule.name(), refusal.reason()));
+    audit().refused(new AuditLog.Refusal(kind, method, refusal.reason()));
   }
 
   void letPass(Offences.Kind kind, boolean isNewCall) {

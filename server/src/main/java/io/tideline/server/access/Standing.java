@@ -65,6 +65,10 @@ record Standing(Account account, @Nullable TokenInfo token, @Nullable AccessRefu
       case Caller.Node _ -> NODE;
       case Caller.Certified certified -> of(certified, accounts, clock);
       case Caller.Bearer bearer -> of(bearer, accounts, clock);
+      case Caller.SignedIn(Session session) ->
+          session.isOverAt(clock.millis())
+              ? none(ERROR_REASON_UNAUTHENTICATED, Sessions.ENDED)
+              : of(session.bearer(), accounts, clock);
       case Caller.Stranger(String lacks, String problem) ->
           none(ERROR_REASON_UNAUTHENTICATED, problem, lacks);
     };

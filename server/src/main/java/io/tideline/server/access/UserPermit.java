@@ -186,7 +186,9 @@ public final class UserPermit implements Permit {
   private AccessRefusal counted(AccessRefusal refusal) {
     isRefused = true;
     door.refused(
-        new Offences.Kind(user.name(), address, refusal.limit(), refusal.store()), method, refusal);
+        new Offences.Kind(user.name(), address, refusal.limit(), refusal.store()),
+        method.name(),
+        refusal);
     return refusal;
   }
 

@@ -1,5 +1,7 @@
 package io.tideline.server.console;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.common.hash.Hashing;
 import java.io.IOException;
 import java.io.InputStream;
@@ -41,9 +43,10 @@ public final class ConsoleFiles {
    *
    * @param bytes shared; not to be changed
    * @param etag quoted, as the header has it
+   * @param policy its content security policy
    */
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
-  public record File(String contentType, byte[] bytes, String etag) {}
+  public record File(String contentType, byte[] bytes, String etag, String policy) {}
 
   private final ClassLoader classPath;
   private final Map<String, File> read = new ConcurrentHashMap<>();
@@ -70,7 +73,11 @@ public final class ConsoleFiles {
     }
     try (InputStream in = resource.openStream()) {
       byte[] bytes = in.readAllBytes();
-      File file = new File(type, bytes, "\"" + Hashing.sha256().hashBytes(bytes) + "\"");
+      String policy =
+          name.equals(INDEX)
+              ? BrowserRules.policyOf(new String(bytes, UTF_8))
+              : BrowserRules.NOTHING;
+      File file = new File(type, bytes, "\"" + Hashing.sha256().hashBytes(bytes) + "\"", policy);
       return resource.getProtocol().equals("file") ? file : read.computeIfAbsent(name, _ -> file);
     }
   }

@@ -1,6 +1,6 @@
 /**
- * What a node needs to serve its console, apart from HTTP itself: the files, what browsers may do
- * with them, and who is signed in. The pages are among the resources, in {@code console/}.
+ * The console's files, and what browsers may do with them. It knows nothing of HTTP's server. The
+ * pages are among the resources, in {@code console/}.
  */
 @NullMarked
 package io.tideline.server.console;

@@ -14,6 +14,7 @@ import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.TailCursorsRequest;
 import io.tideline.proto.v1.TailRequest;
+import io.tideline.server.access.Sessions;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import java.io.IOException;
@@ -71,6 +72,7 @@ final class Api {
   /** Who may ask for the node's status may have its metrics. */
   private final ServerMethodDefinition<?, ?> scrape;
 
+  private final Sessions sessions;
   private final HttpMemory memory;
   private final Semaphore scrapes = new Semaphore(SCRAPES_MAX);
   private final ExecutorService threads =
@@ -81,7 +83,9 @@ final class Api {
       List<ServerServiceDefinition> services,
       List<ServerInterceptor> interceptors,
       ServerStreamTracer.Factory tracers,
+      Sessions sessions,
       HttpMemory memory) {
+    this.sessions = sessions;
     this.memory = memory;
     for (ServerServiceDefinition service : services) {
       if (service.getServiceDescriptor().getName().startsWith(PACKAGE)) {
@@ -111,6 +115,10 @@ final class Api {
     }
     methods.put(
         "/" + described.getFullMethodName(), new Method(method, schema.getMethodDescriptor()));
+  }
+
+  Sessions sessions() {
+    return sessions;
   }
 
   @Nullable Method find(String path) {

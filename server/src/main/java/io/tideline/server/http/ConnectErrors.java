@@ -7,6 +7,7 @@ import io.grpc.Status;
 import io.grpc.protobuf.StatusProto;
 import io.tideline.proto.v1.ErrorDetail;
 import io.tideline.server.service.error.ErrorMapper;
+import io.tideline.server.service.error.Failure;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Base64;
@@ -14,6 +15,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
 
 /** A gRPC status as the Connect protocol tells it (connectrpc.com/docs/protocol#error-codes). */
 final class ConnectErrors {
@@ -94,5 +97,17 @@ final class ConnectErrors {
       case UNAVAILABLE -> 503;
       case DEADLINE_EXCEEDED -> 504;
     };
+  }
+
+  /** Answers a request that has not become a call. */
+  static void refuse(int status, Failure why, Response response, Callback done, Untaken untaken)
+      throws IOException {
+    HttpCall.End end = HttpCall.End.of(why);
+    ByteArrayOutputStream body = new ByteArrayOutputStream();
+    Json.write(json(end.status(), end.trailers()), body);
+    response.setStatus(status);
+    response.getHeaders().put("Content-Type", CONTENT_TYPE);
+    addHints(end.status(), end.trailers(), response.getHeaders());
+    untaken.send(body.toByteArray(), response, done);
   }
 }

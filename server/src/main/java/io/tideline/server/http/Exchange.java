@@ -2,6 +2,8 @@ package io.tideline.server.http;
 
 import io.grpc.Attributes;
 import io.grpc.Grpc;
+import io.tideline.server.access.Caller;
+import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.access.UserPermit;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.clock.Timeout;
@@ -44,6 +46,7 @@ final class Exchange {
   private final Request request;
   private final Response response;
   private final Callback done;
+  private final @Nullable Caller pageCaller;
   private final Untaken refusals;
   private final MonotonicClock monotonic;
 
@@ -61,12 +64,17 @@ final class Exchange {
   /** Null unless an end user calls. */
   private @Nullable UserPermit user;
 
+  /**
+   * @param pageCaller as {@link SignIn#callerOf} tells it
+   */
   Exchange(
       Request request,
       Response response,
       Callback done,
+      @Nullable Caller pageCaller,
       Untaken refusals,
       MonotonicClock monotonic) {
+    this.pageCaller = pageCaller;
     this.refusals = refusals;
     this.monotonic = monotonic;
     this.ending = done::succeeded;
@@ -90,6 +98,11 @@ final class Exchange {
 
   /** Who calls, as gRPC's transport tells it. */
   Attributes attributes() {
+    return attributes(request, pageCaller);
+  }
+
+  /** As above, of a request that is no call. */
+  static Attributes attributes(Request request, @Nullable Caller pageCaller) {
     var connection = request.getConnectionMetaData();
     Attributes.Builder attributes =
         Attributes.newBuilder()
@@ -98,6 +111,9 @@ final class Exchange {
     EndPoint.SslSessionData tls = connection.getConnection().getEndPoint().getSslSessionData();
     if (tls != null) {
       attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, tls.sslSession());
+    }
+    if (pageCaller != null) {
+      attributes.set(Doorkeeper.PAGE_CALLER, pageCaller);
     }
     return attributes.build();
   }

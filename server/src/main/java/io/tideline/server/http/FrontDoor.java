@@ -5,18 +5,20 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MALFORMED_REQUEST;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_IMPLEMENTED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PERMISSION_DENIED;
+import static java.util.Map.entry;
 
+import io.tideline.server.access.AccessRefusal;
 import io.tideline.server.clock.MonotonicClock;
-import io.tideline.server.console.ConsoleFiles;
+import io.tideline.server.service.error.CallErrors;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.Texts;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.eclipse.jetty.http.HttpStatus;
@@ -44,9 +46,19 @@ final class FrontDoor extends Handler.Abstract {
   /** The same for pages of metrics, which may have some hundred KiB. */
   private static final int UNTAKEN_PAGES_MAX = 2 * Api.SCRAPES_MAX;
 
+  private static final List<String> READING = List.of("GET", "HEAD");
+
+  private interface Answer {
+    void give(Request request, Response response, Callback done) throws IOException;
+  }
+
+  /** What is answered at a path that is no method of the API. */
+  private record Route(List<String> methods, Answer answer) {}
+
   private final Untaken untaken = new Untaken(UNTAKEN_MAX);
   private final Untaken untakenPages = new Untaken(UNTAKEN_PAGES_MAX);
-  private final ConsoleFiles console = new ConsoleFiles(FrontDoor.class.getClassLoader());
+  private final Map<String, Route> routes;
+  private final SignIn signIn;
   private final Origins origins;
   private final Supplier<@Nullable Api> served;
   private final Supplier<String> metrics;
@@ -67,6 +79,17 @@ final class FrontDoor extends Handler.Abstract {
     this.served = served;
     this.metrics = metrics;
     this.ready = ready;
+    this.signIn = new SignIn(origins, untaken);
+    ConsolePages console = new ConsolePages();
+    this.routes =
+        Map.ofEntries(
+            entry("/", new Route(READING, console::redirect)),
+            entry("/console", new Route(READING, console::redirect)),
+            entry(ConsolePages.PATH, new Route(READING, console::send)),
+            entry(SignIn.PATH, new Route(List.of("POST", "DELETE"), this::signInOrOut)),
+            entry("/metrics", new Route(READING, this::scrape)),
+            entry("/health/live", new Route(READING, this::sayLive)),
+            entry("/health/ready", new Route(READING, this::sayReady)));
   }
 
   @Override
@@ -79,8 +102,8 @@ final class FrontDoor extends Handler.Abstract {
         response.setStatus(HttpStatus.NO_CONTENT_204);
         done.succeeded();
       }
-    } catch (FailureException refused) {
-      Failure why = refused.failure();
+    } catch (FailureException | AccessRefusal refused) {
+      Failure why = CallErrors.toFailure(refused);
       refuse(ConnectErrors.httpStatus(ErrorMapper.code(why.reason())), why, response, done);
     }
     return true;
@@ -96,9 +119,13 @@ final class FrontDoor extends Handler.Abstract {
       return false;
     }
     if (!origins.allows(origin)) {
+      String advice =
+          Origins.isSameOrigin(origin, request)
+              ? ", which has no TLS and does not know that name; open it by its IP address or as localhost, or add that site to http.origins"
+              : "; add it to http.origins";
       throw Failure.of(
               ERROR_REASON_PERMISSION_DENIED,
-              "pages of " + shown(origin) + " may not call this node; add it to http.origins")
+              "pages of " + shown(origin) + " may not call this node" + advice)
           .withField("Origin")
           .withValue(origin)
           .toException();
@@ -113,36 +140,51 @@ final class FrontDoor extends Handler.Abstract {
 
   private void route(Request request, Response response, Callback done) throws IOException {
     String path = String.valueOf(request.getHttpURI().getPath());
-    boolean isPage = List.of("/health/live", "/health/ready", "/metrics").contains(path);
-    ConsoleFiles.File file =
-        path.startsWith("/console/")
-            ? console.find(path.equals("/console/") ? ConsoleFiles.INDEX : path.substring(9))
-            : null;
-    if (file != null) {
-      response.getHeaders().put("Content-Type", file.contentType());
-      untaken.send(file.bytes(), response, done);
-    } else if (!isPage) {
+    Route route = routes.get(path.startsWith(ConsolePages.PATH) ? ConsolePages.PATH : path);
+    if (route == null) {
       call(path, request, response, done);
-    } else if (!List.of("GET", "HEAD").contains(request.getMethod())) {
-      refuseMethod("GET, HEAD", request, response, done);
-    } else if (path.equals("/metrics")) {
-      requireOwnHost(request);
-      api()
-          .scrape(new Exchange(request, response, done, untaken, monotonic), metrics, untakenPages);
-    } else if (path.equals("/health/live")) {
-      say(HttpStatus.OK_200, "live\n", response, done);
-    } else if (ready.getAsBoolean()) {
+    } else if (route.methods().contains(request.getMethod())) {
+      route.answer().give(request, response, done);
+    } else {
+      refuseMethod(String.join(", ", route.methods()), request, response, done);
+    }
+  }
+
+  private void scrape(Request request, Response response, Callback done) {
+    requireOwnHost(request);
+    Api api = api();
+    api.scrape(exchange(api, request, response, done), metrics, untakenPages);
+  }
+
+  private void sayLive(Request request, Response response, Callback done) {
+    say(HttpStatus.OK_200, "live\n", response, done);
+  }
+
+  private void sayReady(Request request, Response response, Callback done) {
+    if (ready.getAsBoolean()) {
       say(HttpStatus.OK_200, "ready\n", response, done);
     } else {
       say(HttpStatus.SERVICE_UNAVAILABLE_503, "not ready\n", response, done);
     }
   }
 
+  private void signInOrOut(Request request, Response response, Callback done) {
+    // Until then it may not know the newest tokens.
+    if (!ready.getAsBoolean()) {
+      throw starting();
+    }
+    signIn.answer(api().sessions(), request, response, done);
+  }
+
+  private Exchange exchange(Api api, Request request, Response response, Callback done) {
+    return new Exchange(
+        request, response, done, signIn.callerOf(request, api.sessions()), untaken, monotonic);
+  }
+
   /** A page's GET of its own site names no origin. With TLS, the browser checks the name. */
   private void requireOwnHost(Request request) {
     String host = request.getHttpURI().getHost();
-    boolean isTls = request.getConnectionMetaData().getConnection().getEndPoint().isSecure();
-    if (host != null && !isTls && !origins.allowsHost(host)) {
+    if (host != null && !Origins.isTls(request) && !origins.allowsHost(host)) {
       throw Failure.of(
               ERROR_REASON_PERMISSION_DENIED,
               "this node is on loopback, and "
@@ -165,7 +207,7 @@ final class FrontDoor extends Handler.Abstract {
                   "there is no "
                       + shown(path)
                       + "; POST to /tideline.v1.SERVICE/METHOD, for example"
-                      + " /tideline.v1.StoreService/ListStores, or GET /metrics, /health/live or"
+                      + " /tideline.v1.StoreService/ListStores, or GET /console/, /metrics, /health/live or"
                       + " /health/ready")
               .withValue(path);
       refuse(HttpStatus.NOT_FOUND_404, unknown, response, done);
@@ -175,7 +217,7 @@ final class FrontDoor extends Handler.Abstract {
       refuseMethod("POST", request, response, done);
       return;
     }
-    Exchange exchange = new Exchange(request, response, done, untaken, monotonic);
+    Exchange exchange = exchange(api, request, response, done);
     Dialect dialect = Api.dialect(method, exchange);
     if (dialect == null) {
       refuse(
@@ -188,13 +230,17 @@ final class FrontDoor extends Handler.Abstract {
   private Api api() {
     Api api = served.get();
     if (api == null) {
-      throw Failure.of(
-              ERROR_REASON_PARTITION_UNAVAILABLE,
-              "the node is starting and opens its data; retry on another node, or soon")
-          .withRetryAfterMillis(START_RETRY_MILLIS)
-          .toException();
+      throw starting();
     }
     return api;
+  }
+
+  private static FailureException starting() {
+    return Failure.of(
+            ERROR_REASON_PARTITION_UNAVAILABLE,
+            "the node is starting and opens its data; retry on another node, or soon")
+        .withRetryAfterMillis(START_RETRY_MILLIS)
+        .toException();
   }
 
   /** Answers what Jetty itself refuses: requests that are not HTTP, headers that are too large. */
@@ -228,13 +274,7 @@ final class FrontDoor extends Handler.Abstract {
 
   private void refuse(int status, Failure why, Response response, Callback done)
       throws IOException {
-    HttpCall.End end = HttpCall.End.of(why);
-    ByteArrayOutputStream body = new ByteArrayOutputStream();
-    Json.write(ConnectErrors.json(end.status(), end.trailers()), body);
-    response.setStatus(status);
-    response.getHeaders().put("Content-Type", ConnectErrors.CONTENT_TYPE);
-    ConnectErrors.addHints(end.status(), end.trailers(), response.getHeaders());
-    untaken.send(body.toByteArray(), response, done);
+    ConnectErrors.refuse(status, why, response, done, untaken);
   }
 
   private void say(int status, String text, Response response, Callback done) {
@@ -243,7 +283,7 @@ final class FrontDoor extends Handler.Abstract {
     untaken.send(text.getBytes(StandardCharsets.UTF_8), response, done);
   }
 
-  private static String shown(String text) {
+  static String shown(String text) {
     return Texts.shorten(text, Limits.ERROR_VALUE_CHARS_MAX);
   }
 }

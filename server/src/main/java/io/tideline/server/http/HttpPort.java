@@ -4,6 +4,7 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
+import io.tideline.server.access.Sessions;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.tls.NodeTls;
@@ -27,9 +28,9 @@ import org.slf4j.LoggerFactory;
  * <p>The socket listens from the start, but Jetty starts with the first connection, which waits for
  * it. That would be a quarter of a node's start, and nodes of tests and laptops often get none.
  *
- * <p>Lifetime: {@link #open} answers for health, and refuses all else; {@link #serve} adds calls
- * and metrics; {@link #stopCalls} ends calls, before what they use is closed; {@link #close} ends
- * the rest.
+ * <p>Lifetime: {@link #open} answers for health and the console's files, and refuses all else;
+ * {@link #serve} adds calls and metrics; {@link #stopCalls} ends calls, before what they use is
+ * closed; {@link #close} ends the rest.
  *
  * <p>Memory: all on the heap. Half is for connections, of which no more are accepted than fit; half
  * for calls ({@link HttpMemory}).
@@ -68,6 +69,7 @@ public final class HttpPort implements AutoCloseable {
    *
    * @param tls null for none
    * @param takesPlainText also beside TLS, while a cluster is being closed
+   * @param advertisedHost as the node tells it to clients
    * @param origins sites whose pages may call
    * @param memoryBytes heap for connections and calls
    */
@@ -75,6 +77,7 @@ public final class HttpPort implements AutoCloseable {
       InetSocketAddress address,
       @Nullable NodeTls tls,
       boolean takesPlainText,
+      String advertisedHost,
       Supplier<List<String>> origins,
       long memoryBytes) {}
 
@@ -180,15 +183,16 @@ public final class HttpPort implements AutoCloseable {
   }
 
   /**
-   * Takes calls from now on. The arguments are those of the gRPC server.
+   * Takes calls from now on. The first three arguments are those of the gRPC server.
    *
    * @param services of which only those of the public contract are served
    */
   public void serve(
       List<ServerServiceDefinition> services,
       List<ServerInterceptor> interceptors,
-      ServerStreamTracer.Factory tracers) {
-    api = new Api(services, interceptors, tracers, memory);
+      ServerStreamTracer.Factory tracers,
+      Sessions sessions) {
+    api = new Api(services, interceptors, tracers, sessions, memory);
   }
 
   /** Refuses further calls, and waits for those in flight; cuts them off after so long. */

@@ -55,7 +55,11 @@ final class JettyServer {
     jetty.addBean(connections);
     FrontDoor door =
         new FrontDoor(
-            new Origins(settings.origins(), settings.address()), served, metrics, ready, monotonic);
+            new Origins(settings.origins(), settings.address(), settings.advertisedHost()),
+            served,
+            metrics,
+            ready,
+            monotonic);
     jetty.setHandler(door);
     jetty.setErrorHandler(door::handleError);
   }

@@ -195,7 +195,7 @@ final class GrpcPort {
       Throwable cause = e.getCause() == null ? e : e.getCause();
       throw Ports.inUse(address, ConfigKey.GRPC_PORT, cause);
     }
-    http.serve(services.definitions(), guards, inbound);
+    http.serve(services.definitions(), guards, inbound, door.sessions());
   }
 
   private ServerServiceDefinition stock(BindableService service) {

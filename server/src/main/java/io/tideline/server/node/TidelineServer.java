@@ -20,6 +20,7 @@ import io.tideline.server.config.LiveConfig;
 import io.tideline.server.config.MemoryPlan;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.config.SecurityMode;
+import io.tideline.server.console.ConsoleAddress;
 import io.tideline.server.erasure.Eraser;
 import io.tideline.server.host.ClosingStack;
 import io.tideline.server.host.HostSettings;
@@ -324,6 +325,7 @@ public final class TidelineServer implements AutoCloseable {
         host.localReplicas().partitions().size(),
         host.replayedEntries(),
         node.startupMillis());
+    log.info("console: {}", ConsoleAddress.of(node.address().httpAddress(), tls.isPresent()));
     List<PartitionFailure> failures = host.localReplicas().failures();
     if (!failures.isEmpty()) {
       log.error(
@@ -361,6 +363,7 @@ public final class TidelineServer implements AutoCloseable {
             address,
             tls.orElse(null),
             config.securityMode() != SecurityMode.ENFORCE,
+            advertisedHost(),
             live.derived(NodeConfig::httpOrigins),
             memory.httpBytes());
     try {
@@ -450,13 +453,16 @@ public final class TidelineServer implements AutoCloseable {
     }
   }
 
+  /** As the other members tell it. */
+  private String advertisedHost() throws ConfigException {
+    return ClusterSetup.self(config, config.members())
+        .map(ClusterMember::host)
+        .orElseGet(config::advertisedAddress);
+  }
+
   private NodeInfo describe(Members members, int grpcPort, int httpPort, MemoryPlan memory)
       throws ConfigException {
-    // As the other members tell it.
-    String host =
-        ClusterSetup.self(config, config.members())
-            .map(ClusterMember::host)
-            .orElseGet(config::advertisedAddress);
+    String host = advertisedHost();
     return new NodeInfo(
         new NodeAddress(
             members.self().nodeId(),

@@ -34,7 +34,7 @@ final class ExchangeTest {
 
   private Exchange exchange(Request request) {
     MonotonicClock clock = MonotonicClock.ofNanos(() -> nanos);
-    return new Exchange(request, response, Callback.NOOP, new Untaken(1), clock);
+    return new Exchange(request, response, Callback.NOOP, null, new Untaken(1), clock);
   }
 
   @Test

@@ -96,7 +96,7 @@ final class FrontDoorTest {
             "/tideline.internal.v1.NewsService/Follow",
             "/tideline.internal.v1.PartitionSearchService/Search",
             "/grpc.health.v1.Health/Check",
-            "/")) {
+            "/consoles")) {
       var call =
           http.to(path, "Content-Type", "application/json").POST(BodyPublishers.ofString("{}"));
       assertThat(http.refused(404, call).code()).isEqualTo("unimplemented");

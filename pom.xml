@@ -86,6 +86,11 @@
     <jraft.version>1.4.1</jraft.version>
     <jspecify.version>1.0.1</jspecify.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
+    <!-- Lit and uPlot, for the console; server/package.json names the same versions. -->
+    <lit.version>3.3.2</lit.version>
+    <lit-element.version>4.2.2</lit-element.version>
+    <lit-html.version>3.3.2</lit-html.version>
+    <lit-reactive-element.version>2.1.2</lit-reactive-element.version>
     <logback.version>1.6.10</logback.version>
     <lucene.version>10.6.1</lucene.version>
     <lz4.version>1.16.0</lz4.version>
@@ -101,6 +106,7 @@
     <!-- The oldest of each line that the starter is for. -->
     <spring-boot-3.version>3.5.16</spring-boot-3.version>
     <spring-boot-4.version>4.0.11</spring-boot-4.version>
+    <uplot.version>1.6.30</uplot.version>
     <zstd.version>1.6.0-3</zstd.version>
 
     <!-- Test libraries. -->
@@ -409,6 +415,56 @@
         <groupId>com.github.luben</groupId>
         <artifactId>zstd-jni</artifactId>
         <version>${zstd.version}</version>
+      </dependency>
+      <!-- The WebJars name their dependencies by ranges, and some that only Node.js needs. -->
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>lit</artifactId>
+        <version>${lit.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>lit-element</artifactId>
+        <version>${lit-element.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>lit-html</artifactId>
+        <version>${lit-html.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>lit__reactive-element</artifactId>
+        <version>${lit-reactive-element.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>uplot</artifactId>
+        <version>${uplot.version}</version>
       </dependency>
       <dependency>
         <groupId>com.google.guava</groupId>

@@ -1,0 +1,47 @@
+// The table of entries, for browsing and for the live tail.
+import { html } from "lit";
+import { counted, time } from "../../core/format.js";
+import { badge, table } from "../../core/widgets.js";
+import { content } from "./content.js";
+import { idOf } from "./slice.js";
+
+/** @import { Place } from "./view.js" */
+/** @import { EntryJson } from "#proto/types_pb.js" */
+
+/**
+ * @param {Place} place
+ * @param {readonly EntryJson[]} entries
+ * @param {bigint} [marked]
+ */
+export function entryTable(place, entries, marked) {
+  if (!entries.length) return undefined;
+  return html`<div class="entries">
+    ${table({
+      label: "Entries",
+      rows: entries,
+      key: idOf,
+      isCurrent: (entry) => idOf(entry) === marked,
+      columns: [
+        { title: "Id", kind: "number", cell: (entry) => idOf(entry).toString() },
+        { title: "Appended", cell: (entry) => time(entry.appendTimeMs) },
+        { title: "Entry", kind: "wide", cell: (entry) => body(place, entry) },
+      ],
+      empty: "",
+    })}
+  </div>`;
+}
+
+/**
+ * @param {Place} place
+ * @param {EntryJson} entry
+ */
+function body(place, { kind, changeType, targetSequenceId = "0", recalled, revision, message }) {
+  if (kind === "ENTRY_KIND_CHANGE") {
+    const what = changeType?.replace("CHANGE_TYPE_", "").replace("UPDATED", "edited").toLowerCase();
+    return html`${badge("plain", "Change")}
+      <a href=${place.link({ at: targetSequenceId })}>Entry ${targetSequenceId}</a> was ${what}.`;
+  }
+  if (recalled) return html`${badge("bad", "Recalled")} <span class="muted">Its content is gone.</span>`;
+  return html`${revision ? badge("warn", `Edited ${revision === 1 ? "once" : counted(revision, "time")}`) : undefined}
+  ${place.isRevealed ? content(message) : html`<span class="muted">Content hidden</span>`}`;
+}

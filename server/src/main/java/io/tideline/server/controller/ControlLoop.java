@@ -129,6 +129,7 @@ public final class ControlLoop {
       return;
     }
     var _ = controller.finalizeIfDue();
+    workflows.heat().look(image, awake);
     threads.start(() -> splitIfDue(awake));
     threads.start(() -> workflows.reports().look(image, awake));
     threads.start(() -> workflows.diskMoves().look(image));

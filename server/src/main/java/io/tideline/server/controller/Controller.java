@@ -22,6 +22,7 @@ import io.tideline.proto.internal.v1.ErasureChange;
 import io.tideline.proto.internal.v1.MoveStage;
 import io.tideline.proto.internal.v1.RecoverStore;
 import io.tideline.proto.v1.PlannedMove;
+import io.tideline.server.heat.HeatRecorder;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.CatalogLog;
 import io.tideline.server.catalog.Changed;
@@ -60,6 +61,7 @@ public final class Controller {
   private final MoveScheduler scheduler;
   private final DiskMoves diskMoves;
   private final ClusterLoad load;
+  private final HeatRecorder heat;
   private final VersionActivation versions;
 
   Controller(
@@ -83,6 +85,7 @@ public final class Controller {
     this.diskMoves = workflows.diskMoves();
     this.versions = workflows.versions();
     this.load = workflows.reports().load();
+    this.heat = workflows.heat();
   }
 
   /**
@@ -273,6 +276,11 @@ public final class Controller {
   /** What all nodes have told of their load; nothing where the catalog is not led. */
   public ClusterLoad load() {
     return load;
+  }
+
+  /** What this node has served. */
+  public HeatRecorder heat() {
+    return heat;
   }
 
   /** Records a change that needs no workflow. */

@@ -13,6 +13,7 @@ import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Peers;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.partition.PartitionHost;
+import io.tideline.server.replica.PartitionLoad;
 import io.tideline.server.replica.PartitionReplica;
 import java.io.IOException;
 import java.util.Collection;
@@ -43,9 +44,6 @@ final class LoadReports implements LoadReceiver {
 
   /** With less load, a timeline that has most of it is not worth a word: it moves nothing. */
   private static final long BUSY_LOAD = 50;
-
-  /** From so much of the load on, a split does not divide a timeline's partition evenly. */
-  private static final double HOT_SHARE = 0.5;
 
   private static final Logger LOG = LoggerFactory.getLogger(LoadReports.class);
 
@@ -149,7 +147,7 @@ final class LoadReports implements LoadReceiver {
     PartitionReport.Builder report = PartitionReport.newBuilder();
     if (cost.writes() + cost.reads() >= BUSY_LOAD) {
       replica.load().hottest(1).stream()
-          .filter(hottest -> hottest.share() >= HOT_SHARE)
+          .filter(hottest -> hottest.share() >= PartitionLoad.HOT_TIMELINE_SHARE)
           .forEach(
               hot ->
                   report

@@ -1,5 +1,6 @@
 package io.tideline.server.controller;
 
+import io.tideline.server.heat.HeatRecorder;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.CatalogLog;
 import io.tideline.server.catalog.CatalogParts;
@@ -26,6 +27,7 @@ record Workflows(
     DiskMoves diskMoves,
     MoveScheduler scheduler,
     LoadReports reports,
+    HeatRecorder heat,
     NodeJoins joins,
     NodeLabels labels,
     CatalogGroup group,
@@ -85,6 +87,7 @@ record Workflows(
         new DiskMoves(partitions, members.self().nodeId(), clock),
         scheduler,
         reports,
+        new HeatRecorder(() -> thresholds.get().splitLoad(), clock, monotonic),
         joins,
         new NodeLabels(joins, members, partitions.disks(), threads),
         new CatalogGroup(log),

@@ -39,6 +39,9 @@ final class LoadSampler {
    */
   record Sample(byte[] timeline, int accesses, long cost, long second) {}
 
+  /** Accesses and their bytes, as far as samples tell. */
+  record Totals(long accesses, long bytes) {}
+
   /** Keeps numbers small where nobody looks at them. */
   private static final int GAP_MAX = 1 << 20;
 
@@ -54,6 +57,10 @@ final class LoadSampler {
   private long accesses;
   private long cost;
   private long second;
+
+  // Since takeTotals was called.
+  private long totalAccesses;
+  private long totalBytes;
 
   /** Null while nobody needs them. */
   private Sample @Nullable [] kept;
@@ -100,14 +107,25 @@ final class LoadSampler {
    *
    * @param standsFor what {@link #take} answered
    * @param each its cost
+   * @param bytes that it wrote or read
    */
-  synchronized void add(byte[] timeline, int standsFor, long each) {
+  synchronized void add(byte[] timeline, int standsFor, long each, long bytes) {
+    totalAccesses += standsFor;
+    totalBytes += standsFor * bytes;
     cost += standsFor * each;
     Sample[] samples = kept;
     if (samples != null) {
       samples[next] = new Sample(timeline, standsFor, standsFor * each, second);
       next = (next + 1) % samples.length;
     }
+  }
+
+  /** Those since the last call. */
+  synchronized Totals takeTotals() {
+    Totals totals = new Totals(totalAccesses, totalBytes);
+    totalAccesses = 0;
+    totalBytes = 0;
+    return totals;
   }
 
   /**

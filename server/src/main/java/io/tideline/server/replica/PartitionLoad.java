@@ -31,7 +31,10 @@ public final class PartitionLoad {
   static final int BYTES_PER_COST = 2 << 10;
 
   /** Samples are kept from this part of the load on at which the partition is split. */
-  private static final int BUSY_PART = 10;
+  public static final int BUSY_PART = 10;
+
+  /** From so much of the load on, a split does not divide a timeline's partition evenly. */
+  public static final double HOT_TIMELINE_SHARE = 0.5;
 
   /** A look that comes sooner waited for the one before; what it saw would be chance. */
   public static final long LOOK_MILLIS_MIN = 500;
@@ -42,6 +45,12 @@ public final class PartitionLoad {
   private final LoadSampler writes;
   private final LoadSampler reads;
   private final TimelineLimits limits;
+
+  /** Apart from the others, because neither a split nor another leader takes them off this node. */
+  private final LoadSampler followerReads;
+
+  /** What those cost a second, at the last look. */
+  private volatile long followerLoad;
 
   /** Written by {@link #look} and {@link #looked}, whose callers take turns. */
   private volatile LoadHistory history = LoadHistory.begin(0);
@@ -56,6 +65,7 @@ public final class PartitionLoad {
     this.limits = limits;
     this.writes = new LoadSampler(partitionId);
     this.reads = new LoadSampler(~partitionId);
+    this.followerReads = new LoadSampler(~partitionId);
   }
 
   /** As {@link TimelineLimits#take}, of what a client wants this node to write as the leader. */
@@ -106,7 +116,7 @@ public final class PartitionLoad {
   private void wrote(byte[] timeline, int bytes) {
     int standsFor = writes.take();
     if (standsFor > 0) {
-      writes.add(timeline, standsFor, ofWrite(bytes));
+      writes.add(timeline, standsFor, ofWrite(bytes), bytes);
     }
   }
 
@@ -117,8 +127,28 @@ public final class PartitionLoad {
 
   /** Counts a read that this node answers as the leader; the caller reads what is returned. */
   ReadView read(ReadView view) {
-    int standsFor = reads.take();
-    return standsFor > 0 ? new SampledView(view, reads, standsFor, reads.seed()) : view;
+    return sampled(view, reads);
+  }
+
+  /** As {@link #read}, where another node leads. */
+  ReadView readAsFollower(ReadView view) {
+    return sampled(view, followerReads);
+  }
+
+  private static ReadView sampled(ReadView view, LoadSampler sampler) {
+    int standsFor = sampler.take();
+    return standsFor > 0 ? new SampledView(view, sampler, standsFor, sampler.seed()) : view;
+  }
+
+  /** What this replica has served since the last call, as the leader or not. */
+  public Traffic takeTraffic() {
+    LoadSampler.Totals written = writes.takeTotals();
+    LoadSampler.Totals read = reads.takeTotals();
+    LoadSampler.Totals followed = followerReads.takeTotals();
+    return new Traffic(
+        (double) written.accesses(),
+        (double) (read.accesses() + followed.accesses()),
+        (double) (written.bytes() + read.bytes() + followed.bytes()));
   }
 
   /**
@@ -137,6 +167,8 @@ public final class PartitionLoad {
     int samples = samplesDue(loadMax);
     long written = writes.endSecond(samples);
     long read = reads.endSecond(samples);
+    long followed = followerReads.endSecond(samples);
+    followerLoad = lookedMillis < 0 ? 0 : perSecond(followed, millis);
     history =
         lookedMillis < 0
             ? LoadHistory.begin(nowMillis)
@@ -164,6 +196,7 @@ public final class PartitionLoad {
     shownLooks.set(SHOWN_LOOKS);
     writes.keep(LoadSampler.SAMPLES_SHOWN);
     reads.keep(LoadSampler.SAMPLES_SHOWN);
+    followerReads.keep(LoadSampler.SAMPLES_SHOWN);
     return !writes.samples().isEmpty() || !reads.samples().isEmpty();
   }
 
@@ -195,6 +228,24 @@ public final class PartitionLoad {
         .stream()
         .map(hot -> hot.withRefused(limits.refusedPerSecond(hot.timeline())))
         .toList();
+  }
+
+  /** As {@link #hottest}; of its reads as a follower, if it has served mostly those. */
+  public List<HotTimeline> hottestServed(int count) {
+    long followed = followerLoad;
+    return followed > perSecond()
+        ? HotTimeline.of(List.of(), 0, followerReads.samples(), followed, count)
+        : hottest(count);
+  }
+
+  /** The load a second of which {@link #hottestServed} tells. */
+  public long servedPerSecond() {
+    return Math.max(perSecond(), followerLoad);
+  }
+
+  /** Whether a timeline is held to its limit of entries. */
+  public boolean isLimiting() {
+    return limits.holdsAny();
   }
 
   /** The load a second, of the last few; 0 where the partition is not led. */

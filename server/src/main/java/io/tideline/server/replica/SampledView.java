@@ -118,7 +118,7 @@ final class SampledView implements ReadView {
           PartitionLoad.READ_COST
               + (timelines - 1) / PartitionLoad.TIMELINES_PER_COST
               + bytes / PartitionLoad.BYTES_PER_COST;
-      sampler.add(timeline, standsFor, cost);
+      sampler.add(timeline, standsFor, cost, bytes);
       drawn = null;
     }
   }

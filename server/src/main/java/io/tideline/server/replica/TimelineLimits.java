@@ -90,6 +90,11 @@ final class TimelineLimits {
     return null;
   }
 
+  /** Whether some timeline is held to the limit. */
+  boolean holdsAny() {
+    return !held.isEmpty();
+  }
+
   /** Entries of a timeline that were refused in the last second. */
   long refusedPerSecond(byte[] timeline) {
     TimelineLimit limit = limitOf(held, timeline);

@@ -46,6 +46,7 @@ final class ArchitectureTest {
           .layer("backup")
           .layer("erasure")
           .layer("controller")
+          .layer("heat")
           .layer("recovery")
           .layer("reclaim")
           .layer("catalog")

@@ -459,6 +459,7 @@ final class LargestRequests {
             smallest("AdminService/FinalizeUpgrade"),
             smallest("AdminService/ReloadConfig"),
             smallest("AdminService/ListOperators"),
+            smallest("AdminService/GetHeatMap"),
             smallest("AdminService/ListHotTimelines")));
   }
 

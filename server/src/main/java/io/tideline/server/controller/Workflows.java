@@ -1,6 +1,5 @@
 package io.tideline.server.controller;
 
-import io.tideline.server.heat.HeatRecorder;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.CatalogLog;
 import io.tideline.server.catalog.CatalogParts;
@@ -8,6 +7,7 @@ import io.tideline.server.catalog.PartitionRouter;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.Peers;
+import io.tideline.server.heat.HeatRecorder;
 import io.tideline.server.partition.CatalogFollower;
 import io.tideline.server.partition.DiskMoves;
 import io.tideline.server.partition.PartitionHost;

@@ -120,7 +120,8 @@ final class HeatColumn {
   }
 
   private static char pack(double count) {
-    return (char) ((Float.floatToIntBits((float) count) + (1 << (DROPPED_BITS - 1))) >>> DROPPED_BITS);
+    return (char)
+        ((Float.floatToIntBits((float) count) + (1 << (DROPPED_BITS - 1))) >>> DROPPED_BITS);
   }
 
   private static double unpack(char count) {

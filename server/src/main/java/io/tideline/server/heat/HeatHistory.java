@@ -9,8 +9,8 @@ import java.util.Map;
 
 /**
  * What a node has served: ten minutes in steps of five seconds, a day in minutes and 14 days in
- * hours. Each period is summed up from the finer ones when it ends. Times are milliseconds since the
- * epoch, so that the periods of all nodes agree.
+ * hours. Each period is summed up from the finer ones when it ends. Times are milliseconds since
+ * the epoch, so that the periods of all nodes agree.
  *
  * <p>Threading: safe for many threads.
  */

@@ -76,7 +76,11 @@ public final class HeatMap {
               .setRecordedNodes((int) Arrays.stream(each).filter(one -> one >= enough).count()));
     }
     double[] totals = totals();
-    addRows(map, RowLayout.borders(order, shown, totals, hot.keySet(), rowsMax), totals, recordedMillis);
+    addRows(
+        map,
+        RowLayout.borders(order, shown, totals, hot.keySet(), rowsMax),
+        totals,
+        recordedMillis);
     return map;
   }
 

@@ -44,7 +44,9 @@ final class HotRanges {
         add(
             order.of(node.getBuckets(recent.getBucket())),
             new Traffic(
-                recent.getWritesPerSecond(), recent.getReadsPerSecond(), recent.getBytesPerSecond()));
+                recent.getWritesPerSecond(),
+                recent.getReadsPerSecond(),
+                recent.getBytesPerSecond()));
       }
     }
   }

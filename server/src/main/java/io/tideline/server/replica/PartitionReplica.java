@@ -153,7 +153,10 @@ public final class PartitionReplica implements Replica, AutoCloseable {
             waiters,
             lifecycle::stopped,
             state::knowsLeader,
-            view -> stateMachine.idFloor().attachTo(leads() ? load.read(view) : load.readAsFollower(view)));
+            view ->
+                stateMachine
+                    .idFloor()
+                    .attachTo(leads() ? load.read(view) : load.readAsFollower(view)));
     this.sealedReads = new SealedReads(stateMachine, successors);
   }
 

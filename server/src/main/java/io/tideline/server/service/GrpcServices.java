@@ -6,6 +6,7 @@ import io.tideline.proto.internal.v1.CursorPageServiceGrpc;
 import io.tideline.proto.internal.v1.NodeAccessServiceGrpc;
 import io.tideline.proto.internal.v1.NodeConversationServiceGrpc;
 import io.tideline.proto.internal.v1.NodeErasureServiceGrpc;
+import io.tideline.proto.internal.v1.NodeHeatServiceGrpc;
 import io.tideline.proto.internal.v1.PartitionSearchServiceGrpc;
 import io.tideline.proto.internal.v1.SeedServiceGrpc;
 import io.tideline.proto.v1.AccessServiceGrpc;
@@ -60,6 +61,7 @@ import io.tideline.server.service.admin.StoreCalls;
 import io.tideline.server.service.admin.UpgradeCalls;
 import io.tideline.server.service.conversation.ConversationCalls;
 import io.tideline.server.service.conversation.Summaries;
+import io.tideline.server.service.monitor.HeatCalls;
 import io.tideline.server.service.monitor.RangeListing;
 import io.tideline.server.service.monitor.UsageCalls;
 import io.tideline.server.service.multiplex.Multiplexer;
@@ -326,6 +328,7 @@ public final class GrpcServices {
             cluster,
             new RestoredIndexes(catalog, descriptions, monotonic),
             monotonic);
+    HeatCalls heat = new HeatCalls(catalog, stores, members, calls, controller.heat());
     return new GrpcServices(
         tails,
         newsElsewhere,
@@ -351,6 +354,9 @@ public final class GrpcServices {
                 .build(),
             new ServiceTable(NodeErasureServiceGrpc.getServiceDescriptor(), runner, false)
                 .on(NodeErasureServiceGrpc.getClearFilesMethod(), erasures::clearFiles)
+                .build(),
+            new ServiceTable(NodeHeatServiceGrpc.getServiceDescriptor(), runner, false)
+                .on(NodeHeatServiceGrpc.getReadHeatMethod(), heat::readOwn)
                 .build(),
             storeService(
                 new StoreCalls(catalog, controller, members, stores, protos, cluster),
@@ -402,6 +408,7 @@ public final class GrpcServices {
             searchService(search, descriptions, lateRefusals, runner),
             adminService(
                 admin,
+                heat,
                 new ConfigCalls(members, cluster, calls, reloader),
                 new CompactCalls(reclaimer, members, peers, stores),
                 catalog,
@@ -587,6 +594,7 @@ public final class GrpcServices {
 
   private static ServerServiceDefinition adminService(
       AdminCalls admin,
+      HeatCalls heat,
       ConfigCalls config,
       CompactCalls compaction,
       Catalog catalog,
@@ -655,6 +663,7 @@ public final class GrpcServices {
         .on(AdminServiceGrpc.getReloadConfigMethod(), config::reload)
         .on(AdminServiceGrpc.getListOperatorsMethod(), operators::list)
         .on(AdminServiceGrpc.getListHotTimelinesMethod(), hotTimelines::list)
+        .on(AdminServiceGrpc.getGetHeatMapMethod(), heat::map)
         .build();
   }
 }

@@ -69,6 +69,7 @@ final class SameAsGrpcTest {
       """
       ListHotTimelines {"limit":5,"allNodes":true}
       ListOperators {}
+      GetHeatMap {"hotRangesOnly":true}
       CreateStore {"name":$N,"identifierSchema":[{"name":"c","type":"IDENTIFIER_TYPE_STRING"}],"options":{"messageIndex":{"fields":[{"name":"n","type":"INDEX_FIELD_TYPE_LONG"}]},"metaIndex":{"fields":[{"name":"n","type":"INDEX_FIELD_TYPE_LONG"}]}}}
       DescribeStore {"name":$N}
       DescribeIndexes {$S}

@@ -1,5 +1,10 @@
 import { html, render } from "lit";
+import { ApiError, NO_ANSWER } from "./api.js";
+import { prose } from "./text.js";
 import { failure, submitted } from "./widgets.js";
+
+/** After these, the node may have made the change all the same. */
+const UNKNOWN_OUTCOMES = [NO_ANSWER, "deadline_exceeded", "canceled", "unknown", "internal"];
 
 /**
  * Asks before a change, and makes it. The dialog stays open with the error if the change fails.
@@ -26,7 +31,7 @@ export function confirm({ title, body, action, run }) {
       dialog.close();
       return result;
     } catch (error) {
-      show(false, failure(error));
+      show(false, error instanceof ApiError && UNKNOWN_OUTCOMES.includes(error.code) ? doubt(error) : failure(error));
       // The user has closed it meanwhile, and must still hear of the failure.
       if (!dialog.open) document.body.appendChild(dialog).showModal();
       return undefined;
@@ -63,4 +68,12 @@ export function confirm({ title, body, action, run }) {
       resolve(outcome);
     });
   });
+}
+
+/** @param {ApiError} error */
+function doubt(error) {
+  return html`<div class="notice warn" role="alert">
+    <p><strong>The outcome is unknown:</strong> ${prose(error.message)}</p>
+    <p>The change may have been made, or may still happen. Check that before you repeat it.</p>
+  </div>`;
 }

@@ -39,6 +39,10 @@ export class Query {
     return this.#result && "value" in this.#result ? this.#result.value : undefined;
   }
 
+  get error() {
+    return this.#result && "error" in this.#result ? this.#result.error : undefined;
+  }
+
   /** @param {(value: T) => unknown} view */
   render(view) {
     if (this.#key === "null") return undefined;

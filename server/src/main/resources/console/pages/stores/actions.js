@@ -59,8 +59,8 @@ export class Actions {
     const moved = await confirm({
       title: `Move a replica of partition ${partitionId}?`,
       body: html`<p>
-          The new node copies the partition while it serves, and then the old replica is deleted. You can cancel until the
-          copy is complete. If balancing is on, it may move the replica again.
+          The new node copies the partition while it serves, and then the old replica is deleted. You can cancel until
+          the copy is complete. If balancing is on, it may move the replica again.
         </p>
         <div class="fields">${nodeField("From", "from", replicas)} ${nodeField("To", "to", targets)}</div>`,
       action: "Move",

@@ -116,7 +116,9 @@ export class StoresPage extends Page {
       ? heading(`Store ${plain(store, 64)}`, "Where its timelines are, and how busy.", this.#links())
       : heading("Stores", "What the cluster holds, and on which nodes.");
     return html`${head}
-      <div class="outcome" role="status">${this.#outcome ? notice(this.#outcome.tone, html`<p>${this.#outcome.text}</p>`) : ""}</div>
+      <div class="outcome" role="status">
+        ${this.#outcome ? notice(this.#outcome.tone, html`<p>${this.#outcome.text}</p>`) : ""}
+      </div>
       ${store ? this.#oneStore() : this.#allStores()}
       ${this.#monitors ? undefined : notice("plain", "Partitions, sizes and nodes need the right monitor.")}`;
   }
@@ -154,8 +156,8 @@ export class StoresPage extends Page {
     if (!this.#monitors) return stores;
     const nodes = card("Nodes", this.#nodeTable());
     const changes = html`${this.#running()} ${this.#plan.render(planned)}`;
-    return html`${this.#ranges.render(() => this.#missing())}
-    ${this.param("node") ? [nodes, stores] : [stores, nodes]} ${card("Splits, merges and moves", changes)}`;
+    return html`${this.#ranges.render(() => this.#missing())} ${this.param("node") ? [nodes, stores] : [stores, nodes]}
+    ${card("Splits, merges and moves", changes)}`;
   }
 
   #oneStore() {

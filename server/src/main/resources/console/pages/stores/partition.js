@@ -28,9 +28,11 @@ export function partitionCard({ range, hot, store, timeline, nodes = [], actions
   const targets = nodes.filter((node) => !node.drained && !replicas.some(({ nodeId }) => nodeId === node.nodeId));
   const buttons = html`<div class="buttons">
     ${actions && store ? html`<button type="button" @click=${() => actions.split(store, range)}>Split…</button>` : ""}
-    ${actions && targets.length
-      ? html`<button type="button" @click=${() => actions.move(range, targets)}>Move a replica…</button>`
-      : ""}
+    ${
+      actions && targets.length
+        ? html`<button type="button" @click=${() => actions.move(range, targets)}>Move a replica…</button>`
+        : ""
+    }
     <a class="close" href=${close}>Close</a>
   </div>`;
   const sought = html`<a href=${link("timelines", { store: store?.name, id: timeline })}>${userText(timeline)}</a>`;

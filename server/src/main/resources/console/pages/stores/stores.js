@@ -77,7 +77,7 @@ function sum(used, figure) {
 }
 
 /** @param {StoreOptionsJson} [options] */
-function sequenceMode({ sequenceMode = "DENSE" } = {}) {
+function sequenceMode({ sequenceMode = "SEQUENCE_MODE_DENSE" } = {}) {
   return sequenceMode.replace("SEQUENCE_MODE_", "").toLowerCase();
 }
 

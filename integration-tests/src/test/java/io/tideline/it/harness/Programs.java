@@ -26,10 +26,19 @@ public final class Programs {
   public record Ran(int exit, String output) {}
 
   private final Path directory;
+  private final Duration patience;
   private int runs;
 
   public Programs(Path directory) {
+    this(directory, PATIENCE);
+  }
+
+  /**
+   * @param patience how long each program may run
+   */
+  public Programs(Path directory, Duration patience) {
     this.directory = directory.toAbsolutePath();
+    this.patience = patience;
   }
 
   /** Runs lines of the shell, up to the first that fails. */
@@ -37,7 +46,7 @@ public final class Programs {
     List<String> command = List.of("sh", "-ec", "cd \"$0\"\n" + script, directory.toString());
     Path output = directory.resolve("program-" + ++runs + ".out");
     try (ChildProcess process = ChildProcess.start(script, command, environment, output)) {
-      return new Ran(process.awaitExit(PATIENCE), process.output());
+      return new Ran(process.awaitExit(patience), process.output());
     }
   }
 
@@ -80,6 +89,7 @@ public final class Programs {
   public void passNodeTests(Map<String, String> environment, int testsMin, String... files) {
     Ran tests = run("exec node --test --test-reporter=tap " + String.join(" ", files), environment);
     String output = tests.output();
+    System.out.println(output);
     assertThat(tests.exit()).as(output).isZero();
     assertThat(output).contains("# fail 0\n", "# skipped 0\n");
     Matcher passed = PASSED.matcher(output);

@@ -1,0 +1,81 @@
+package io.tideline.it;
+
+import io.tideline.it.harness.ChatLog;
+import io.tideline.it.harness.Launcher;
+import io.tideline.it.harness.Programs;
+import io.tideline.server.FreePorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The console in headless Chromium; the tests are in {@code src/test/console}. */
+@Tag("slow")
+final class ConsoleIT {
+
+  private static final Path PROGRAM = Path.of("src", "test", "console");
+  private static final String PAGES = System.getProperty("tideline.console.pages", "");
+  private static final Duration PATIENCE = Duration.ofMinutes(15);
+  private static final int NODE_JS_VERSION_MIN = 20;
+  private static final int TESTS_MIN = PAGES.isEmpty() ? 10 : 1;
+  private static final int CHAT_LINES = 1_000;
+
+  /** Three for each node, also for those that single tests start. */
+  private static final int PORTS = 18;
+
+  @TempDir private Path directory;
+
+  @Test
+  void open() throws IOException {
+    passTests("open");
+  }
+
+  @Test
+  void secured() throws IOException {
+    passTests("secured");
+  }
+
+  private void passTests(String mode) throws IOException {
+    Programs programs = new Programs(directory, PATIENCE);
+    programs.requireNodeJs(NODE_JS_VERSION_MIN);
+    String chromium = programs.requireChromium();
+    programs.install(PROGRAM);
+    Path pages = Files.createDirectory(directory.resolve("pages"));
+    try (Stream<Path> files = Files.list(PROGRAM.resolve("pages"))) {
+      for (Path file : files.toList()) {
+        Files.copy(file, pages.resolve(file.getFileName()));
+      }
+    }
+    programs.passNodeTests(
+        Map.of(
+            "MODE", mode,
+            "NODES", System.getProperty("tideline.console.nodes", "3"),
+            "PAGES", PAGES,
+            "PORTS", freePorts(),
+            "CHAT_LOGS", chatLogs(),
+            "CHROMIUM", chromium,
+            "TIDELINE", Launcher.ofThisCheckout(directory).script().toString(),
+            "TIDELINE_NO_BUILD", "1",
+            "TIDELINE_JAVA_OPTS", "-Xmx512m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC"),
+        TESTS_MIN,
+        "console.test.mjs");
+  }
+
+  private static String freePorts() {
+    return Stream.generate(() -> Integer.toString(FreePorts.take()))
+        .limit(PORTS)
+        .collect(Collectors.joining(","));
+  }
+
+  private String chatLogs() {
+    return Stream.of(ChatLog.Source.UBUNTU_IRC, ChatLog.Source.KDCONV)
+        .map(source -> ChatLog.slice(source, CHAT_LINES, directory).file().toString())
+        .collect(Collectors.joining(":"));
+  }
+}

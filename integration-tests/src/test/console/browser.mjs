@@ -5,7 +5,7 @@ import axe from "axe-core";
 import { chromium } from "playwright-core";
 
 const { CHROMIUM, SCREENSHOTS } = process.env;
-const PATIENCE_MS = 90_000;
+const PATIENCE_MS = Number(process.env.PATIENCE_MS ?? 90_000);
 const TABS_MAX = 400;
 
 /** The last one is how a page is left. */
@@ -28,7 +28,8 @@ export async function newPage(browser, errors) {
   const page = await context.newPage();
   page.on("pageerror", (error) => errors.push(error.stack ?? error.message));
   page.on("console", (line) => {
-    const isFailedCall = line.text().startsWith("Failed to load resource") && !/\/console\/.*\.\w+$/.test(line.location().url);
+    const isFailedCall =
+      line.text().startsWith("Failed to load resource") && !/\/console\/.*\.\w+$/.test(line.location().url);
     if (line.type() === "error" && !isFailedCall) errors.push(`${line.text()} at ${line.location().url}`);
   });
   return page;

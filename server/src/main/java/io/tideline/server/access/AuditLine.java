@@ -3,10 +3,12 @@ package io.tideline.server.access;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
+import com.google.common.base.Ascii;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.IdentifierValue;
+import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.text.Graphemes;
@@ -63,6 +65,7 @@ final class AuditLine {
   private int timelinesCharsMax = TIMELINES_CHARS_MAX;
   private long moreTimelines;
   private long count;
+  private ContentUse content = ContentUse.NONE;
 
   AuditLine(String caller, String address, String method) {
     fields.put("caller", caller);
@@ -104,6 +107,12 @@ final class AuditLine {
   /** Those that it names, at whatever depth. */
   synchronized AuditLine withTimelinesOf(Message request) {
     collect(request);
+    return this;
+  }
+
+  /** Tells a read of content from one that lists ids and times. */
+  synchronized AuditLine withContentOf(Need need, Message request) {
+    content = need == Need.NEED_READ ? ContentUse.of(request) : ContentUse.NONE;
     return this;
   }
 
@@ -190,6 +199,9 @@ final class AuditLine {
       }
       if (moreTimelines > 0) {
         json.writeNumberField("more_timelines", moreTimelines);
+      }
+      if (content != ContentUse.NONE) {
+        json.writeStringField("content", Ascii.toLowerCase(content.name()));
       }
       if (count > 0) {
         json.writeNumberField("count", count);

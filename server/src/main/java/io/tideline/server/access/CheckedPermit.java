@@ -160,7 +160,7 @@ final class CheckedPermit implements Permit {
       case NEED_SECURE -> auditChange(request.get(), store, Room.SECURE);
       case NEED_READ, NEED_APPEND, NEED_EDIT -> {
         if (standing.account().getKind() == AccountKind.ACCOUNT_KIND_PERSON) {
-          audited = door.audit().begin(newLine(store).withTimelinesOf(request.get()), Room.CONTENT);
+          auditContent(request.get(), store);
         } else if (!isOfANode()) {
           unaudited = request;
         }
@@ -175,12 +175,16 @@ final class CheckedPermit implements Permit {
     }
   }
 
+  private void auditContent(Message request, String store) {
+    AuditLine line = newLine(store).withTimelinesOf(request).withContentOf(rule.need(), request);
+    audited = door.audit().begin(line, Room.CONTENT);
+  }
+
   private synchronized void auditAfterAll() {
     Supplier<Message> waiting = unaudited;
     if (waiting != null) {
       Message request = waiting.get();
-      audited =
-          door.audit().begin(newLine(rule.storeOf(request)).withTimelinesOf(request), Room.CONTENT);
+      auditContent(request, rule.storeOf(request));
       unaudited = null;
     }
   }

@@ -239,7 +239,7 @@ public final class UserPermit implements Permit {
     Message request = unaudited;
     if (request != null) {
       AuditLine line = new AuditLine(user.name(), address, method.name());
-      line.addStore(store);
+      line.withContentOf(method.need(), request).addStore(store);
       int chars = line.addTimelinesOf(request, AUDITED_CHARS_MAX);
       audited = door.audit().begin(line, AuditLog.Room.USERS);
       user.usage().chargeCalls(limits, chars / AUDITED_CHARS_PER_CALL);

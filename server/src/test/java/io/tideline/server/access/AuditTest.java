@@ -112,8 +112,8 @@ final class AuditTest {
         .contains(
             "\"caller\":\"admin\",\"address\":\"127.0.0.1\",\"method\":\"StoreService/CreateStore\"",
             "\"new_token_id\":\"" + Tokens.id(token),
-            ana + "Append" + done + ",\"timelines\":[[\"c\"]]",
-            ana + "Scan" + done + ",\"timelines\":[[\"c\"]]",
+            ana + "Append" + done + ",\"timelines\":[[\"c\"]]}",
+            ana + "Scan" + done + ",\"timelines\":[[\"c\"]],\"content\":\"read\"",
             ana + "Tail" + done + ",\"timelines\":[[\"line\\nbreak\"]]",
             ana + denied + ",\"count\":1",
             ana + denied + ",\"count\":2",

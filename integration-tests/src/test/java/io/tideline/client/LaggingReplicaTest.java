@@ -13,6 +13,7 @@ import io.tideline.lsm.testing.GatedFileSystem;
 import io.tideline.proto.v1.SetBalanceRequest;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.node.TestCluster;
+import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -67,6 +68,7 @@ final class LaggingReplicaTest {
               .orElseThrow();
       try (TidelineClient behind = TidelineClient.connect(cluster.grpcAddress(late))) {
         assertThat(behind.get(ROOM, 1)).isPresent();
+        awaitAnswersAlone(behind, cluster.node(late));
         try (GatedFileSystem.Gate gate =
             disks.get(late).holdNextForce(file -> file.toString().contains("/log/"))) {
           var _ = any.append(ROOM, HELLO);
@@ -92,6 +94,17 @@ final class LaggingReplicaTest {
     var _ = client.append(ROOM, HELLO);
     var _ = client.meta().put(ROOM, HELLO);
     var _ = client.search().messages(SearchSpec.of(STORE, Query.all()));
+  }
+
+  /** A new follower asks its leader at each read, until a message has shown that it is current. */
+  private static void awaitAnswersAlone(TidelineClient client, TestNode follower) {
+    await()
+        .atMost(LONG)
+        .untilAsserted(
+            () -> {
+              assertThat(client.withSession(new byte[0]).get(ROOM, 1)).isPresent();
+              assertThat(follower.metrics()).containsPattern("tideline_calls_at_once_total [1-9]");
+            });
   }
 
   /** The answers after which a session is shown the deleted entry. */

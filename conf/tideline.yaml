@@ -73,6 +73,9 @@ logging:
   # How much the node tells on standard output: error, warn, info or debug. Empty: info, or what a file in
   # -Dlogback.configurationFile says. The levels of libraries stay as they are.
   level: "" # live
+  # text, or json for one object a line; docs/operating/tracing.md lists its fields. A file in
+  # -Dlogback.configurationFile overrides it.
+  format: text
 
 tls:
   # This node's folder as `tideline certs create` makes it, for example certs/nodes/node-1: its certificate

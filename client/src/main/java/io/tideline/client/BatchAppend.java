@@ -84,7 +84,7 @@ final class BatchAppend implements Caller.Call {
       long deadlineNanoTime,
       Sender sender) {
     this.caller = caller;
-    this.settings = settings;
+    this.settings = settings.ofCall();
     this.policy = settings.retryPolicy();
     this.deadlineNanoTime = deadlineNanoTime;
     this.items = items;

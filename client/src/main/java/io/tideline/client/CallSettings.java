@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.tideline.proto.v1.ReadOptions;
 import java.time.Duration;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param patienceNanos how long the node that an attempt went to may leave it alone, see {@link
  *     Peers}; {@link #FOR_EVER} if there is no other
  * @param token shown in place of the client's own; null for none
+ * @param traces the application's supplier, or the {@link Traceparent} of a call that has begun
  */
 record CallSettings(
     long deadlineNanos,
@@ -23,7 +25,8 @@ record CallSettings(
     ReadConsistency consistency,
     @Nullable Session session,
     long patienceNanos,
-    @Nullable BearerToken token) {
+    @Nullable BearerToken token,
+    Supplier<@Nullable String> traces) {
 
   /** Until the deadline. */
   static final long FOR_EVER = Long.MAX_VALUE;
@@ -36,15 +39,22 @@ record CallSettings(
 
   static CallSettings of(long deadlineNanos, RetryPolicy retryPolicy) {
     return new CallSettings(
-        deadlineNanos, retryPolicy, ReadConsistency.LINEARIZABLE, null, FOR_EVER, null);
+        deadlineNanos,
+        retryPolicy,
+        ReadConsistency.LINEARIZABLE,
+        null,
+        FOR_EVER,
+        null,
+        Traceparent.NONE);
   }
 
   CallSettings withDeadlineNanos(long nanos) {
-    return new CallSettings(nanos, retryPolicy, consistency, session, patienceNanos, token);
+    return new CallSettings(nanos, retryPolicy, consistency, session, patienceNanos, token, traces);
   }
 
   CallSettings withRetryPolicy(RetryPolicy policy) {
-    return new CallSettings(deadlineNanos, policy, consistency, session, patienceNanos, token);
+    return new CallSettings(
+        deadlineNanos, policy, consistency, session, patienceNanos, token, traces);
   }
 
   /** With SESSION, a new session. */
@@ -55,28 +65,56 @@ record CallSettings(
         newConsistency,
         newConsistency == ReadConsistency.SESSION ? new Session() : null,
         patienceNanos,
-        token);
+        token,
+        traces);
   }
 
   /** Still in its session, if it has one. */
   CallSettings linearizable() {
     return new CallSettings(
-        deadlineNanos, retryPolicy, ReadConsistency.LINEARIZABLE, session, patienceNanos, token);
+        deadlineNanos,
+        retryPolicy,
+        ReadConsistency.LINEARIZABLE,
+        session,
+        patienceNanos,
+        token,
+        traces);
   }
 
   CallSettings withSession(Session newSession) {
     return new CallSettings(
-        deadlineNanos, retryPolicy, ReadConsistency.SESSION, newSession, patienceNanos, token);
+        deadlineNanos,
+        retryPolicy,
+        ReadConsistency.SESSION,
+        newSession,
+        patienceNanos,
+        token,
+        traces);
   }
 
   CallSettings withToken(BearerToken newToken) {
     return new CallSettings(
-        deadlineNanos, retryPolicy, consistency, session, patienceNanos, newToken);
+        deadlineNanos, retryPolicy, consistency, session, patienceNanos, newToken, traces);
+  }
+
+  CallSettings withTraces(Supplier<@Nullable String> newTraces) {
+    return new CallSettings(
+        deadlineNanos, retryPolicy, consistency, session, patienceNanos, token, newTraces);
+  }
+
+  /** Of a call that begins in this thread: all its requests have the thread's present trace. */
+  CallSettings ofCall() {
+    return traces instanceof Traceparent ? this : withTraces(traceparent());
+  }
+
+  Traceparent traceparent() {
+    return Traceparent.from(traces);
   }
 
   /** What the options of each request begin with. */
   CallOptions callOptions() {
-    return token == null ? CallOptions.DEFAULT : token.shownWith(CallOptions.DEFAULT);
+    CallOptions options = traceparent().sentWith(CallOptions.DEFAULT);
+    return token == null ? options : token.shownWith(options);
   }
 
   /**
@@ -99,7 +137,8 @@ record CallSettings(
         consistency,
         session,
         isPatient ? patienceNanos : deadlineNanos / ATTEMPTS_PER_DEADLINE,
-        token);
+        token,
+        traces);
   }
 
   /** What a read is sent with. */

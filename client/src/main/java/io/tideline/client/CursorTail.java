@@ -56,7 +56,7 @@ public final class CursorTail implements AutoCloseable {
   CursorTail(ClientCore core, CallSettings settings, TailCursorsRequest request) {
     this.core = core;
     this.caller = core.caller();
-    this.settings = settings;
+    this.settings = settings.ofCall();
     this.request = request;
   }
 

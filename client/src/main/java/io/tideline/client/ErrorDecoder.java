@@ -132,7 +132,8 @@ final class ErrorDecoder {
         false,
         false,
         0,
-        null);
+        null,
+        detail.getTraceId());
   }
 
   /** gRPC tells of a failed connection with the stack trace of its cause: nothing for a reader. */
@@ -155,7 +156,8 @@ final class ErrorDecoder {
           case UNIMPLEMENTED -> ErrorCode.NOT_IMPLEMENTED;
           default -> ErrorCode.OTHER;
         };
-    return new Failure(code, status, message, store, null, "", "", "", 0, false, false, 0, null);
+    return new Failure(
+        code, status, message, store, null, "", "", "", 0, false, false, 0, null, "");
   }
 
   private static Optional<ErrorDetail> detail(@Nullable Metadata trailers) {

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param isOutcomeUnknown whether a write may have happened
  * @param attempts how often it was tried
  * @param appendItem for an append, the item as it was sent
+ * @param traceId of the call, or empty
  */
 record Failure(
     ErrorCode code,
@@ -35,11 +36,12 @@ record Failure(
     boolean isRetryable,
     boolean isOutcomeUnknown,
     int attempts,
-    @Nullable AppendItem appendItem) {
+    @Nullable AppendItem appendItem,
+    String traceId) {
 
   /** A failure that the client itself tells, before anything was sent. */
   static Failure local(ErrorCode code, Status.Code status, String message) {
-    return new Failure(code, status, message, "", null, "", "", "", 0, false, false, 0, null);
+    return new Failure(code, status, message, "", null, "", "", "", 0, false, false, 0, null, "");
   }
 
   Optional<Duration> retryAfter() {
@@ -62,7 +64,8 @@ record Failure(
         retryable,
         outcomeUnknown,
         attempts,
-        appendItem);
+        appendItem,
+        traceId);
   }
 
   Failure withAttempts(int count) {
@@ -79,7 +82,8 @@ record Failure(
         isRetryable,
         isOutcomeUnknown,
         count,
-        appendItem);
+        appendItem,
+        traceId);
   }
 
   Failure withAppendItem(AppendItem item) {
@@ -96,7 +100,8 @@ record Failure(
         isRetryable,
         isOutcomeUnknown,
         attempts,
-        item);
+        item,
+        traceId);
   }
 
   /** A call that waited for a connection until its deadline. */
@@ -124,7 +129,8 @@ record Failure(
         isRetryable,
         isOutcomeUnknown,
         attempts,
-        appendItem);
+        appendItem,
+        traceId);
   }
 
   Failure withField(String path) {
@@ -141,7 +147,26 @@ record Failure(
         isRetryable,
         isOutcomeUnknown,
         attempts,
-        appendItem);
+        appendItem,
+        traceId);
+  }
+
+  Failure withTraceId(String id) {
+    return new Failure(
+        code,
+        status,
+        message,
+        store,
+        timeline,
+        field,
+        value,
+        limit,
+        retryAfterMillis,
+        isRetryable,
+        isOutcomeUnknown,
+        attempts,
+        appendItem,
+        id);
   }
 
   TidelineException toException() {
@@ -167,6 +192,7 @@ record Failure(
     append(out, "value", value);
     append(out, "limit", limit);
     append(out, "attempts", attempts > 1 ? Integer.toString(attempts) : "");
+    append(out, "trace", traceId);
     if (isOutcomeUnknown) {
       out.append(" (outcome unknown: it may or may not have been written)");
     }

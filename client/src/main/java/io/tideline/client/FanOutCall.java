@@ -40,7 +40,7 @@ final class FanOutCall {
    */
   FanOutCall(Caller caller, CallSettings settings, FanOut fanOut, String key) {
     this.caller = caller;
-    this.settings = settings;
+    this.settings = settings.ofCall();
     this.deadlineNanoTime = caller.clock().nanoTime() + settings.deadlineNanos();
     this.fanOut = fanOut;
     this.key = key;

@@ -28,7 +28,8 @@ record ItemRounds<I, R>(
   private static final int ROUNDS_MAX = 8;
 
   /** Fails only if the first call does. */
-  CompletableFuture<List<R>> run(List<I> items, CallSettings settings) {
+  CompletableFuture<List<R>> run(List<I> items, CallSettings ofClient) {
+    CallSettings settings = ofClient.ofCall();
     long end = caller.clock().nanoTime() + settings.deadlineNanos();
     return Futures.then(
         send.apply(items, settings), results -> goOn(items, results, settings, end, 1));

@@ -93,7 +93,7 @@ final class RetryingCall<Q, R, T> implements Attempt.Outcome<R>, Caller.Call {
     this.kind = kind;
     this.store = store;
     this.timeline = timeline;
-    this.settings = settings;
+    this.settings = settings.ofCall();
     this.policy = settings.retryPolicy();
     this.deadlineNanoTime = caller.clock().nanoTime() + settings.deadlineNanos();
   }
@@ -297,7 +297,8 @@ final class RetryingCall<Q, R, T> implements Attempt.Outcome<R>, Caller.Call {
       verdict =
           failure
               .withVerdict(failure.isRetryable(), failure.isOutcomeUnknown() || maybeWritten)
-              .withAttempts(attempts);
+              .withAttempts(attempts)
+              .withTraceId(settings.traceparent().traceId());
     }
     cancelIfOvertaken();
     tell(verdict.toException());

@@ -74,6 +74,11 @@ final class StreamedAttempt<R> implements Attempt {
     return request;
   }
 
+  /** Empty for none. */
+  String traceparent() {
+    return settings.traceparent().header();
+  }
+
   long deadlineNanoTime() {
     return beginNanoTime + settings.deadlineNanos();
   }

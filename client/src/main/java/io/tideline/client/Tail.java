@@ -100,7 +100,7 @@ public final class Tail implements AutoCloseable {
   Tail(ClientCore core, CallSettings settings, TailSpec spec) {
     this.core = core;
     this.caller = core.caller();
-    this.settings = settings;
+    this.settings = settings.ofCall();
     this.spec = spec;
     this.silenceNanos = SILENCES_MAX * spec.heartbeat().orElse(HEARTBEAT_DEFAULT).toNanos();
     spec.positions().forEach((timeline, last) -> timelines.put(key(timeline), new Followed(last)));

@@ -31,6 +31,7 @@ public final class TidelineClientBuilder {
   private @Nullable String clusterId;
   private @Nullable ClientTls tls;
   private @Nullable Supplier<String> tokens;
+  private @Nullable Supplier<@Nullable String> traces;
 
   TidelineClientBuilder() {}
 
@@ -150,6 +151,19 @@ public final class TidelineClientBuilder {
     return this;
   }
 
+  /**
+   * Sends a W3C {@code traceparent} with each call, so that the nodes' logs and {@link
+   * TidelineException#traceId} name the application's trace.
+   *
+   * @param traceparent asked in the thread that begins a call, and must not block. If it returns
+   *     null or an invalid value, the call has no trace. A {@link BatchingAppender} asks it for
+   *     each batch, in the thread that sends the batch.
+   */
+  public TidelineClientBuilder traceparent(Supplier<@Nullable String> traceparent) {
+    this.traces = Objects.requireNonNull(traceparent, "traceparent");
+    return this;
+  }
+
   /** Adds one who is told of each request, for metrics. */
   public TidelineClientBuilder requestListener(RequestListener listener) {
     listeners.add(Objects.requireNonNull(listener, "listener"));
@@ -191,6 +205,9 @@ public final class TidelineClientBuilder {
     if (tls != null) {
       interceptors.add(BearerToken.interceptor(token));
     }
+    if (traces != null) {
+      interceptors.add(Traceparent.interceptor());
+    }
     List<ListenedRequests> listened =
         listeners.stream().map(listener -> new ListenedRequests(listener, clock)).toList();
     interceptors.addAll(listened);
@@ -206,7 +223,8 @@ public final class TidelineClientBuilder {
           connection.close();
           release.run();
         });
-    return new TidelineClient(
-        core, CallSettings.of(deadline.toNanos(), retryPolicy).withConsistency(readConsistency));
+    CallSettings settings =
+        CallSettings.of(deadline.toNanos(), retryPolicy).withConsistency(readConsistency);
+    return new TidelineClient(core, traces == null ? settings : settings.withTraces(traces));
   }
 }

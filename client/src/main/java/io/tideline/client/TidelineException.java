@@ -100,6 +100,15 @@ public final class TidelineException extends RuntimeException {
     return Optional.ofNullable(failure.timeline());
   }
 
+  /**
+   * The id of the call's trace, which the nodes' logs have too; or empty.
+   *
+   * @see TidelineClientBuilder#traceparent
+   */
+  public String traceId() {
+    return failure.traceId();
+  }
+
   /** How often the call was sent or tried to be sent, from 1; 0 if it was refused before. */
   public int attempts() {
     return failure.attempts();

@@ -116,6 +116,9 @@ final class WireMultiplex {
         out.writeUInt64(MultiplexCall.ID_FIELD_NUMBER, call.id);
         out.writeUInt32(MultiplexCall.TIMEOUT_MS_FIELD_NUMBER, timeoutMillis(call, nowNanoTime));
         out.writeByteArray(call.field(), call.request());
+        if (!call.traceparent().isEmpty()) {
+          out.writeString(MultiplexCall.TRACEPARENT_FIELD_NUMBER, call.traceparent());
+        }
       }
     } catch (IOException e) {
       throw new AssertionError("writing to memory failed", e);
@@ -127,7 +130,11 @@ final class WireMultiplex {
   private static int size(StreamedAttempt<?> call, long nowNanoTime) {
     return computeUInt64Size(MultiplexCall.ID_FIELD_NUMBER, call.id)
         + computeUInt32Size(MultiplexCall.TIMEOUT_MS_FIELD_NUMBER, timeoutMillis(call, nowNanoTime))
-        + computeByteArraySize(call.field(), call.request());
+        + computeByteArraySize(call.field(), call.request())
+        + (call.traceparent().isEmpty()
+            ? 0
+            : CodedOutputStream.computeStringSize(
+                MultiplexCall.TRACEPARENT_FIELD_NUMBER, call.traceparent()));
   }
 
   /** Rounded up, and never 0, which would be no deadline. */

@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -138,6 +139,23 @@ final class MultiplexingTest {
           return call.isDone();
         });
     return call.join();
+  }
+
+  @Test
+  void eachCallHasTheTraceOfItsThread() {
+    String traceparent = "00-5c1e0f7a9b3d42e68a0c7d19f2b4e653-1d7e3a90c4b2f658-01";
+    AtomicReference<String> current = new AtomicReference<>();
+    reconnect(builder -> builder.traceparent(current::get));
+    openStream();
+    assertThat(lastCall().getTraceparent()).isEmpty();
+
+    current.set(traceparent);
+    assertThat(isStreamed(this::scan)).isTrue();
+    assertThat(lastCall().getTraceparent()).isEqualTo(traceparent);
+
+    current.set(traceparent + "-more");
+    assertThat(isStreamed(this::scan)).isTrue();
+    assertThat(lastCall().getTraceparent()).isEmpty();
   }
 
   @Test

@@ -12,6 +12,7 @@ import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.text.Graphemes;
+import io.tideline.server.trace.Trace;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -67,10 +68,15 @@ final class AuditLine {
   private long count;
   private ContentUse content = ContentUse.NONE;
 
+  /** In a thread that works for the call, if the line is about one. */
   AuditLine(String caller, String address, String method) {
     fields.put("caller", caller);
     fields.put("address", address);
     fields.put("method", method);
+    Trace trace = Trace.current();
+    if (trace != null) {
+      fields.put("trace_id", trace.id());
+    }
   }
 
   synchronized AuditLine put(String name, String value) {

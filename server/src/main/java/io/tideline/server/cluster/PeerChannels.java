@@ -9,6 +9,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.tideline.proto.internal.v1.FitToLeadRequest;
 import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
+import io.tideline.server.trace.TracePropagation;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -128,7 +129,10 @@ final class PeerChannels implements AutoCloseable {
   }
 
   private NettyChannelBuilder builder(Member member, String address) {
-    return members.transport().toNode(member.nodeId(), address).intercept(boundTo(member));
+    return members
+        .transport()
+        .toNode(member.nodeId(), address)
+        .intercept(boundTo(member), new TracePropagation());
   }
 
   private ManagedChannel open(Member member, String address, Use use) {

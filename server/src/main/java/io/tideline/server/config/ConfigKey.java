@@ -40,6 +40,7 @@ public enum ConfigKey {
       3_650L * 86_400_000),
 
   LOGGING_LEVEL("logging.level", "", TextForm.oneOf("error", "warn", "info", "debug").orEmpty()),
+  LOGGING_FORMAT("logging.format", "text", TextForm.oneOf("text", "json")),
 
   TLS_DIRECTORY("tls.directory", "", TextForm.PATH.orEmpty()),
   TLS_PUBLIC_DIRECTORY("tls.public_directory", "", TextForm.PATH.orEmpty()),

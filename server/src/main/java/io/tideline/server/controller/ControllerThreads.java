@@ -3,6 +3,7 @@ package io.tideline.server.controller;
 import io.tideline.server.catalog.Changed;
 import io.tideline.server.replica.Refusal;
 import io.tideline.server.replica.WriteOutcome;
+import io.tideline.server.trace.Trace;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -67,16 +68,17 @@ final class ControllerThreads {
     CompletableFuture<WriteOutcome<Changed>> result = new CompletableFuture<>();
     try {
       threads.execute(
-          () -> {
-            try {
-              result.complete(task.call());
-            } catch (InterruptedException e) {
-              result.complete(new WriteOutcome.Unknown<>("the node is shutting down"));
-            } catch (Exception | AssertionError e) {
-              LOG.error("a defect in the catalog", e);
-              result.completeExceptionally(e);
-            }
-          });
+          Trace.carried(
+              () -> {
+                try {
+                  result.complete(task.call());
+                } catch (InterruptedException e) {
+                  result.complete(new WriteOutcome.Unknown<>("the node is shutting down"));
+                } catch (Exception | AssertionError e) {
+                  LOG.error("a defect in the catalog", e);
+                  result.completeExceptionally(e);
+                }
+              }));
     } catch (RejectedExecutionException e) {
       result.complete(
           new WriteOutcome.Refused<>(

@@ -11,6 +11,7 @@ import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.Texts;
+import io.tideline.server.trace.Trace;
 import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
@@ -52,6 +53,7 @@ final class Headers {
         metadata.put(key, value);
       }
     }
+    exchange.headers(Trace.HEADER.name()).forEach(value -> metadata.put(Trace.HEADER, value));
     return metadata;
   }
 

@@ -27,7 +27,7 @@ final class Origins {
   private static final String REQUEST_HEADERS =
       "Authorization, Content-Encoding, Content-Type, Connect-Accept-Encoding,"
           + " Connect-Content-Encoding, Connect-Protocol-Version, Connect-Timeout-Ms,"
-          + " Last-Event-ID, Tideline-Cluster-Id, X-User-Agent";
+          + " Last-Event-ID, Tideline-Cluster-Id, Traceparent, Tracestate, X-User-Agent";
 
   private static final String RESPONSE_HEADERS =
       "Retry-After, Tideline-Cluster-Id, Trailer-Tideline-Passed-On, Trailer-Tideline-Route-Bin";

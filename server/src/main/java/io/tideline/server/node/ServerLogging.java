@@ -4,9 +4,13 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.joran.JoranConfigurator;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.OutputStreamAppender;
+import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.joran.spi.JoranException;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.LiveConfig;
+import io.tideline.server.config.NodeConfig;
 import java.net.URL;
 import java.util.List;
 import org.slf4j.LoggerFactory;
@@ -26,7 +30,7 @@ public final class ServerLogging {
 
   private ServerLogging() {}
 
-  static void install() {
+  static void install(NodeConfig config) {
     if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext context)) {
       return;
     }
@@ -46,6 +50,22 @@ public final class ServerLogging {
     } catch (JoranException e) {
       throw new IllegalStateException(CONFIGURATION + " in the server's jar is broken", e);
     }
+    if (config.text(ConfigKey.LOGGING_FORMAT).equals("json")) {
+      useJson(context, config.text(ConfigKey.NODE_ID));
+      // The JVM would print them as text.
+      Thread.setDefaultUncaughtExceptionHandler(
+          (_, e) ->
+              context.getLogger(ServerLogging.class).error("a thread has ended by a defect", e));
+    }
+  }
+
+  /** Of a context that has the node's own configuration. */
+  static void useJson(LoggerContext context, String nodeId) {
+    var console =
+        (OutputStreamAppender<ILoggingEvent>)
+            context.getLogger(Logger.ROOT_LOGGER_NAME).getAppender("console");
+    ((LayoutWrappingEncoder<ILoggingEvent>) console.getEncoder())
+        .setLayout(new JsonLogLayout(nodeId));
   }
 
   /** Applies {@code logging.level} to the node's own loggers; those of libraries keep theirs. */

@@ -93,7 +93,7 @@ public final class ServerMain {
   }
 
   static int run(NodeConfig config, Start start) {
-    ServerLogging.install();
+    ServerLogging.install(config);
     Logger log = LoggerFactory.getLogger(ServerMain.class);
     CompletableFuture<TidelineServer> started = new CompletableFuture<>();
     // Before the start: its ready file tells others that they may signal.

@@ -3,6 +3,7 @@ package io.tideline.server.trace;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import java.util.Iterator;
+import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +61,24 @@ public final class Trace {
   /** That of the call which this thread works for; null if there is none. */
   public static @Nullable Trace current() {
     return CURRENT.get();
+  }
+
+  /** The id of the {@link #current} trace; empty if there is none. */
+  public static String currentId() {
+    Trace trace = current();
+    return trace == null ? "" : trace.id;
+  }
+
+  /** Has a task for another thread keep the current trace, but not the call's deadline or end. */
+  public static Runnable carried(Runnable task) {
+    Trace trace = current();
+    return trace == null ? task : trace.addedTo(Context.ROOT).wrap(task);
+  }
+
+  /** As above. */
+  public static <T> Callable<T> carriedCall(Callable<T> task) {
+    Trace trace = current();
+    return trace == null ? task : trace.addedTo(Context.ROOT).wrap(task);
   }
 
   /** The context with this trace. */

@@ -3,11 +3,12 @@
   with -Dlogback.configurationFile=FILE (TIDELINE_JAVA_OPTS).
 -->
 <configuration>
+  <conversionRule conversionWord="trace" class="io.tideline.server.trace.TraceConverter"/>
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
     <filter class="io.tideline.server.node.RoutineRaftEvents"/>
     <encoder class="ch.qos.logback.core.encoder.LayoutWrappingEncoder">
       <layout class="io.tideline.server.text.EscapingLogLayout">
-        <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSS'Z',UTC} %-5level [%thread] %logger{0}: %msg%n</pattern>
+        <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSS'Z',UTC} %-5level [%thread] %logger{0}: %msg%trace%n</pattern>
       </layout>
     </encoder>
   </appender>

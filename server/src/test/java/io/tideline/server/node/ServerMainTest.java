@@ -88,6 +88,21 @@ final class ServerMainTest {
   }
 
   @Test
+  void logInJsonHasNoOtherLineFromStartToStop() throws Exception {
+    Path data = directory.resolve("data");
+    List<String> arguments = new ArrayList<>(List.of(node(data)));
+    arguments.addAll(List.of("--set", "logging.format=json"));
+    Process process = start(arguments.toArray(String[]::new));
+    await().atMost(PATIENCE).until(() -> Files.exists(data.resolve(ReadyFile.NAME)));
+    process.destroy();
+
+    assertThat(exitCode(process)).as(output()).isZero();
+    assertThat(output()).contains("\"message\":\"memory: heap up to", "\"message\":\"stopped\"");
+    assertThat(output().lines())
+        .allMatch(line -> line.matches("\\{\"time\":.*\"node\":\"node-1\".*}"));
+  }
+
+  @Test
   void hangupReloadsTheFileAndAMistakeLeavesTheNodeRunning() throws Exception {
     Path data = directory.resolve("data");
     Path file = Files.writeString(directory.resolve("node.yaml"), "logging.level: warn");
@@ -137,6 +152,7 @@ final class ServerMainTest {
             "-XX:TieredStopAtLevel=1",
             "--enable-native-access=ALL-UNNAMED",
             "--sun-misc-unsafe-memory-access=allow",
+            "-Dlogback.statusListenerClass=ch.qos.logback.core.status.NopStatusListener",
             "-cp",
             System.getProperty("java.class.path"),
             main.getName()));

@@ -2,7 +2,9 @@ package io.tideline.tools.data;
 
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineClientBuilder;
+import io.tideline.server.trace.Trace;
 import io.tideline.tools.cli.Humans;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +40,14 @@ public final class ConnectionOptions {
           "How long one call may take, retries included (default: 10s). If it is given, a node that is not there yet is waited for.")
   private @Nullable Duration timeout;
 
+  @Option(
+      names = "--traceparent",
+      paramLabel = "VALUE",
+      converter = TraceparentConverter.class,
+      description =
+          "A W3C traceparent for all calls, or 'new'. Errors and the nodes' logs name its trace id.")
+  private @Nullable String traceparent;
+
   @Mixin private CredentialFlags credentials;
 
   private Map<String, String> environment = Map.of();
@@ -52,13 +62,17 @@ public final class ConnectionOptions {
 
   /** For other nodes than those that are named, with the same credentials. */
   public TidelineClientBuilder builder(String... addresses) {
-    return CredentialFlags.client(login(), List.of(addresses));
+    return traced(CredentialFlags.client(login(), List.of(addresses)));
   }
 
   /** For the nodes of a login, with its credentials and this {@code --timeout}. */
   public TidelineClientBuilder builder(Login login) {
-    TidelineClientBuilder client = CredentialFlags.client(login, login.endpoints());
+    TidelineClientBuilder client = traced(CredentialFlags.client(login, login.endpoints()));
     return timeout == null ? client : client.deadline(timeout);
+  }
+
+  private TidelineClientBuilder traced(TidelineClientBuilder client) {
+    return traceparent == null ? client : client.traceparent(() -> traceparent);
   }
 
   /** Whether calls go in plain text, which only open nodes take. */
@@ -129,6 +143,26 @@ public final class ConnectionOptions {
         throw new TypeConversionException("'" + text + "' is no time at all");
       }
       return duration;
+    }
+  }
+
+  /** Checks a traceparent, which a node would ignore in silence, or makes one. */
+  static final class TraceparentConverter implements ITypeConverter<String> {
+    @Override
+    public String convert(String text) {
+      if (text.equals("new")) {
+        SecureRandom random = new SecureRandom();
+        return "00-%016x%016x-%016x-01"
+            .formatted(random.nextLong(), random.nextLong(), random.nextLong());
+      }
+      Trace trace = Trace.parse(text);
+      if (trace == null) {
+        throw new TypeConversionException(
+            "'"
+                + text
+                + "' is no traceparent; write 'new', or 00-TRACE-PARENT-01 with 32 and 16 lower-case hexadecimal digits that are not all 0");
+      }
+      return trace.traceparent();
     }
   }
 

@@ -8,6 +8,7 @@ import io.tideline.server.backup.storage.TargetException;
 import io.tideline.server.backup.storage.TargetName;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.replica.WriteOutcome;
+import io.tideline.server.trace.Trace;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -70,7 +71,8 @@ public final class Backups {
   public RunningBackup start(String target) throws IOException {
     requireOutsideData(target);
     BackupProgress progress = new BackupProgress(sentBytes::add);
-    FutureTask<CreatedBackup> task = new FutureTask<>(() -> make(target, progress));
+    FutureTask<CreatedBackup> task =
+        new FutureTask<>(Trace.carriedCall(() -> make(target, progress)));
     turns.getQueue().removeIf(waiting -> ((Future<?>) waiting).isCancelled());
     try {
       turns.execute(task);

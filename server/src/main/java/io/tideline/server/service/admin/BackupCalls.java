@@ -23,6 +23,7 @@ import io.tideline.server.service.error.CallErrors;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.routing.VersionGate;
+import io.tideline.server.trace.Trace;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -64,7 +65,9 @@ public final class BackupCalls {
       throw failed(e).toException();
     }
     AtomicBoolean isGone = new AtomicBoolean();
-    Thread.ofVirtual().name("backup-reports").start(() -> report(backup, out, isGone));
+    Thread.ofVirtual()
+        .name("backup-reports")
+        .start(Trace.carried(() -> report(backup, out, isGone)));
     return new OpenStream() {
       @Override
       public void ready() {}

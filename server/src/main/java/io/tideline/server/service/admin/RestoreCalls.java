@@ -24,6 +24,7 @@ import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.RestoreValidator;
+import io.tideline.server.trace.Trace;
 import java.io.IOException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -87,12 +88,13 @@ public final class RestoreCalls {
     try {
       job =
           threads.submit(
-              () -> {
-                Failure failure = run(order, out);
-                if (!isGone.get()) {
-                  out.close(failure);
-                }
-              });
+              Trace.carried(
+                  () -> {
+                    Failure failure = run(order, out);
+                    if (!isGone.get()) {
+                      out.close(failure);
+                    }
+                  }));
     } catch (RejectedExecutionException _) {
       throw Failure.of(ERROR_REASON_SHUTTING_DOWN, "the node is shutting down").toException();
     }

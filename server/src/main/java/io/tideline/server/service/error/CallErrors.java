@@ -11,9 +11,10 @@ import io.tideline.server.access.AccessRefusal;
 import io.tideline.server.search.query.InvalidSearchException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.HexFormat;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.ThreadLocalRandom;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,9 +22,6 @@ import org.slf4j.LoggerFactory;
 public final class CallErrors {
 
   private static final Logger log = LoggerFactory.getLogger(CallErrors.class);
-
-  /** Numbers defects since start, so that a caller's report finds its place in the log. */
-  private static final AtomicLong INCIDENTS = new AtomicLong();
 
   private CallErrors() {}
 
@@ -64,15 +62,17 @@ public final class CallErrors {
             "the node could not read or write its disk: " + io.getMessage());
       }
       case Throwable defect -> {
-        long incident = INCIDENTS.incrementAndGet();
+        // Random, so that it finds one line in the logs of all nodes and all their runs.
+        String incident = HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());
         log.error("a call failed by a defect of this server (incident {})", incident, defect);
         yield Failure.of(
-            ERROR_REASON_INTERNAL,
-            "a defect of the server, incident "
-                + incident
-                + " in its log ("
-                + defect.getClass().getSimpleName()
-                + "); please report it");
+                ERROR_REASON_INTERNAL,
+                "a defect of the server, incident "
+                    + incident
+                    + " in its log ("
+                    + defect.getClass().getSimpleName()
+                    + "); please report it")
+            .withValue("incident " + incident);
       }
     };
   }

@@ -12,6 +12,7 @@ import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.ItemError;
 import io.tideline.proto.v1.MultiplexError;
 import io.tideline.proto.v1.PartitionDescriptor;
+import io.tideline.server.trace.Trace;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -139,12 +140,33 @@ public final class ErrorMapper {
     return new Told(code.toStatus().withDescription(message), trailers);
   }
 
-  /** The failure of a call on a stream; it says all that {@link #toStatus} does. */
-  public static MultiplexError toMultiplexError(Failure failure) {
+  /** Names a trace in the error that the trailers have from {@link #toStatus}, if they have one. */
+  public static void addTraceId(Metadata trailers, String traceId) {
+    byte[] status = trailers.get(DETAILS);
+    if (status == null) {
+      return;
+    }
+    try {
+      com.google.rpc.Status.Builder told = com.google.rpc.Status.parseFrom(status).toBuilder();
+      ErrorDetail detail = told.getDetails(0).unpack(ErrorDetail.class);
+      told.setDetails(0, Any.pack(detail.toBuilder().setTraceId(traceId).build()));
+      trailers.discardAll(DETAILS);
+      trailers.put(DETAILS, told.build().toByteArray());
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("this node's own error cannot be read", e);
+    }
+  }
+
+  /**
+   * The failure of a call on a stream; it says all that {@link #toStatus} does.
+   *
+   * @param traceId empty for none
+   */
+  public static MultiplexError toMultiplexError(Failure failure, String traceId) {
     return MultiplexError.newBuilder()
         .setCode(code(failure.reason()).value())
         .setMessage(Texts.shorten(failure.message(), Limits.ERROR_MESSAGE_CHARS_MAX))
-        .setDetail(detail(failure))
+        .setDetail(detail(failure).toBuilder().setTraceId(traceId))
         .setRetryPushbackMs(pushbackMillis(failure))
         .build();
   }
@@ -223,9 +245,14 @@ public final class ErrorMapper {
    * many items.
    */
   private static ErrorDetail fitItem(ErrorDetail detail) {
-    ErrorDetail.Builder fit = detail.toBuilder();
+    ErrorDetail.Builder fit = detail.toBuilder().setTraceId(Trace.currentId());
     List<Runnable> less =
-        List.of(fit::clearTimeline, fit::clearPartition, fit::clearValue, fit::clearLimit);
+        List.of(
+            fit::clearTraceId,
+            fit::clearTimeline,
+            fit::clearPartition,
+            fit::clearValue,
+            fit::clearLimit);
     for (Runnable leaveOut : less) {
       if (fit.build().getSerializedSize() <= Limits.ITEM_DETAIL_BYTES_MAX) {
         break;

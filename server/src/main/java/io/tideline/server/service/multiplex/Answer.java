@@ -31,12 +31,15 @@ record Answer(byte[] head, Reply body, @Nullable CallContext memory) {
           new Reply(new byte[0], 0),
           null);
 
-  static Answer ofFailure(long id, Failure failure) {
+  /**
+   * @param traceId empty for none
+   */
+  static Answer ofFailure(long id, Failure failure, String traceId) {
     return of(
         id,
         MultiplexReply.getDefaultInstance(),
         MultiplexReply.ERROR_FIELD_NUMBER,
-        Reply.of(ErrorMapper.toMultiplexError(failure)),
+        Reply.of(ErrorMapper.toMultiplexError(failure, traceId)),
         null);
   }
 

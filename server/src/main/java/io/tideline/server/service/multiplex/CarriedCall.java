@@ -14,6 +14,8 @@ import io.tideline.server.service.error.CallErrors;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.rpc.CallRunner;
+import io.tideline.server.service.rpc.TracedCalls;
+import io.tideline.server.trace.Trace;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +34,9 @@ final class CarriedCall<Q> {
   /** Null if the caller has set none. */
   final @Nullable Deadline deadline;
 
+  /** That of its envelope; null if it has none, or only that of the stream. */
+  final @Nullable Trace trace;
+
   private final long id;
   private final CallRunner runner;
   private final RpcMetrics.Call measured;
@@ -42,7 +47,7 @@ final class CarriedCall<Q> {
   private @Nullable Q request;
 
   /**
-   * In the {@link Context} of the stream.
+   * In the {@link Context} of the stream, with the trace of the envelope.
    *
    * @param context has the deadline
    */
@@ -54,6 +59,7 @@ final class CarriedCall<Q> {
       CallRunner runner) {
     this.method = method;
     this.id = envelope.id();
+    this.trace = envelope.trace();
     this.wire = envelope.request();
     this.requestBytes = envelope.request().length;
     this.deadline = deadline;
@@ -129,12 +135,15 @@ final class CarriedCall<Q> {
   Answer failed(Failure failure) {
     end(ErrorMapper.code(failure.reason()), 0);
     context.releaseAll();
-    return Answer.ofFailure(id, context.withWhatWasSeen(failure));
+    return Answer.ofFailure(id, context.withWhatWasSeen(failure), context.traceId());
   }
 
   private void end(Status.Code code, int replyBytes) {
     context.permit().answered(code.name(), replyBytes);
     context.giveUpRightOfWay();
+    if (trace != null) {
+      TracedCalls.ended(trace, method.rule().name(), code);
+    }
     measured.finish(code.name(), requestBytes, replyBytes);
   }
 }

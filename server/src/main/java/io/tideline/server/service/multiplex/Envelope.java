@@ -11,9 +11,11 @@ import io.tideline.server.service.call.WireDiagnosis;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
+import io.tideline.server.trace.Trace;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link MultiplexCall} whose request is still in wire form, so that a malformed request fails
@@ -21,13 +23,16 @@ import java.util.List;
  *
  * @param timeoutMillis 0 for none
  * @param field that has the request; 0 if none has
+ * @param trace null if it names no valid one
  */
-record Envelope(long id, long timeoutMillis, int field, byte[] request) {
+record Envelope(long id, long timeoutMillis, int field, byte[] request, @Nullable Trace trace) {
 
   private static final int CALL =
       MultiplexRequest.CALLS_FIELD_NUMBER << 3 | WIRETYPE_LENGTH_DELIMITED;
   private static final int ID = MultiplexCall.ID_FIELD_NUMBER << 3 | WIRETYPE_VARINT;
   private static final int TIMEOUT = MultiplexCall.TIMEOUT_MS_FIELD_NUMBER << 3 | WIRETYPE_VARINT;
+  private static final int TRACEPARENT =
+      MultiplexCall.TRACEPARENT_FIELD_NUMBER << 3 | WIRETYPE_LENGTH_DELIMITED;
 
   private static final FieldPath CALLS = FieldPath.of("calls");
   private static final byte[] NO_REQUEST = {};
@@ -58,10 +63,12 @@ record Envelope(long id, long timeoutMillis, int field, byte[] request) {
     long timeoutMillis = 0;
     int field = 0;
     byte[] request = NO_REQUEST;
+    Trace trace = null;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (tag) {
         case ID -> id = in.readUInt64();
         case TIMEOUT -> timeoutMillis = Integer.toUnsignedLong(in.readUInt32());
+        case TRACEPARENT -> trace = Trace.parse(in.readString());
         default -> {
           if (isRequest(tag)) {
             field = WireFormat.getTagFieldNumber(tag);
@@ -73,7 +80,7 @@ record Envelope(long id, long timeoutMillis, int field, byte[] request) {
       }
     }
     in.popLimit(outer);
-    return new Envelope(id, timeoutMillis, field, request);
+    return new Envelope(id, timeoutMillis, field, request, trace);
   }
 
   private static boolean isRequest(int tag) {

@@ -2,6 +2,7 @@ package io.tideline.server.service.multiplex;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REQUIRED;
 
+import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.tideline.server.access.AccessRefusal;
@@ -14,6 +15,7 @@ import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.rpc.CallRunner;
 import io.tideline.server.service.rpc.DuplexStream;
 import io.tideline.server.service.write.SingleAppend;
+import io.tideline.server.trace.Trace;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -99,7 +101,13 @@ final class MultiplexStream implements DuplexStream.Listener {
     }
     node.calls.add(calls.size());
     unanswered += calls.size();
-    calls.forEach(this::admit);
+    for (Envelope call : calls) {
+      if (call.trace() == null) {
+        admit(call);
+      } else {
+        call.trace().addedTo(duplex.context()).run(() -> admit(call));
+      }
+    }
     scheduleTurn();
     readOn();
   }
@@ -107,14 +115,14 @@ final class MultiplexStream implements DuplexStream.Listener {
   private void admit(Envelope envelope) {
     CarriedMethod<?> method = node.method(envelope.field());
     if (method == null) {
-      reply(Answer.ofFailure(envelope.id(), noRequest()));
+      reply(Answer.ofFailure(envelope.id(), noRequest(), Trace.currentId()));
       return;
     }
     Permit permit;
     try {
       permit = node.door.admit(method.rule(), duplex.headers(), duplex.connection());
     } catch (AccessRefusal refusal) {
-      reply(Answer.ofFailure(envelope.id(), CallErrors.toFailure(refusal)));
+      reply(Answer.ofFailure(envelope.id(), CallErrors.toFailure(refusal), Trace.currentId()));
       if (ErrorMapper.code(refusal.reason()) == Status.Code.UNAUTHENTICATED) {
         goAway();
       }
@@ -185,7 +193,6 @@ final class MultiplexStream implements DuplexStream.Listener {
     readOn();
   }
 
-  @SuppressWarnings("unchecked") // A call of that method has its requests.
   private void beginCalls() {
     int readsLeft = TURN_READS_MAX;
     int appendsLeft = TURN_APPENDS_MAX;
@@ -196,14 +203,35 @@ final class MultiplexStream implements DuplexStream.Listener {
         runInThread(call);
       } else if (isAppend) {
         appendsLeft--;
-        appends.add((CarriedCall<SingleAppend>) call);
+        begin(call);
       } else {
         readsLeft--;
-        reads.add(call);
+        begin(call);
       }
     }
     appends.submit();
     reads.submit();
+  }
+
+  private void begin(CarriedCall<?> call) {
+    if (call.trace == null) {
+      addToRound(call);
+    } else {
+      contextOf(call).run(() -> addToRound(call));
+    }
+  }
+
+  @SuppressWarnings("unchecked") // A call of that method has its requests.
+  private void addToRound(CarriedCall<?> call) {
+    if (isAppend(call)) {
+      appends.add((CarriedCall<SingleAppend>) call);
+    } else {
+      reads.add(call);
+    }
+  }
+
+  private Context contextOf(CarriedCall<?> call) {
+    return call.trace == null ? duplex.context() : call.trace.addedTo(duplex.context());
   }
 
   private boolean isAppend(CarriedCall<?> call) {
@@ -216,8 +244,8 @@ final class MultiplexStream implements DuplexStream.Listener {
     Deadline deadline = call.deadline;
     var context =
         deadline == null
-            ? duplex.context().withCancellation()
-            : duplex.context().withDeadline(deadline, duplex.timer());
+            ? contextOf(call).withCancellation()
+            : contextOf(call).withDeadline(deadline, duplex.timer());
     node.threads.execute(
         context.wrap(
             () -> {

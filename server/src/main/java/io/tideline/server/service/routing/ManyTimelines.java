@@ -19,6 +19,7 @@ import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.validate.Identifiers;
+import io.tideline.server.trace.Trace;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -351,7 +352,7 @@ public final class ManyTimelines implements AutoCloseable {
     }
     try (ExecutorService threads =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("read-", 0).factory())) {
-      for (Future<?> task : tasks.stream().map(threads::submit).toList()) {
+      for (Future<?> task : tasks.stream().map(Trace::carried).map(threads::submit).toList()) {
         task.get();
       }
     } catch (ExecutionException e) {

@@ -161,6 +161,12 @@ public final class InboundBudget extends ServerStreamTracer.Factory {
     return arriving == null ? null : arriving.user;
   }
 
+  /** The account of the call that this thread serves; null for an end user, a node or nobody. */
+  public static @Nullable String currentAccount() {
+    Arriving arriving = current();
+    return arriving == null || arriving.user != null ? null : arriving.account;
+  }
+
   /** The answer to a request of more than {@link Limits#REQUEST_BYTES_MAX}. */
   public static Failure tooLarge() {
     return tooLarge(Limits.REQUEST_BYTES_MAX);

@@ -2,14 +2,31 @@ package io.tideline.server.service.rpc;
 
 import io.grpc.Context;
 import io.grpc.Contexts;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.trace.Trace;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Runs a call that has a valid {@code traceparent} in a context with its {@link Trace}. */
+/**
+ * Runs a call that has a valid {@code traceparent} in a context with its {@link Trace}, and names
+ * the trace in the call's error.
+ */
 public final class TracedCalls implements ServerInterceptor {
+
+  private static final Logger LOG = LoggerFactory.getLogger(TracedCalls.class);
+
+  /** Logs the end of a traced call, so that a trace shows the nodes that it has passed. */
+  public static void ended(Trace trace, String method, Status.Code code) {
+    if (LOG.isDebugEnabled()) {
+      trace.addedTo(Context.current()).run(() -> LOG.debug("{} has ended with {}", method, code));
+    }
+  }
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
@@ -18,6 +35,16 @@ public final class TracedCalls implements ServerInterceptor {
     if (trace == null) {
       return next.startCall(call, headers);
     }
-    return Contexts.interceptCall(trace.addedTo(Context.current()), call, headers, next);
+    ServerCall<Q, R> traced =
+        new SimpleForwardingServerCall<>(call) {
+          @Override
+          public void close(Status status, Metadata trailers) {
+            ErrorMapper.addTraceId(trailers, trace.id());
+            ended(
+                trace, String.valueOf(getMethodDescriptor().getBareMethodName()), status.getCode());
+            super.close(status, trailers);
+          }
+        };
+    return Contexts.interceptCall(trace.addedTo(Context.current()), traced, headers, next);
   }
 }

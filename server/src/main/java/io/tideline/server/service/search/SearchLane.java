@@ -3,6 +3,7 @@ package io.tideline.server.service.search;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.tideline.server.search.IdleThreads;
 import io.tideline.server.service.call.CallContext;
+import io.tideline.server.trace.Trace;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Comparator;
@@ -40,7 +41,7 @@ final class SearchLane implements AutoCloseable {
    * @return withdraws the search if it still waits
    */
   Runnable execute(CallContext context, Runnable search, Runnable refusal) {
-    Waiting waiting = new Waiting(context, search, refusal);
+    Waiting waiting = new Waiting(context, Trace.carried(search), refusal);
     add(waiting).ifPresent(refused -> refused.refusal().run());
     return () -> {
       if (remove(waiting)) {

@@ -229,11 +229,13 @@ public final class DemoCommand implements Callable<Integer> {
         "node",
         Json.object()
             .put("endpoint", node.endpoint())
+            .put("console", node.console())
             .put("pid", node.pid())
             .put("data", node.data().toString())
             .put("log", node.log().toString()));
     String option = EndpointHint.option(node.endpoint());
     narrator.say("The node goes on serving on " + node.endpoint() + "; data in " + home + ".");
+    narrator.say("Console: " + node.console());
     narrator.say("Look around:");
     PathHint.lines().forEach(narrator::say);
     EndpointHint.lines(context.environment()).forEach(narrator::say);

@@ -2,6 +2,7 @@ package io.tideline.tools.demo;
 
 import io.tideline.client.NodeStatus;
 import io.tideline.client.TidelineClient;
+import io.tideline.server.console.ConsoleAddress;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.node.JavaLaunch;
@@ -43,6 +44,10 @@ final class DemoNode implements AutoCloseable {
 
   String endpoint() {
     return "localhost:" + ports.grpc();
+  }
+
+  String console() {
+    return ConsoleAddress.of("localhost:" + ports.http(), /* hasTls= */ false);
   }
 
   Path data() {

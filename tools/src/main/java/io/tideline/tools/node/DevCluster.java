@@ -2,6 +2,7 @@ package io.tideline.tools.node;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.server.console.ConsoleAddress;
 import io.tideline.server.tls.CertificateFolder;
 import io.tideline.tools.certs.Issuing;
 import io.tideline.tools.cli.ExitCode;
@@ -20,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** {@code tideline dev --nodes 3}: several nodes for development, each a process of its own. */
@@ -127,6 +129,10 @@ final class DevCluster {
     }
   }
 
+  private String console(int node) {
+    return ConsoleAddress.of(cluster.httpEndpoint(node), secure);
+  }
+
   private void greet() {
     ObjectNode json = Json.object();
     json.put("directory", directory.toString());
@@ -138,6 +144,7 @@ final class DevCluster {
           .put("node", "node-" + (i + 1))
           .put("endpoint", cluster.endpoint(i))
           .put("http", cluster.httpEndpoint(i))
+          .put("console", console(i))
           .put("pid", cluster.pid(i))
           .put("data", cluster.data(i).toString())
           .put("log", cluster.log(i).toString());
@@ -146,6 +153,13 @@ final class DevCluster {
               .formatted(
                   i + 1, cluster.endpoint(i), cluster.pid(i), cluster.data(i), cluster.log(i)));
     }
+    text.append("Console: " + console(0) + "\n")
+        .append("  also on the other nodes: ")
+        .append(
+            IntStream.range(1, cluster.size())
+                .mapToObj(this::console)
+                .collect(Collectors.joining(" ")))
+        .append('\n');
     String first = EndpointHint.option(cluster.endpoint(0));
     String second = EndpointHint.option(cluster.endpoint(1));
     text.append("\nIn another terminal:\n");
@@ -161,8 +175,11 @@ final class DevCluster {
         .append("  tideline timeline append inbox ana --field text=hello" + first + "\n")
         .append("  tideline timeline scan inbox ana" + second + "\n")
         .append("  tideline partition list" + second + "\n")
-        .append("  kill -9 " + cluster.pid(0) + " && tideline cluster health" + second + "\n")
-        .append("\nCtrl-C stops all of them" + (ephemeral ? " and removes their data." : "."));
+        .append("  kill -9 " + cluster.pid(0) + " && tideline cluster health" + second + "\n");
+    if (secure) {
+      ConsoleHint.signIn(second).forEach(line -> text.append(line).append('\n'));
+    }
+    text.append("\nCtrl-C stops all of them" + (ephemeral ? " and removes their data." : "."));
     output.done(text.toString().lines().toList(), json);
   }
 }

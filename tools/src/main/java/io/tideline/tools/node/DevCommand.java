@@ -3,6 +3,7 @@ package io.tideline.tools.node;
 import io.tideline.server.config.ConfigException;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
+import io.tideline.server.console.ConsoleAddress;
 import io.tideline.server.node.StartException;
 import io.tideline.server.node.TidelineServer;
 import io.tideline.server.tls.CertificateFolder;
@@ -126,7 +127,11 @@ public final class DevCommand implements Callable<Integer> {
     TidelineServer server = start(config);
     Thread onSignal = new Thread(() -> stop(server, directory), "tideline-dev-stop");
     Runtime.getRuntime().addShutdownHook(onSignal);
-    greet(server.info().address().grpcAddress(), directory);
+    boolean hasTls = !config.text(ConfigKey.TLS_DIRECTORY).isEmpty();
+    greet(
+        server.info().address().grpcAddress(),
+        ConsoleAddress.of(server.info().address().httpAddress(), hasTls),
+        directory);
     Throwable fatal = server.awaitFatal();
     throw new ToolException(
         ExitCode.SOFTWARE,
@@ -167,10 +172,11 @@ public final class DevCommand implements Callable<Integer> {
     }
   }
 
-  private void greet(String endpoint, Path directory) {
+  private void greet(String endpoint, String console, Path directory) {
     PrintWriter out = context.out();
     String option = EndpointHint.option(endpoint);
     out.println("Tideline serves on " + endpoint + "; data in " + directory.toAbsolutePath() + ".");
+    out.println("Console: " + console);
     out.println();
     out.println("In another terminal:");
     PathHint.lines().forEach(out::println);
@@ -182,6 +188,9 @@ public final class DevCommand implements Callable<Integer> {
     out.println("  tideline store create inbox --id user:string --ttl 14d" + option);
     out.println("  tideline timeline append inbox ana --field text=hello" + option);
     out.println("  tideline timeline scan inbox ana" + option);
+    if (secure) {
+      ConsoleHint.signIn(option).forEach(out::println);
+    }
     out.println();
     out.println("Ctrl-C stops it" + (ephemeral ? " and removes its data." : "."));
     out.flush();

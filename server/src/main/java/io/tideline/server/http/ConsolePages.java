@@ -7,7 +7,6 @@ import io.tideline.server.console.ConsoleAddress;
 import io.tideline.server.console.ConsoleFiles;
 import io.tideline.server.service.error.Failure;
 import java.io.IOException;
-import java.util.List;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
@@ -51,9 +50,9 @@ final class ConsolePages {
         .put("Content-Security-Policy", file.policy())
         .put(HttpHeader.ETAG, file.etag())
         .put(HttpHeader.CONTENT_LENGTH, file.bytes().length);
-    // A proxy that compresses makes the tag a weak one.
-    List<String> kept = request.getHeaders().getCSV(HttpHeader.IF_NONE_MATCH, true);
-    if (kept.contains(file.etag()) || kept.contains("W/" + file.etag())) {
+    // Also in a list, or as the weak tag that a compressing proxy makes of it.
+    String kept = request.getHeaders().get(HttpHeader.IF_NONE_MATCH);
+    if (kept != null && kept.contains(file.etag())) {
       response.setStatus(HttpStatus.NOT_MODIFIED_304);
       untaken.send(NOTHING, response, done);
     } else {

@@ -1,0 +1,116 @@
+package io.tideline.server.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.tideline.manager.AccessImage;
+import io.tideline.proto.internal.v1.AccessRecord;
+import io.tideline.proto.internal.v1.AccountRecord;
+import io.tideline.proto.v1.AccessMode;
+import io.tideline.proto.v1.Account;
+import io.tideline.proto.v1.TokenInfo;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** How long and how many, on a node that only observes: it lets no wrong token sign in either. */
+final class SessionsTest {
+
+  private static final String SITE = "https://localhost:7422";
+  private static final long BOBS_END_MILLIS = 1_000;
+
+  private final AtomicLong millis = new AtomicLong();
+  private final String ana = Tokens.create(new SecureRandom());
+  private final String bob = Tokens.create(new SecureRandom());
+  private AuditLog audit;
+  private Sessions sessions;
+  private Attributes tls;
+
+  @BeforeEach
+  void open(@TempDir Path directory) throws Exception {
+    InstantSource clock = () -> Instant.ofEpochMilli(millis.get());
+    AccessImage accounts =
+        AccessImage.of(
+            List.of(account("ana", ana, 0), account("bob", bob, BOBS_END_MILLIS)),
+            AccessRecord.getDefaultInstance());
+    audit = AuditLog.open(directory, Duration.ZERO, clock, clock, () -> 0);
+    var cluster = new Doorkeeper.Cluster("cluster", () -> accounts, _ -> {}, _ -> false);
+    sessions =
+        new Doorkeeper(AccessMode.ACCESS_MODE_OBSERVE, cluster, clock, () -> 0, audit, 0)
+            .sessions();
+    tls =
+        Attributes.newBuilder()
+            .set(
+                Grpc.TRANSPORT_ATTR_SSL_SESSION,
+                SSLContext.getDefault().createSSLEngine().getSession())
+            .build();
+  }
+
+  @AfterEach
+  void close() {
+    audit.close();
+  }
+
+  @Test
+  void aSessionEndsAfterItsLifetimeOrWithItsToken() {
+    Session anas = signIn(ana);
+    Session bobs = signIn(bob);
+    assertThat(nameOf(bobs)).isEqualTo("bob");
+
+    millis.set(Sessions.LIFETIME.toMillis() - 1);
+    assertThat(nameOf(anas)).isEqualTo("ana");
+    assertThat(nameOf(bobs)).isEqualTo(Caller.ANONYMOUS);
+    assertThatThrownBy(() -> signIn(bob)).hasMessageContaining("ended at");
+
+    millis.incrementAndGet();
+    assertThat(nameOf(anas)).isEqualTo(Caller.ANONYMOUS);
+  }
+
+  @Test
+  void oneSessionTooManyEndsOnlyTheAccountsOldest() {
+    Session bobs = signIn(bob);
+    List<Session> anas =
+        Stream.generate(() -> signIn(ana)).limit(Sessions.PER_ACCOUNT_MAX + 1).toList();
+
+    assertThat(nameOf(bobs)).isEqualTo("bob");
+    assertThat(anas)
+        .filteredOn(session -> !nameOf(session).equals("ana"))
+        .containsExactly(anas.getFirst());
+  }
+
+  @Test
+  void aTokenCountsOnlyOverTls() {
+    assertThatThrownBy(() -> sessions.signIn("Bearer " + ana, SITE, Attributes.EMPTY))
+        .hasMessageContaining("not encrypted");
+  }
+
+  private Session signIn(String token) {
+    return sessions.signIn("Bearer " + token, SITE, tls);
+  }
+
+  private String nameOf(Session session) {
+    return sessions.identify(session.proof(), List.of(session.cookie()), SITE).name();
+  }
+
+  private static AccountRecord account(String name, String token, long endMillis) {
+    TokenInfo.Builder info =
+        TokenInfo.newBuilder().setTokenId(Tokens.id(token)).setEndTimeMs(endMillis);
+    return AccountRecord.newBuilder()
+        .setAccount(Account.newBuilder().setName(name).addTokens(info))
+        .addTokenHashes(ByteString.copyFrom(Tokens.hash(token)))
+        .build();
+  }
+}

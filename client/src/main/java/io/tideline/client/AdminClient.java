@@ -6,6 +6,7 @@ import io.tideline.proto.v1.DrainNodeRequest;
 import io.tideline.proto.v1.DrainNodeResponse;
 import io.tideline.proto.v1.FinalizeUpgradeRequest;
 import io.tideline.proto.v1.FlushPartitionsRequest;
+import io.tideline.proto.v1.GetHealthRequest;
 import io.tideline.proto.v1.GetNodeStatusRequest;
 import io.tideline.proto.v1.ListHotTimelinesRequest;
 import io.tideline.proto.v1.ListNodesRequest;
@@ -57,6 +58,24 @@ public final class AdminClient {
             caller.call(
                 AdminServiceGrpc.getGetNodeStatusMethod(),
                 GetNodeStatusRequest.getDefaultInstance(),
+                WriteKind.READ,
+                "",
+                settings),
+            false));
+  }
+
+  /**
+   * Whether the cluster is well, and if not, what to do. A node of an earlier release refuses with
+   * the status UNIMPLEMENTED.
+   *
+   * @param lagMax log entries that a follower may be behind
+   */
+  public ClusterHealth health(long lagMax) {
+    return ClusterHealth.fromWire(
+        Caller.await(
+            caller.call(
+                AdminServiceGrpc.getGetHealthMethod(),
+                GetHealthRequest.newBuilder().setLagMax(lagMax).build(),
                 WriteKind.READ,
                 "",
                 settings),

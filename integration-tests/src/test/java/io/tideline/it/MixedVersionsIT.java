@@ -15,6 +15,7 @@ import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
 import io.tideline.it.harness.ChildProcess;
+import io.tideline.it.harness.InProcessCli;
 import io.tideline.it.harness.PreviousRelease;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.raft.ThinLink;
@@ -96,6 +97,16 @@ class MixedVersionsIT {
                       .extracting(ClusterVersions.Node::supported)
                       .containsExactly("0.2", "0.4", "0.4"));
       assertThat(client.admin().versions().active()).isEqualTo("0.2");
+      // The old node lacks GetHealth. The command line, or the node that it asks, makes up for that.
+      for (NodePorts asked : List.of(ports.get(0), ports.get(2))) {
+        String command = "cluster health --endpoint 127.0.0.1:" + asked.grpc();
+        await()
+            .atMost(PATIENCE)
+            .untilAsserted(
+                () ->
+                    assertThat(InProcessCli.run(0, command))
+                        .contains("HEALTHY: 3 of 3", "waiting for node-1 (supports 0.2)"));
+      }
       assertThatThrownBy(client.admin()::finalizeUpgrade)
           .hasMessageContaining("node-1 supports only version 0.2");
 

@@ -60,7 +60,7 @@ final class ArchitectureTest {
           .layer("search")
           .layer("command", "log", "projection")
           .layer("fields", "identifier", "receipt")
-          .layer("clock", "failpoint", "json", "text", "trace");
+          .layer("clock", "failpoint", "health", "json", "text", "trace");
 
   private static final PackageOrder SERVICE =
       new PackageOrder(SERVER + ".service")

@@ -454,6 +454,8 @@ final class LargestRequests {
             smallest("AdminService/DrainNode"),
             smallest("AdminService/RemoveNode"),
             smallest("AdminService/PlanCluster"),
+            smallest("AdminService/GetHealth"),
+            smallest("AdminService/GetTraffic"),
             smallest("AdminService/SetBalance"),
             smallest("AdminService/CompactStore"),
             smallest("AdminService/FinalizeUpgrade"),

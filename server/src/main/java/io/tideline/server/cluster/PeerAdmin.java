@@ -2,6 +2,11 @@ package io.tideline.server.cluster;
 
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.CompactStoreRequest;
+import io.tideline.proto.v1.GetHealthRequest;
+import io.tideline.proto.v1.GetHealthResponse;
+import io.tideline.proto.v1.GetNodeStatusRequest;
+import io.tideline.proto.v1.GetNodeStatusResponse;
+import io.tideline.proto.v1.GetTrafficRequest;
 import io.tideline.proto.v1.GetUsageRequest;
 import io.tideline.proto.v1.GetUsageResponse;
 import io.tideline.proto.v1.HotTimeline;
@@ -19,6 +24,7 @@ import io.tideline.proto.v1.RemoveNodeRequest;
 import io.tideline.proto.v1.RemoveNodeResponse;
 import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.SplitPartitionResponse;
+import io.tideline.proto.v1.TrafficStep;
 import io.tideline.proto.v1.TransferLeaderRequest;
 import io.tideline.proto.v1.TransferLeaderResponse;
 import java.util.ArrayList;
@@ -68,6 +74,26 @@ public final class PeerAdmin {
         stub(member, ALIVE_MILLIS)
             .listNodes(ListNodesRequest.newBuilder().setSelfOnly(true).build()),
         reply -> reply.getNodes(0));
+  }
+
+  public CompletableFuture<GetNodeStatusResponse> status(Member member) {
+    return Answers.of(
+        stub(member, LIST_MILLIS).getNodeStatus(GetNodeStatusRequest.getDefaultInstance()),
+        reply -> reply);
+  }
+
+  /** What a node reports of itself and its replicas, without a verdict. */
+  public CompletableFuture<GetHealthResponse> health(Member member) {
+    return Answers.of(
+        stub(member, LIST_MILLIS).getHealth(GetHealthRequest.newBuilder().setSelfOnly(true).build()),
+        reply -> reply);
+  }
+
+  /** The calls that a node has counted. */
+  public CompletableFuture<List<TrafficStep>> traffic(Member member) {
+    return Answers.of(
+        stub(member, LIST_MILLIS).getTraffic(GetTrafficRequest.newBuilder().setSelfOnly(true).build()),
+        reply -> reply.getStepsList());
   }
 
   /** A node's own replicas. */

@@ -3,6 +3,7 @@ package io.tideline.server.host;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.cluster.Members;
+import io.tideline.server.health.Diagnosis;
 import io.tideline.server.log.GroupLog;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.Admission;
@@ -74,11 +75,11 @@ final class HostWarnings {
     List<String> warnings = new ArrayList<>();
     Refusal refusal = admission.nodeRefusal();
     if (refusal != null) {
-      warnings.add(ReplicaHost.REFUSES_WRITES + ": " + refusal.detail());
+      warnings.add(Diagnosis.REFUSES_WRITES + ": " + refusal.detail());
     }
     // Whoever leads: followers on a full disk take no entries, and may be needed for a majority.
     List<Refusal> fullDisks = partitions.disks().refusals();
-    fullDisks.forEach(full -> warnings.add(ReplicaHost.REFUSES_WRITES + ": " + full.detail()));
+    fullDisks.forEach(full -> warnings.add(Diagnosis.REFUSES_WRITES + ": " + full.detail()));
     if (refusal == null) {
       warnings.addAll(refusingPartitions(!fullDisks.isEmpty()));
     }
@@ -102,7 +103,7 @@ final class HostWarnings {
     return causes.values().stream()
         .map(
             told ->
-                ReplicaHost.REFUSES_WRITES
+                Diagnosis.REFUSES_WRITES
                     + " to "
                     + told.getFirst()
                     + (told.size() == 1 ? "" : "; and to " + (told.size() - 1) + " more"))

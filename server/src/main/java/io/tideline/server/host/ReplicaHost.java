@@ -54,6 +54,7 @@ import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.Replica;
 import io.tideline.server.replica.ReplicaContext;
 import io.tideline.server.replica.TimelineWatchers;
+import io.tideline.server.replica.WrittenEntries;
 import io.tideline.server.search.index.NodeIndexes;
 import io.tideline.server.transfer.SnapshotTransfers;
 import io.tideline.server.transfer.TransferLimits;
@@ -91,9 +92,6 @@ public final class ReplicaHost implements AutoCloseable {
 
   /** Directory of the data directory: one engine for each partition. */
   public static final String PARTITIONS = "partitions";
-
-  /** How those {@link #warnings} begin that say that clients cannot write. */
-  public static final String REFUSES_WRITES = "refuses writes";
 
   /** Directory of the data directory: the shared log. */
   public static final String LOG_DIRECTORY = "log";
@@ -141,6 +139,7 @@ public final class ReplicaHost implements AutoCloseable {
   private final PeerClocks clocks;
   private final SnapshotTransfers transfers;
   private final TimelineWatchers watchers = new TimelineWatchers();
+  private final WrittenEntries written = new WrittenEntries();
   private final NodeIndexes indexes;
   private final PartitionHost partitions;
   private final CatalogReplica catalogReplica;
@@ -228,6 +227,7 @@ public final class ReplicaHost implements AutoCloseable {
             () -> settings.thresholds().get().timelineEntriesMax(),
             settings.reads(),
             watchers,
+            written,
             this::replicaFailed,
             monotonic);
     this.partitions =
@@ -616,6 +616,10 @@ public final class ReplicaHost implements AutoCloseable {
     return all;
   }
 
+  public long writtenEntries() {
+    return written.total();
+  }
+
   /** Counters of the shared log. */
   public GroupLogStats logStats() {
     return log.stats();
@@ -630,6 +634,7 @@ public final class ReplicaHost implements AutoCloseable {
   public void bindTo(NodeMetrics metrics, FileSystem files) {
     IndexMetrics.bind(indexes, metrics);
     reclaimSchedule.bindTo(metrics);
+    metrics.counter("tideline.entries.written", "Entries written by the partitions that this node leads", written::total);
     HealthMetrics.bindReplicas(this::allReplicas, metrics);
     HealthMetrics.bindDisks(partitions.disks().all(), files, metrics);
     metrics.gauge(

@@ -3,10 +3,13 @@ package io.tideline.server.metrics;
 import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.distribution.HistogramSnapshot;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.LongStream;
+import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
  * Counts and times of calls by method and status code.
@@ -19,15 +22,21 @@ public final class RpcMetrics {
    * Upper bounds, from a read in memory to an election or two. Buckets, because quantiles cannot be
    * added up over nodes; few, because each is a series for every method and status code.
    */
+  public static final List<Integer> BUCKET_MILLIS =
+      List.of(1, 2, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 10_000);
+
   private static final Duration[] BUCKETS =
-      LongStream.of(1, 2, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 10_000)
-          .mapToObj(Duration::ofMillis)
-          .toArray(Duration[]::new);
+      BUCKET_MILLIS.stream().map(Duration::ofMillis).toArray(Duration[]::new);
+
+  private record Series(String method, String code) {}
 
   private final MeterRegistry registry;
 
   /** By method, then by status code. */
   private final Map<String, Map<String, Timer>> timers = new ConcurrentHashMap<>();
+
+  /** By bucket: those of the timers' calls that another node has passed on. */
+  private final Map<Series, AtomicLongArray> forwarded = new ConcurrentHashMap<>();
 
   private final DistributionSummary requestBytes;
   private final DistributionSummary replyBytes;
@@ -49,10 +58,12 @@ public final class RpcMetrics {
   /** A running call. */
   public final class Call {
     private final String method;
+    private final boolean isForwarded;
     private final long startNanos = nanos();
 
-    private Call(String method) {
+    private Call(String method, boolean isForwarded) {
       this.method = method;
+      this.isForwarded = isForwarded;
     }
 
     /**
@@ -61,10 +72,16 @@ public final class RpcMetrics {
      * @param code gRPC status code by name
      */
     public void finish(String code, long receivedBytes, long sentBytes) {
+      long tookNanos = nanos() - startNanos;
       timers
           .computeIfAbsent(method, m -> new ConcurrentHashMap<>())
           .computeIfAbsent(code, c -> newTimer(method, c))
-          .record(nanos() - startNanos, java.util.concurrent.TimeUnit.NANOSECONDS);
+          .record(tookNanos, java.util.concurrent.TimeUnit.NANOSECONDS);
+      if (isForwarded) {
+        forwarded
+            .computeIfAbsent(new Series(method, code), _ -> new AtomicLongArray(BUCKETS.length + 1))
+            .incrementAndGet(bucketOf(tookNanos));
+      }
       requestBytes.record(receivedBytes);
       replyBytes.record(sentBytes);
     }
@@ -76,7 +93,42 @@ public final class RpcMetrics {
    * @param method for example "TimelineService/Append"
    */
   public Call start(String method) {
-    return new Call(method);
+    return start(method, false);
+  }
+
+  /** The same for a call that another node may have passed on. */
+  public Call start(String method, boolean isForwarded) {
+    return new Call(method, isForwarded);
+  }
+
+  /** Without forwarded calls, which the first node has counted. Running calls may blur it. */
+  public List<CallTotals> totals() {
+    List<CallTotals> totals = new ArrayList<>();
+    timers.forEach(
+        (method, byCode) ->
+            byCode.forEach((code, timer) -> totals.add(totals(new Series(method, code), timer))));
+    return totals;
+  }
+
+  private CallTotals totals(Series series, Timer timer) {
+    AtomicLongArray passedOn = forwarded.get(series);
+    HistogramSnapshot snapshot = timer.takeSnapshot();
+    List<Long> buckets = new ArrayList<>();
+    long faster = 0;
+    for (int i = 0; i <= BUCKETS.length; i++) {
+      long upTo = i < BUCKETS.length ? (long) snapshot.histogramCounts()[i].count() : snapshot.count();
+      buckets.add(Math.max(0, upTo - faster - (passedOn == null ? 0 : passedOn.get(i))));
+      faster = upTo;
+    }
+    return new CallTotals(series.method(), series.code(), buckets);
+  }
+
+  private static int bucketOf(long nanos) {
+    int bucket = 0;
+    while (bucket < BUCKETS.length && nanos > BUCKETS[bucket].toNanos()) {
+      bucket++;
+    }
+    return bucket;
   }
 
   private long nanos() {

@@ -174,6 +174,7 @@ final class GrpcPort {
             info,
             host::logBytes,
             host::replayedEntries,
+            host::writtenEntries,
             () ->
                 Stream.of(
                         host.warnings(),

@@ -36,5 +36,6 @@ public record ReplicaContext(
     LongSupplier timelineEntriesMax,
     ReadSettings reads,
     ChangeListener changes,
+    WrittenEntries written,
     Consumer<Throwable> fatal,
     MonotonicClock monotonic) {}

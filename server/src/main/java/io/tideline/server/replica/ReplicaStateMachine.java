@@ -202,6 +202,7 @@ final class ReplicaStateMachine implements ReplicatedState {
     context.changes().applied(partitionId, batch.commands());
     if (proposal != null) {
       load.wrote(batch.commands());
+      context.written().add(results);
       proposal.applied(position.index(), results);
     }
   }

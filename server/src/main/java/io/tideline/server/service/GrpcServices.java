@@ -61,8 +61,12 @@ import io.tideline.server.service.admin.StoreCalls;
 import io.tideline.server.service.admin.UpgradeCalls;
 import io.tideline.server.service.conversation.ConversationCalls;
 import io.tideline.server.service.conversation.Summaries;
+import io.tideline.server.service.monitor.HealthCalls;
 import io.tideline.server.service.monitor.HeatCalls;
+import io.tideline.server.service.monitor.NodeReports;
 import io.tideline.server.service.monitor.RangeListing;
+import io.tideline.server.service.monitor.TrafficCalls;
+import io.tideline.server.service.monitor.TrafficHistory;
 import io.tideline.server.service.monitor.UsageCalls;
 import io.tideline.server.service.multiplex.Multiplexer;
 import io.tideline.server.service.read.BatchReads;
@@ -238,6 +242,7 @@ public final class GrpcServices {
       Supplier<NodeInfo> node,
       LongSupplier logBytes,
       LongSupplier replayedEntries,
+      LongSupplier writtenEntries,
       Supplier<List<String>> warnings,
       ConfigCalls.Reloader reloader,
       MonotonicClock monotonic) {
@@ -329,6 +334,8 @@ public final class GrpcServices {
             new RestoredIndexes(catalog, descriptions, monotonic),
             monotonic);
     HeatCalls heat = new HeatCalls(catalog, stores, members, calls, controller.heat());
+    TrafficHistory traffic =
+        new TrafficHistory(clock, runner::totals, writtenEntries).recordBy(tailThreads.timer());
     return new GrpcServices(
         tails,
         newsElsewhere,
@@ -410,6 +417,7 @@ public final class GrpcServices {
                 admin,
                 heat,
                 new ConfigCalls(members, cluster, calls, reloader),
+                new TrafficCalls(members, peers, traffic),
                 new CompactCalls(reclaimer, members, peers, stores),
                 catalog,
                 localReplicas,
@@ -421,6 +429,7 @@ public final class GrpcServices {
                 cluster,
                 node,
                 warnings,
+                monotonic,
                 runner)));
   }
 
@@ -596,6 +605,7 @@ public final class GrpcServices {
       AdminCalls admin,
       HeatCalls heat,
       ConfigCalls config,
+      TrafficCalls traffic,
       CompactCalls compaction,
       Catalog catalog,
       LocalReplicas localReplicas,
@@ -607,6 +617,7 @@ public final class GrpcServices {
       ClusterNodes cluster,
       Supplier<NodeInfo> node,
       Supplier<List<String>> warnings,
+      MonotonicClock monotonic,
       CallRunner runner) {
     DiskMoveListing diskMoves = new DiskMoveListing(catalog, controller, members, peers);
     BalanceCalls balance =
@@ -636,8 +647,12 @@ public final class GrpcServices {
     OperatorCalls operators = new OperatorCalls(catalog, stores, diskMoves);
     HotTimelineCalls hotTimelines =
         new HotTimelineCalls(catalog, localReplicas, members, peers, stores);
+    NodeReports reports = new NodeReports(catalog, localReplicas, members, peers, node, nodes::thisNode);
+    HealthCalls health = new HealthCalls(catalog, protos, reports, monotonic);
     return new ServiceTable(AdminServiceGrpc.getServiceDescriptor(), runner, false)
         .on(AdminServiceGrpc.getGetNodeStatusMethod(), admin::nodeStatus)
+        .on(AdminServiceGrpc.getGetHealthMethod(), health::get)
+        .on(AdminServiceGrpc.getGetTrafficMethod(), traffic::get)
         .on(AdminServiceGrpc.getListNodesMethod(), nodes::listNodes)
         .on(AdminServiceGrpc.getListPartitionsMethod(), partitions::listPartitions)
         .on(

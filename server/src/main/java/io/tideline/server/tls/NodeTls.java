@@ -232,6 +232,11 @@ public final class NodeTls implements AutoCloseable {
     }
   }
 
+  /** Of whichever certificate in use ends first. */
+  public Expiry expiry() {
+    return inUse.material().expiry();
+  }
+
   /** Tells when the first certificate ends, and how many connections were refused. */
   public void bindTo(NodeMetrics metrics) {
     metrics.gauge(

@@ -114,6 +114,7 @@ final class SameAsGrpcTest {
       Erase {$S,"timelines":[$I]}
       GetNodeStatus {}
       ListNodes {}
+      GetHealth {"lagMax":"5"}
       ListPartitions {$S,"allNodes":true}
       ListRanges {$S,$T}
       GetUsage {$S}
@@ -154,6 +155,7 @@ final class SameAsGrpcTest {
       Map.of(
           "CompactStore", "its reply tells how far it has come at that moment",
           "CreateBackup", "its first reply tells how far it has come at that moment",
+          "GetTraffic", "its reply gains a step every ten seconds",
           "Restore", "needs a backup",
           "TransferLeader", "needs a second replica",
           "MoveReplica", "needs a second node",

@@ -27,6 +27,7 @@ import io.tideline.server.replica.Admission;
 import io.tideline.server.replica.ChangeListener;
 import io.tideline.server.replica.ReadSettings;
 import io.tideline.server.replica.ReplicaContext;
+import io.tideline.server.replica.WrittenEntries;
 import io.tideline.server.search.index.NodeIndexes;
 import io.tideline.server.transfer.ArrivedSnapshot;
 import io.tideline.server.transfer.FetchResult;
@@ -116,6 +117,7 @@ public final class PartitionFixture implements AutoCloseable {
                 () -> 0,
                 ReadSettings.DEFAULTS,
                 ChangeListener.NONE,
+                new WrittenEntries(),
                 fatal::add,
                 MonotonicClock.SYSTEM),
             new Members("cluster", SELF, List.of(SELF, OTHER)));

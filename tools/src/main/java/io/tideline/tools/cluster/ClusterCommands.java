@@ -2,11 +2,13 @@ package io.tideline.tools.cluster;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.AdminClient;
+import io.tideline.client.ClusterHealth;
 import io.tideline.client.ClusterPlan;
 import io.tideline.client.ClusterVersions;
-import io.tideline.client.NodeInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
+import io.tideline.server.health.Diagnosis;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Humans;
@@ -72,7 +74,7 @@ public final class ClusterCommands {
     @Option(
         names = "--lag",
         paramLabel = "ENTRIES",
-        defaultValue = "10000",
+        defaultValue = "" + Diagnosis.LAG_MAX_DEFAULT,
         description = "Log entries a follower may be behind (default: ${DEFAULT-VALUE}).")
     private long lagMax;
 
@@ -83,13 +85,9 @@ public final class ClusterCommands {
     @Override
     public Integer call() {
       Output output = outputOptions.output(context);
-      List<NodeInfo> nodes;
-      List<PartitionView> partitions;
-      ClusterVersions versions;
+      ClusterHealth health;
       try (TidelineClient client = connection.connect()) {
-        nodes = client.admin().nodes();
-        versions = client.admin().versions();
-        partitions = PartitionView.of(client.admin().replicas(""));
+        health = ask(client.admin());
       } catch (TidelineException refused) {
         if (!LostMajority.isAwaited(refused)) {
           throw refused;
@@ -100,25 +98,39 @@ public final class ClusterCommands {
             "Start the nodes that are down. " + LostMajority.ADVICE + ".",
             refused);
       }
-      List<Diagnosis.Problem> problems = Diagnosis.of(nodes, partitions, lagMax);
-      Diagnosis.State state = Diagnosis.state(problems);
-      report(output, state, nodes, versions, partitions, problems);
-      return ExitCode.okIf(state == Diagnosis.State.HEALTHY);
+      report(output, health);
+      return ExitCode.okIf(health.state() == ClusterHealth.State.HEALTHY);
     }
 
-    private void report(
-        Output output,
-        Diagnosis.State state,
-        List<NodeInfo> nodes,
-        ClusterVersions versions,
-        List<PartitionView> partitions,
-        List<Diagnosis.Problem> problems) {
-      long alive = nodes.stream().filter(NodeInfo::alive).count();
+    private ClusterHealth ask(AdminClient admin) {
+      try {
+        return admin.health(lagMax);
+      } catch (TidelineException e) {
+        if (!e.status().equals("UNIMPLEMENTED")) {
+          throw e;
+        }
+        return new Findings(admin.nodes(), PartitionView.of(admin.replicas("")))
+            .health(lagMax, admin.versions());
+      }
+    }
+
+    /** Whether other machines can reach an address. */
+    static boolean isOnNetwork(String grpcAddress) {
+      return !grpcAddress.matches("(127\\.[0-9.]+|localhost|\\[::1]):[0-9]+");
+    }
+
+    private void report(Output output, ClusterHealth health) {
+      ClusterHealth.State state = health.state();
+      List<ClusterHealth.Node> nodes = health.nodes();
+      List<ClusterHealth.Problem> problems = health.problems();
+      ClusterVersions versions = health.versions();
+      int partitions = health.partitionCount();
+      long alive = nodes.stream().filter(ClusterHealth.Node::alive).count();
       ObjectNode json = Json.object();
       json.put("state", state.name());
       json.put("nodes", nodes.size());
       json.put("nodes_alive", alive);
-      json.put("partitions", partitions.size());
+      json.put("partitions", partitions);
       ArrayNode list = json.putArray("problems");
       problems.forEach(
           problem -> list.addObject().put("what", problem.what()).put("advice", problem.advice()));
@@ -129,17 +141,17 @@ public final class ClusterCommands {
               .append(" of ")
               .append(nodes.size())
               .append(" nodes answer, ")
-              .append(partitions.size())
-              .append(partitions.size() == 1 ? " partition" : " partitions")
+              .append(partitions)
+              .append(partitions == 1 ? " partition" : " partitions")
               .append(", counting the catalog.");
       List<String> lines = new ArrayList<>(List.of(text.toString()));
-      for (Diagnosis.Problem problem : problems) {
+      for (ClusterHealth.Problem problem : problems) {
         lines.add("- " + problem.what());
         lines.add("  " + problem.advice());
       }
       json.put("finalize_due", versions.isFinalizeDue());
       UpgradeCommands.nextStep(versions).ifPresent(lines::add);
-      if (connection.isPlainText() && nodes.stream().anyMatch(Diagnosis::isOnNetwork)) {
+      if (connection.isPlainText() && nodes.stream().anyMatch(node -> isOnNetwork(node.grpcAddress()))) {
         json.put("open_to_network", true);
         lines.add(
             "OPEN: whoever reaches the nodes may do everything; see docs/operating/security.md.");

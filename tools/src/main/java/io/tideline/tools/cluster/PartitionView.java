@@ -74,13 +74,6 @@ record PartitionView(
     return leader.isPresent() && replica.partition().leaderNodeId().isEmpty();
   }
 
-  /** Whether nobody leads, and too few replicas with a vote answer to elect anybody. */
-  boolean lacksMajority() {
-    long voters = partition.replicas().stream().filter(copy -> !copy.learner()).count();
-    long answering = others.stream().filter(copy -> !copy.role().equals("LEARNER")).count();
-    return leader.isEmpty() && 2 * answering <= voters;
-  }
-
   String leaderNode() {
     return leader.map(PartitionStatus::nodeId).orElse("");
   }

@@ -1,6 +1,7 @@
 package io.tideline.tools.cluster;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.ClusterHealth;
 import io.tideline.client.ClusterPlan;
 import io.tideline.client.ClusterVersions;
 import io.tideline.client.NodeInfo;
@@ -9,6 +10,7 @@ import io.tideline.client.PartitionStatus;
 import io.tideline.client.ReplicaListing;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
+import io.tideline.server.health.Diagnosis;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
@@ -39,9 +41,6 @@ import picocli.CommandLine.Mixin;
       "  watch tideline cluster status",
     })
 public final class StatusCommand implements Callable<Integer> {
-
-  /** As 'cluster health' has it by default. */
-  private static final long LAG_MAX = 10_000;
 
   private static final List<Column> SUMMARY =
       List.of(
@@ -121,8 +120,9 @@ public final class StatusCommand implements Callable<Integer> {
 
     Map<String, Integer> copies =
         stores.stream().collect(Collectors.toMap(StoreInfo::name, s -> s.options().replicas()));
+    ClusterHealth health = new Findings(nodes, partitions).health(Diagnosis.LAG_MAX_DEFAULT, versions);
     ObjectNode json = Json.object();
-    json.put("state", Diagnosis.state(Diagnosis.of(nodes, partitions, LAG_MAX)).name())
+    json.put("state", health.state().name())
         .put("node_count", nodes.size())
         .put("nodes_alive", nodes.stream().filter(NodeInfo::alive).count())
         .put("cluster_version", versions.active())

@@ -2,6 +2,7 @@ package io.tideline.tools.cluster;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.ClusterHealth;
 import io.tideline.client.ClusterVersions;
 import io.tideline.client.NodeInfo;
 import io.tideline.client.PartitionInfo;
@@ -156,7 +157,7 @@ public final class UpgradeCommands {
     /**
      * @param pausing the stores that need the node for a majority
      */
-    private record Found(List<Diagnosis.Problem> problems, List<String> pausing) {}
+    private record Found(List<ClusterHealth.Problem> problems, List<String> pausing) {}
 
     public Check(ToolContext context) {
       this.context = context;
@@ -187,7 +188,7 @@ public final class UpgradeCommands {
       }
       List<PartitionView> partitions = PartitionView.of(client.admin().replicas(""));
       return new Found(
-          Diagnosis.againstStopping(nodeId, nodes, partitions, lagMax),
+          new Findings(nodes, partitions).againstStopping(nodeId, lagMax),
           partitions.stream()
               .map(PartitionView::partition)
               .filter(this::needsNode)
@@ -211,7 +212,7 @@ public final class UpgradeCommands {
       List<String> lines = new ArrayList<>();
       lines.add(nodeId + (isSafe ? " can be stopped." : " should not be stopped now:"));
       ArrayNode problems = json.putArray("problems");
-      for (Diagnosis.Problem problem : found.problems()) {
+      for (ClusterHealth.Problem problem : found.problems()) {
         problems.addObject().put("what", problem.what()).put("advice", problem.advice());
         lines.add("- " + problem.what());
         lines.add("  " + problem.advice());

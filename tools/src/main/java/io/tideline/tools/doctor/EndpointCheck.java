@@ -5,7 +5,7 @@ import io.tideline.client.NodeStatus;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineClientBuilder;
 import io.tideline.client.TidelineException;
-import io.tideline.server.host.ReplicaHost;
+import io.tideline.server.health.Diagnosis;
 import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cluster.LostMajority;
 import java.time.Duration;
@@ -130,7 +130,7 @@ record EndpointCheck(
   private Finding warned(String nodeId, String warning) {
     String message = "node " + nodeId + ": " + warning;
     String advice = "If it lasts, look at that node's log.";
-    return warning.startsWith(ReplicaHost.REFUSES_WRITES)
+    return warning.startsWith(Diagnosis.REFUSES_WRITES)
         ? Finding.fail(name(), message, advice)
         : Finding.warn(name(), message, advice);
   }

@@ -9,6 +9,8 @@ import static io.tideline.tools.cluster.Replicas.leader;
 import static io.tideline.tools.cluster.Replicas.leaderOfFew;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.client.ClusterHealth;
+import io.tideline.client.ClusterVersions;
 import io.tideline.client.NodeInfo;
 import io.tideline.client.PartitionStatus;
 import io.tideline.client.ReplicaListing;
@@ -41,47 +43,50 @@ class DiagnosisTest {
   @Test
   void onlyLoopbackIsOffTheNetwork() {
     assertThat(List.of("127.0.0.2", "localhost", "[::1]"))
-        .noneMatch(host -> Diagnosis.isOnNetwork(node(host, true)));
+        .noneMatch(host -> ClusterCommands.Health.isOnNetwork(host + ":7420"));
     assertThat(List.of("0.0.0.0", "10.0.0.1", "db1", "127.example.org"))
-        .allMatch(host -> Diagnosis.isOnNetwork(node(host, true)));
+        .allMatch(host -> ClusterCommands.Health.isOnNetwork(host + ":7420"));
   }
 
-  private static List<Diagnosis.Problem> problems(PartitionStatus... replicas) {
-    return Diagnosis.of(
+  private static ClusterHealth judge(List<NodeInfo> nodes, List<PartitionView> partitions) {
+    return new Findings(nodes, partitions).health(LAG_MAX, new ClusterVersions("0.4", List.of()));
+  }
+
+  private static ClusterHealth health(PartitionStatus... replicas) {
+    return judge(
         List.of(node("node-1", true), node("node-2", true), node("node-3", true)),
-        PartitionView.of(new ReplicaListing(List.of(replicas), List.of())),
-        LAG_MAX);
+        PartitionView.of(new ReplicaListing(List.of(replicas), List.of())));
   }
 
   @Test
   void aClusterWhoseFollowersKeepUpIsHealthy() {
-    List<Diagnosis.Problem> problems =
-        problems(leader("node-1", 1, 100), follower("node-2", 50), follower("node-3", 100));
+    ClusterHealth health =
+        health(leader("node-1", 1, 100), follower("node-2", 50), follower("node-3", 100));
 
-    assertThat(problems).isEmpty();
-    assertThat(Diagnosis.state(problems)).isEqualTo(Diagnosis.State.HEALTHY);
+    assertThat(health.problems()).isEmpty();
+    assertThat(health.state()).isEqualTo(ClusterHealth.State.HEALTHY);
   }
 
   @Test
   void aFollowerThatIsFartherBehindThanAllowedDegrades() {
-    List<Diagnosis.Problem> problems =
-        problems(leader("node-1", 1, 100), follower("node-2", 49), follower("node-3", 100));
+    ClusterHealth health =
+        health(leader("node-1", 1, 100), follower("node-2", 49), follower("node-3", 100));
 
-    assertThat(problems)
-        .extracting(Diagnosis.Problem::what)
+    assertThat(health.problems())
+        .extracting(ClusterHealth.Problem::what)
         .containsExactly("partition 7 of chat on node-2 is 51 entries behind");
-    assertThat(Diagnosis.state(problems)).isEqualTo(Diagnosis.State.DEGRADED);
+    assertThat(health.state()).isEqualTo(ClusterHealth.State.DEGRADED);
   }
 
   @Test
   void aNodeThatDoesNotAnswerDegrades() {
-    List<Diagnosis.Problem> problems =
-        Diagnosis.of(List.of(node("node-1", true), node("node-2", false)), List.of(), LAG_MAX);
+    ClusterHealth health =
+        judge(List.of(node("node-1", true), node("node-2", false)), List.of());
 
-    assertThat(problems)
-        .extracting(Diagnosis.Problem::what)
+    assertThat(health.problems())
+        .extracting(ClusterHealth.Problem::what)
         .containsExactly("node node-2 does not answer on node-2:7420");
-    assertThat(Diagnosis.state(problems)).isEqualTo(Diagnosis.State.DEGRADED);
+    assertThat(health.state()).isEqualTo(ClusterHealth.State.DEGRADED);
   }
 
   @Test
@@ -102,55 +107,55 @@ class DiagnosisTest {
             "",
             List.of());
 
-    List<Diagnosis.Problem> problems = Diagnosis.of(List.of(full), List.of(), LAG_MAX);
+    ClusterHealth health = judge(List.of(full), List.of());
 
-    assertThat(problems)
-        .extracting(Diagnosis.Problem::what)
+    assertThat(health.problems())
+        .extracting(ClusterHealth.Problem::what)
         .containsExactly("node node-1: refuses writes");
-    assertThat(Diagnosis.state(problems)).isEqualTo(Diagnosis.State.DEGRADED);
+    assertThat(health.state()).isEqualTo(ClusterHealth.State.DEGRADED);
   }
 
   @Test
   void aFailedReplicaDegradesAndSaysWhy() {
-    List<Diagnosis.Problem> problems =
-        problems(leader("node-1", 1, 100), failed("node-2", "bad block"), follower("node-3", 100));
+    ClusterHealth health =
+        health(leader("node-1", 1, 100), failed("node-2", "bad block"), follower("node-3", 100));
 
-    assertThat(problems)
-        .extracting(Diagnosis.Problem::what)
+    assertThat(health.problems())
+        .extracting(ClusterHealth.Problem::what)
         .containsExactly("partition 7 of chat has failed on node-2: bad block");
-    assertThat(Diagnosis.state(problems)).isEqualTo(Diagnosis.State.DEGRADED);
+    assertThat(health.state()).isEqualTo(ClusterHealth.State.DEGRADED);
   }
 
   @Test
   void damagedTablesDegrade() {
-    List<Diagnosis.Problem> problems =
-        problems(leader("node-1", 1, 100), damaged("node-2", 3), follower("node-3", 100));
+    ClusterHealth health =
+        health(leader("node-1", 1, 100), damaged("node-2", 3), follower("node-3", 100));
 
-    assertThat(problems)
-        .extracting(Diagnosis.Problem::what)
+    assertThat(health.problems())
+        .extracting(ClusterHealth.Problem::what)
         .containsExactly("partition 7 of chat has 3 damaged tables on node-2");
   }
 
   @Test
   void aReplicaWithoutAVoteDegradesHoweverLittleItIsBehind() {
-    List<Diagnosis.Problem> problems =
-        problems(leader("node-1", 1, 100), inRole("node-2", "LEARNER"), follower("node-3", 100));
+    ClusterHealth health =
+        health(leader("node-1", 1, 100), inRole("node-2", "LEARNER"), follower("node-3", 100));
 
-    assertThat(problems)
-        .extracting(Diagnosis.Problem::what)
+    assertThat(health.problems())
+        .extracting(ClusterHealth.Problem::what)
         .containsExactly("partition 7 of chat on node-2 has no vote until it has caught up");
-    assertThat(problems.getFirst().advice()).contains("keep all other nodes");
-    assertThat(Diagnosis.state(problems)).isEqualTo(Diagnosis.State.DEGRADED);
+    assertThat(health.problems().getFirst().advice()).contains("keep all other nodes");
+    assertThat(health.state()).isEqualTo(ClusterHealth.State.DEGRADED);
   }
 
   @Test
   void copiesThatAcknowledgeNoWritesDegradeHoweverLittleTheyAreBehind() {
     assertThat(
-            problems(
+            health(
                 leader("node-1", 1, 100),
                 inRole("node-2", "CATCHING_UP"),
-                followerOfNobody("node-3")))
-        .extracting(Diagnosis.Problem::what)
+                followerOfNobody("node-3")).problems())
+        .extracting(ClusterHealth.Problem::what)
         .containsExactly(
             "partition 7 of chat on node-2 is catching up and acknowledges no writes yet",
             "partition 7 of chat on node-3 hears from no leader");
@@ -159,42 +164,42 @@ class DiagnosisTest {
   @ParameterizedTest
   @ValueSource(strings = {"STARTING", "STOPPED", "CANDIDATE"})
   void aReplicaThatDoesNotFollowDegrades(String role) {
-    List<Diagnosis.Problem> problems =
-        problems(leader("node-1", 1, 100), inRole("node-2", role), follower("node-3", 100));
+    ClusterHealth health =
+        health(leader("node-1", 1, 100), inRole("node-2", role), follower("node-3", 100));
 
-    assertThat(problems)
-        .extracting(Diagnosis.Problem::what)
+    assertThat(health.problems())
+        .extracting(ClusterHealth.Problem::what)
         .containsExactly("partition 7 of chat on node-2 is " + role);
-    assertThat(Diagnosis.state(problems)).isEqualTo(Diagnosis.State.DEGRADED);
+    assertThat(health.state()).isEqualTo(ClusterHealth.State.DEGRADED);
   }
 
   @Test
   void aReplicaThatDoesNotRunOnANodeThatAnswersDegrades() {
-    List<Diagnosis.Problem> problems = problems(leader("node-1", 1, 100), follower("node-2", 100));
+    ClusterHealth health = health(leader("node-1", 1, 100), follower("node-2", 100));
 
-    assertThat(problems)
-        .extracting(Diagnosis.Problem::what)
+    assertThat(health.problems())
+        .extracting(ClusterHealth.Problem::what)
         .containsExactly("partition 7 of chat does not run on node-3");
-    assertThat(Diagnosis.state(problems)).isEqualTo(Diagnosis.State.DEGRADED);
+    assertThat(health.state()).isEqualTo(ClusterHealth.State.DEGRADED);
   }
 
   @Test
   void fewerCopiesThanTheStoreAsksForDegrade() {
-    List<Diagnosis.Problem> problems =
-        problems(leaderOfFew("node-1", 5), follower("node-2", 100), follower("node-3", 100));
+    ClusterHealth health =
+        health(leaderOfFew("node-1", 5), follower("node-2", 100), follower("node-3", 100));
 
-    assertThat(problems)
-        .extracting(Diagnosis.Problem::what)
+    assertThat(health.problems())
+        .extracting(ClusterHealth.Problem::what)
         .containsExactly("partition 7 of chat has 3 of the 5 copies that its store asks for");
-    assertThat(Diagnosis.state(problems)).isEqualTo(Diagnosis.State.DEGRADED);
+    assertThat(health.state()).isEqualTo(ClusterHealth.State.DEGRADED);
   }
 
   @Test
   void withoutALeaderThePartitionIsUnavailableWhateverElseHolds() {
-    List<Diagnosis.Problem> problems = problems(follower("node-1", 100), damaged("node-2", 3));
+    ClusterHealth health = health(follower("node-1", 100), damaged("node-2", 3));
 
-    assertThat(Diagnosis.state(problems)).isEqualTo(Diagnosis.State.UNAVAILABLE);
-    assertThat(problems.getFirst().what()).isEqualTo("partition 7 of chat has no leader");
-    assertThat(problems.getFirst().advice()).contains("node-3");
+    assertThat(health.state()).isEqualTo(ClusterHealth.State.UNAVAILABLE);
+    assertThat(health.problems().getFirst().what()).isEqualTo("partition 7 of chat has no leader");
+    assertThat(health.problems().getFirst().advice()).contains("node-3");
   }
 }

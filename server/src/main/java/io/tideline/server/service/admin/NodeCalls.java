@@ -116,7 +116,7 @@ public final class NodeCalls {
     return Reply.of(reply.build());
   }
 
-  NodeDescriptor thisNode() {
+  public NodeDescriptor thisNode() {
     NodeAddress address = node.get().address();
     NodeDescriptor.Builder described = NodeDescriptor.newBuilder();
     for (PartitionDisks.Space space : spaces()) {

@@ -20,6 +20,7 @@ import io.tideline.lsm.MemoryOnly;
 import io.tideline.server.access.Permit;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.cluster.PeerCalls;
+import io.tideline.server.metrics.CallTotals;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.metrics.RpcMetrics;
 import io.tideline.server.service.call.AtOnceOdds;
@@ -42,6 +43,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.SocketAddress;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -193,6 +195,11 @@ public final class CallRunner {
         deadline, waitMillisMax.getAsLong(), memory, permit, false, PeerCalls.NO_LIMIT);
   }
 
+  /** As {@link RpcMetrics#totals}. */
+  public List<CallTotals> totals() {
+    return metrics.totals();
+  }
+
   /** As {@link RpcMetrics#start}. */
   public RpcMetrics.Call measure(String method) {
     return metrics.start(method);
@@ -306,7 +313,7 @@ public final class CallRunner {
         int entryBytesMax) {
       this.served = served;
       this.call = call;
-      this.measured = metrics.start(served.method());
+      this.measured = metrics.start(served.method(), forwarded);
       this.context =
           new CallContext(
               Context.current().getDeadline(),

@@ -1,0 +1,72 @@
+package io.tideline.server.health;
+
+import static java.util.stream.Collectors.toSet;
+
+import io.tideline.proto.v1.HealthProblem;
+import io.tideline.proto.v1.HealthState;
+import io.tideline.proto.v1.NodeHealth;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+
+/** What is wrong with a cluster, judged by what its nodes and replicas say. */
+public final class Diagnosis {
+
+  /** Log entries that a follower may be behind, unless the caller says otherwise. */
+  public static final long LAG_MAX_DEFAULT = 10_000;
+
+  /** How those warnings of a node begin that say that clients cannot write. */
+  public static final String REFUSES_WRITES = "refuses writes";
+
+  /** What to do if a majority cannot come back. */
+  public static final String LOST_MAJORITY_ADVICE =
+      "If most disks are lost for good, 'tideline cluster unsafe-recover' goes on from the rest";
+
+  private Diagnosis() {}
+
+  /**
+   * All that is wrong: nodes first, then partitions.
+   *
+   * @param lagMax log entries that a follower may be behind
+   */
+  public static List<HealthProblem> of(
+      List<NodeHealth> nodes, List<PartitionState> partitions, long lagMax) {
+    List<NodeHealth> down = nodes.stream().filter(node -> !node.getAlive()).toList();
+    List<HealthProblem> problems = new ArrayList<>();
+    down.forEach(node -> problems.add(NodeProblems.down(node)));
+    for (NodeHealth node : nodes) {
+      node.getWarningsList().forEach(warning -> problems.add(NodeProblems.warned(node, warning)));
+    }
+    Set<String> downIds = down.stream().map(NodeHealth::getNodeId).collect(toSet());
+    problems.addAll(PartitionProblems.of(partitions, downIds, lagMax));
+    return problems;
+  }
+
+  /**
+   * Why a node should not be stopped now: trouble of any partition, and other nodes that could not
+   * take its writes.
+   */
+  public static List<HealthProblem> againstStopping(
+      String nodeId, List<NodeHealth> nodes, List<PartitionState> partitions, long lagMax) {
+    List<HealthProblem> problems = new ArrayList<>(of(nodes, partitions, lagMax));
+    for (NodeHealth node : nodes) {
+      boolean isStopped = node.getNodeId().equals(nodeId);
+      if (isStopped) {
+        problems.remove(NodeProblems.down(node));
+      }
+      node.getWarningsList().stream()
+          .filter(warning -> isStopped || !warning.startsWith(REFUSES_WRITES))
+          .forEach(warning -> problems.remove(NodeProblems.warned(node, warning)));
+    }
+    return problems;
+  }
+
+  /** The state of a cluster with these problems. */
+  public static HealthState state(List<HealthProblem> problems) {
+    return problems.stream()
+        .map(HealthProblem::getState)
+        .max(Comparator.comparingInt(HealthState::getNumber))
+        .orElse(HealthState.HEALTH_STATE_HEALTHY);
+  }
+}

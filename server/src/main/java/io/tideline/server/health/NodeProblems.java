@@ -1,0 +1,92 @@
+package io.tideline.server.health;
+
+import static io.tideline.proto.v1.HealthProblem.Topic.TOPIC_BACKUP;
+import static io.tideline.proto.v1.HealthProblem.Topic.TOPIC_CERTIFICATE;
+import static io.tideline.proto.v1.HealthProblem.Topic.TOPIC_NODE;
+
+import io.tideline.proto.v1.HealthProblem;
+import io.tideline.proto.v1.HealthProblem.Topic;
+import io.tideline.proto.v1.HealthState;
+import io.tideline.proto.v1.NodeHealth;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** What to do about a node that is down, or warns. */
+final class NodeProblems {
+
+  /** Warnings are known by their beginning, because earlier releases send nothing but the text. */
+  private record Remedy(Pattern beginning, Topic topic, String advice) {
+    Remedy(String beginning, Topic topic, String advice) {
+      this(Pattern.compile(beginning), topic, advice);
+    }
+  }
+
+  private static final List<Remedy> REMEDIES =
+      List.of(
+          new Remedy(
+              "a backup is overdue",
+              TOPIC_BACKUP,
+              "see that this node can write to backup.target, then run 'tideline backup create'"),
+          new Remedy(
+              "scheduled backups fail|the log is not archived|the archive of the log is",
+              TOPIC_BACKUP,
+              "see that backup.target has room and that this node can write to it; the node tries"
+                  + " again by itself"),
+          new Remedy(
+              "the archive of the log has a gap",
+              TOPIC_BACKUP,
+              "if no backup starts, run 'tideline backup create'"),
+          new Remedy(
+              "backup\\.target is set",
+              TOPIC_BACKUP,
+              "upgrade all nodes, then run 'tideline cluster finalize'"),
+          new Remedy(
+              "has a (certificate|public certificate|CA) that",
+              TOPIC_CERTIFICATE,
+              "put the new files into this node's tls.directory; it takes them without a restart"
+                  + " (docs/operating/security.md)"),
+          new Remedy(
+              Diagnosis.REFUSES_WRITES + " to partition|does not keep up",
+              TOPIC_NODE,
+              "'tideline top' shows where the load is: spread it or slow the writers, and check"
+                  + " this node's disks"),
+          new Remedy(
+              Diagnosis.REFUSES_WRITES,
+              TOPIC_NODE,
+              "free space on this node's disks, or fix a slow one; writes then resume by"
+                  + " themselves"));
+
+  private static final Remedy OTHERWISE =
+      new Remedy("", TOPIC_NODE, "if it lasts, look at that node's log");
+
+  private NodeProblems() {}
+
+  static HealthProblem down(NodeHealth node) {
+    return problem(
+        node,
+        TOPIC_NODE,
+        "node " + node.getNodeId() + " does not answer on " + node.getGrpcAddress(),
+        "start it again, and keep the others running. If it does not start, run 'tideline doctor'"
+            + " there");
+  }
+
+  static HealthProblem warned(NodeHealth node, String warning) {
+    Remedy remedy =
+        REMEDIES.stream()
+            .filter(known -> known.beginning().matcher(warning).lookingAt())
+            .findFirst()
+            .orElse(OTHERWISE);
+    return problem(
+        node, remedy.topic(), "node " + node.getNodeId() + ": " + warning, remedy.advice());
+  }
+
+  private static HealthProblem problem(NodeHealth node, Topic topic, String what, String advice) {
+    return HealthProblem.newBuilder()
+        .setState(HealthState.HEALTH_STATE_DEGRADED)
+        .setTopic(topic)
+        .setNodeId(node.getNodeId())
+        .setWhat(what)
+        .setAdvice(advice)
+        .build();
+  }
+}

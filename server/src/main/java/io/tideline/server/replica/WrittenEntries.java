@@ -1,0 +1,43 @@
+package io.tideline.server.replica;
+
+import io.tideline.server.command.AppendResult;
+import io.tideline.server.command.CommandResult;
+import io.tideline.server.command.FanOutResult;
+import io.tideline.server.command.LoadResult;
+import io.tideline.server.command.PutResult;
+import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * Counts the entries that a node has written as a leader, so the sum over a cluster has each once.
+ *
+ * <p>Threading: safe for many threads.
+ */
+public final class WrittenEntries {
+
+  private final LongAdder total = new LongAdder();
+
+  void add(List<CommandResult> results) {
+    total.add(count(results));
+  }
+
+  public long total() {
+    return total.sum();
+  }
+
+  private static long count(List<? extends CommandResult> results) {
+    long entries = 0;
+    for (CommandResult result : results) {
+      if (result instanceof AppendResult.Appended appended) {
+        entries += appended.duplicate() ? 0 : 1;
+      } else if (result instanceof FanOutResult fanOut) {
+        entries += count(fanOut.results());
+      } else if (result instanceof PutResult.Done) {
+        entries++;
+      } else if (result instanceof LoadResult load) {
+        entries += load.written();
+      }
+    }
+    return entries;
+  }
+}

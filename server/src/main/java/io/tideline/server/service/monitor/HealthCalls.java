@@ -1,0 +1,144 @@
+package io.tideline.server.service.monitor;
+
+import static java.util.stream.Collectors.groupingBy;
+
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
+import io.tideline.manager.CatalogImage;
+import io.tideline.proto.v1.GetHealthRequest;
+import io.tideline.proto.v1.GetHealthResponse;
+import io.tideline.proto.v1.HealthProblem;
+import io.tideline.proto.v1.NodeHealth;
+import io.tideline.proto.v1.PartitionDescriptor;
+import io.tideline.proto.v1.ReplicaState;
+import io.tideline.server.catalog.Catalog;
+import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.health.Diagnosis;
+import io.tideline.server.health.PartitionState;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.error.Check;
+import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.routing.StoreProtos;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/** AdminService.GetHealth. */
+public final class HealthCalls {
+
+  private static final int AGE_MILLIS_MAX = 10_000;
+
+  private record Verdict(GetHealthResponse reply, long lagMax, long doneMillis) {}
+
+  private final Catalog catalog;
+  private final StoreProtos protos;
+  private final NodeReports reports;
+  private final MonotonicClock monotonic;
+
+  /** Guards {@link #last}. It is held while the nodes are asked, so that pollers ask only once. */
+  private final ReentrantLock sharing = new ReentrantLock(true);
+
+  private @Nullable Verdict last;
+
+  public HealthCalls(
+      Catalog catalog, StoreProtos protos, NodeReports reports, MonotonicClock monotonic) {
+    this.catalog = catalog;
+    this.protos = protos;
+    this.reports = reports;
+    this.monotonic = monotonic;
+  }
+
+  public Reply get(GetHealthRequest request, CallContext context) throws InterruptedException {
+    long lagMax = request.hasLagMax() ? request.getLagMax() : Diagnosis.LAG_MAX_DEFAULT;
+    int ageMillis = request.getMaxAgeMs();
+    Check.range(FieldPath.of("lag_max"), lagMax, 0, Long.MAX_VALUE, "it counts log entries");
+    Check.range(
+        FieldPath.of("max_age_ms"), ageMillis, 0, AGE_MILLIS_MAX, "0 has all nodes asked now");
+    if (request.getSelfOnly()) {
+      return Reply.of(reports.own().toReply());
+    }
+    return Reply.of(ageMillis == 0 ? judge(lagMax) : shared(lagMax, ageMillis, context));
+  }
+
+  private GetHealthResponse shared(long lagMax, int ageMillis, CallContext context)
+      throws InterruptedException {
+    long oldestMillis = monotonic.millis() - ageMillis;
+    sharing.lockInterruptibly();
+    try {
+      if (last == null || last.lagMax() != lagMax || last.doneMillis() < oldestMillis) {
+        context.refuseIfExpired();
+        GetHealthResponse reply = judge(lagMax);
+        last = new Verdict(reply, lagMax, monotonic.millis());
+      }
+      return last.reply();
+    } finally {
+      sharing.unlock();
+    }
+  }
+
+  private GetHealthResponse judge(long lagMax) throws InterruptedException {
+    // Before the reports, which may take seconds: a newer partition would be in none of them.
+    List<PartitionDescriptor> placed = placed();
+    List<NodeReport> told = reports.all();
+    Map<Long, List<ReplicaState>> replicas =
+        told.stream()
+            .flatMap(report -> report.replicas().stream())
+            .collect(groupingBy(ReplicaState::getPartitionId));
+    List<PartitionState> partitions =
+        placed.stream()
+            .map(p -> new PartitionState(p, replicas.getOrDefault(p.getPartitionId(), List.of())))
+            .toList();
+    CatalogImage image = catalog.image();
+    List<NodeHealth> nodes = nodes(told, partitions, image);
+    List<HealthProblem> problems = Diagnosis.of(nodes, partitions, lagMax);
+    String active = image.activeVersion().toString();
+    return GetHealthResponse.newBuilder()
+        .setState(Diagnosis.state(problems))
+        .addAllProblems(problems)
+        .addAllNodes(nodes)
+        .setPartitionCount(partitions.size())
+        .setClusterVersion(active)
+        .setFinalizeDue(isFinalizeDue(nodes, active))
+        .setLastBackupMs(image.nodes().getLastBackupMs())
+        .build();
+  }
+
+  private List<PartitionDescriptor> placed() {
+    List<PartitionDescriptor> all = new ArrayList<>(List.of(protos.catalogPartition()));
+    catalog.list(false).forEach(store -> all.addAll(protos.partitions(store)));
+    all.sort(Comparator.comparingLong(PartitionDescriptor::getPartitionId));
+    return all;
+  }
+
+  private static List<NodeHealth> nodes(
+      List<NodeReport> told, List<PartitionState> partitions, CatalogImage image) {
+    Multiset<String> replicas = HashMultiset.create();
+    Multiset<String> leaders = HashMultiset.create();
+    for (PartitionState state : partitions) {
+      if (state.partition().getPartitionId() != 0) {
+        state.partition().getReplicasList().forEach(copy -> replicas.add(copy.getNodeId()));
+        state.leader().ifPresent(leader -> leaders.add(leader.getNodeId()));
+      }
+    }
+    return told.stream()
+        .map(NodeReport::node)
+        .map(
+            node ->
+                node.toBuilder()
+                    .setDrained(image.drained().contains(node.getNodeId()))
+                    .setReplicaCount(replicas.count(node.getNodeId()))
+                    .setLeaderCount(leaders.count(node.getNodeId()))
+                    .build())
+        .toList();
+  }
+
+  private static boolean isFinalizeDue(List<NodeHealth> nodes, String active) {
+    List<String> supported =
+        nodes.stream().map(NodeHealth::getSupportedClusterVersion).distinct().toList();
+    return supported.size() == 1 && !supported.contains(active);
+  }
+}

@@ -1,0 +1,137 @@
+package io.tideline.server.service.monitor;
+
+import io.grpc.Context;
+import io.grpc.Status;
+import io.tideline.proto.v1.NodeDescriptor;
+import io.tideline.proto.v1.NodeHealth;
+import io.tideline.proto.v1.ReplicaState;
+import io.tideline.server.catalog.Catalog;
+import io.tideline.server.catalog.LocalReplicas;
+import io.tideline.server.cluster.Member;
+import io.tideline.server.cluster.Members;
+import io.tideline.server.cluster.PeerAdmin;
+import io.tideline.server.partition.PartitionHost;
+import io.tideline.server.replica.PartitionStatus;
+import io.tideline.server.replica.Replica;
+import io.tideline.server.service.routing.NodeInfo;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Supplier;
+
+/** Makes this node's report, and asks the others for theirs. It needs no majority. */
+public final class NodeReports {
+
+  private final Catalog catalog;
+  private final LocalReplicas localReplicas;
+  private final Members members;
+  private final PeerAdmin peers;
+  private final Supplier<NodeInfo> info;
+  private final Supplier<NodeDescriptor> descriptor;
+
+  public NodeReports(
+      Catalog catalog,
+      LocalReplicas localReplicas,
+      Members members,
+      PeerAdmin peers,
+      Supplier<NodeInfo> info,
+      Supplier<NodeDescriptor> descriptor) {
+    this.catalog = catalog;
+    this.localReplicas = localReplicas;
+    this.members = members;
+    this.peers = peers;
+    this.info = info;
+    this.descriptor = descriptor;
+  }
+
+  /** One for each member. Each question has a deadline of its own. */
+  List<NodeReport> all() throws InterruptedException {
+    String self = members.self().nodeId();
+    List<CompletableFuture<NodeReport>> asked = new ArrayList<>();
+    CompletableFuture<NodeReport> own = new CompletableFuture<>();
+    // Other calls share the result, so a caller who leaves must not make the nodes look silent.
+    Context.current()
+        .fork()
+        .run(() -> members.all().forEach(m -> asked.add(m.nodeId().equals(self) ? own : ask(m))));
+    own.complete(own());
+    List<NodeReport> reports = new ArrayList<>();
+    for (CompletableFuture<NodeReport> report : asked) {
+      try {
+        reports.add(report.get());
+      } catch (ExecutionException e) {
+        throw new IllegalStateException("a node that fails to report counts as silent", e);
+      }
+    }
+    return reports;
+  }
+
+  private CompletableFuture<NodeReport> ask(Member member) {
+    return peers
+        .health(member)
+        .thenApply(NodeReport::of)
+        .exceptionallyCompose(
+            error ->
+                Status.fromThrowable(error).getCode() == Status.Code.UNIMPLEMENTED
+                    ? askEarlierRelease(member)
+                    : CompletableFuture.failedFuture(error))
+        .exceptionally(_ -> NodeReport.silent(member));
+  }
+
+  private CompletableFuture<NodeReport> askEarlierRelease(Member member) {
+    return peers
+        .describe(member)
+        .thenCombine(
+            peers.status(member),
+            (node, status) ->
+                NodeReport.health(node)
+                    .setVersion(status.getVersion())
+                    .setStartTimeMs(status.getStartTimeMs())
+                    .build())
+        .thenCombine(
+            peers.replicas(member, ""),
+            (node, replicas) ->
+                new NodeReport(node, replicas.stream().map(NodeReport::state).toList()));
+  }
+
+  NodeReport own() {
+    NodeHealth.Builder node =
+        NodeReport.health(descriptor.get())
+            .setVersion(info.get().version())
+            .setStartTimeMs(info.get().startTimeMillis());
+    members
+        .transport()
+        .tls()
+        .ifPresent(tls -> node.setCertificateExpiryMs(tls.expiry().end().toEpochMilli()));
+    List<ReplicaState> replicas = new ArrayList<>(List.of(state(PartitionHost.CATALOG_PARTITION)));
+    catalog.list(false).stream()
+        .flatMap(store -> store.partitions().stream())
+        .filter(partition -> partition.members().isPlacedOn(node.getNodeId()))
+        .forEach(partition -> replicas.add(state(partition.partitionId())));
+    return new NodeReport(node.build(), replicas);
+  }
+
+  private ReplicaState state(long partitionId) {
+    ReplicaState.Builder state =
+        ReplicaState.newBuilder().setPartitionId(partitionId).setNodeId(members.self().nodeId());
+    Optional<Replica> running = localReplicas.partition(partitionId);
+    if (running.isEmpty()) {
+      return localReplicas
+          .failure(partitionId)
+          .map(failure -> state.setRole("FAILED").setFailure(failure.message()))
+          .orElseGet(() -> state.setRole("STARTING"))
+          .build();
+    }
+    Replica replica = running.get();
+    PartitionStatus status = replica.status();
+    boolean isCatchingUp = status.role() == PartitionStatus.Role.FOLLOWER && replica.isCatchingUp();
+    return state
+        .setRole(isCatchingUp ? "CATCHING_UP" : status.role().name())
+        .setTerm(status.term())
+        .setAppliedIndex(status.appliedIndex())
+        .setKnowsLeader(replica.leader().isPresent())
+        .setDamagedTableCount(status.damage().size())
+        .build();
+  }
+}

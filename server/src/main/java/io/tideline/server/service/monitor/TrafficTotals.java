@@ -1,0 +1,113 @@
+package io.tideline.server.service.monitor;
+
+import static java.util.stream.Collectors.toUnmodifiableMap;
+
+import com.google.protobuf.Descriptors.MethodDescriptor;
+import io.grpc.ServiceDescriptor;
+import io.grpc.protobuf.ProtoServiceDescriptorSupplier;
+import io.tideline.proto.v1.CallCounts;
+import io.tideline.proto.v1.CursorServiceGrpc;
+import io.tideline.proto.v1.HistoryServiceGrpc;
+import io.tideline.proto.v1.MetaServiceGrpc;
+import io.tideline.proto.v1.Need;
+import io.tideline.proto.v1.NeedsOption;
+import io.tideline.proto.v1.SearchServiceGrpc;
+import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.proto.v1.TrafficStep;
+import io.tideline.server.metrics.CallTotals;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.LongBinaryOperator;
+import java.util.stream.Stream;
+
+/** Sorts calls into the counts of a {@link TrafficStep}, and calculates with those. */
+final class TrafficTotals {
+
+  private static final Set<String> SERVER_ERRORS =
+      Set.of(
+          "UNAVAILABLE",
+          "RESOURCE_EXHAUSTED",
+          "DEADLINE_EXCEEDED",
+          "DATA_LOSS",
+          "INTERNAL",
+          "UNKNOWN");
+
+  /** Of the methods that count. A stream lasts as long as its caller likes. */
+  private static final Map<String, Need> NEEDS =
+      Stream.of(
+              TimelineServiceGrpc.getServiceDescriptor(),
+              MetaServiceGrpc.getServiceDescriptor(),
+              CursorServiceGrpc.getServiceDescriptor(),
+              SearchServiceGrpc.getServiceDescriptor(),
+              HistoryServiceGrpc.getServiceDescriptor())
+          .flatMap(TrafficTotals::methods)
+          .filter(method -> !method.isServerStreaming() && need(method) != Need.NEED_ANY_RIGHT)
+          .collect(
+              toUnmodifiableMap(
+                  method -> method.getService().getName() + "/" + method.getName(),
+                  TrafficTotals::need));
+
+  private TrafficTotals() {}
+
+  private static Stream<MethodDescriptor> methods(ServiceDescriptor service) {
+    var schema = (ProtoServiceDescriptorSupplier) service.getSchemaDescriptor();
+    return Objects.requireNonNull(schema).getServiceDescriptor().getMethods().stream();
+  }
+
+  private static Need need(MethodDescriptor method) {
+    return method.getOptions().getExtension(NeedsOption.needs);
+  }
+
+  static TrafficStep of(List<CallTotals> calls, long entriesWritten) {
+    TrafficStep total = TrafficStep.newBuilder().setEntriesWritten(entriesWritten).build();
+    for (CallTotals some : calls) {
+      Need need = NEEDS.get(some.method());
+      if (need != null) {
+        total = combine(total, of(some, need), Long::sum);
+      }
+    }
+    return total;
+  }
+
+  private static TrafficStep of(CallTotals calls, Need need) {
+    TrafficStep.Builder step = TrafficStep.newBuilder();
+    (need == Need.NEED_READ ? step.getReadsBuilder() : step.getWritesBuilder())
+        .addAllBuckets(calls.buckets());
+    long count = calls.buckets().stream().mapToLong(Long::longValue).sum();
+    if (SERVER_ERRORS.contains(calls.code())) {
+      step.setServerErrors(count);
+    } else if (!calls.code().equals("OK")) {
+      step.setClientErrors(count);
+    }
+    return step.build();
+  }
+
+  /** Applies an operator to each pair of counts, and keeps the other fields of the first step. */
+  static TrafficStep combine(TrafficStep a, TrafficStep b, LongBinaryOperator operator) {
+    return a.toBuilder()
+        .setWrites(combine(a.getWrites(), b.getWrites(), operator))
+        .setReads(combine(a.getReads(), b.getReads(), operator))
+        .setEntriesWritten(operator.applyAsLong(a.getEntriesWritten(), b.getEntriesWritten()))
+        .setServerErrors(operator.applyAsLong(a.getServerErrors(), b.getServerErrors()))
+        .setClientErrors(operator.applyAsLong(a.getClientErrors(), b.getClientErrors()))
+        .build();
+  }
+
+  private static CallCounts combine(CallCounts a, CallCounts b, LongBinaryOperator operator) {
+    int length = Math.max(a.getBucketsCount(), b.getBucketsCount());
+    while (length > 0 && operator.applyAsLong(bucket(a, length - 1), bucket(b, length - 1)) == 0) {
+      length--;
+    }
+    CallCounts.Builder result = CallCounts.newBuilder();
+    for (int i = 0; i < length; i++) {
+      result.addBuckets(operator.applyAsLong(bucket(a, i), bucket(b, i)));
+    }
+    return result.build();
+  }
+
+  private static long bucket(CallCounts counts, int index) {
+    return index < counts.getBucketsCount() ? counts.getBuckets(index) : 0;
+  }
+}

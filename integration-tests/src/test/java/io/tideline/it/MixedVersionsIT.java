@@ -97,7 +97,8 @@ class MixedVersionsIT {
                       .extracting(ClusterVersions.Node::supported)
                       .containsExactly("0.2", "0.4", "0.4"));
       assertThat(client.admin().versions().active()).isEqualTo("0.2");
-      // The old node lacks GetHealth. The command line, or the node that it asks, makes up for that.
+      // The old node lacks GetHealth. The command line, or the node that it asks, makes up for
+      // that.
       for (NodePorts asked : List.of(ports.get(0), ports.get(2))) {
         String command = "cluster health --endpoint 127.0.0.1:" + asked.grpc();
         await()

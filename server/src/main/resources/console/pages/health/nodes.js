@@ -60,7 +60,9 @@ function disk(space, isNamed) {
   const free = Number(space.freeBytes ?? 0) / Math.max(1, Number(space.bytes ?? 0));
   const isLow = free <= FREE_SHARE_LOW;
   return html`<div class="node-disk">
-    <span class="node-disk-bar ${isLow ? "low" : ""}"><span .style=${`width: ${String(100 - 100 * free)}%`}></span></span>
+    <span class="node-disk-bar ${isLow ? "low" : ""}"
+      ><span .style=${`width: ${String(100 - 100 * free)}%`}></span
+    ></span>
     ${bytes(space.freeBytes)} of ${bytes(space.bytes)} free ${isLow ? badge("warn", "Low") : undefined}
     ${isNamed ? html`<span class="muted">${userText(space.directory)}</span>` : undefined}
   </div>`;

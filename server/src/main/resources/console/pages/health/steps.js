@@ -57,4 +57,3 @@ export function missingUntil({ steps = [], stepMs = 0 }) {
   }
   return until;
 }
-

@@ -29,7 +29,8 @@ class Traffic extends Component {
 
 /** @param {GetTrafficResponseJson} traffic */
 function charts(traffic) {
-  if (!traffic.steps) return html`<p class="empty">The first figures appear within half a minute of a node's start.</p>`;
+  if (!traffic.steps)
+    return html`<p class="empty">The first figures appear within half a minute of a node's start.</p>`;
   const { stepMs = 1, bucketBoundsMs: bounds = [] } = traffic;
   const { times, steps } = evenSteps(traffic);
   /** @param {(step: TrafficStepJson) => number | string | undefined} counted */

@@ -85,14 +85,16 @@ public final class PeerAdmin {
   /** What a node reports of itself and its replicas, without a verdict. */
   public CompletableFuture<GetHealthResponse> health(Member member) {
     return Answers.of(
-        stub(member, LIST_MILLIS).getHealth(GetHealthRequest.newBuilder().setSelfOnly(true).build()),
+        stub(member, LIST_MILLIS)
+            .getHealth(GetHealthRequest.newBuilder().setSelfOnly(true).build()),
         reply -> reply);
   }
 
   /** The calls that a node has counted. */
   public CompletableFuture<List<TrafficStep>> traffic(Member member) {
     return Answers.of(
-        stub(member, LIST_MILLIS).getTraffic(GetTrafficRequest.newBuilder().setSelfOnly(true).build()),
+        stub(member, LIST_MILLIS)
+            .getTraffic(GetTrafficRequest.newBuilder().setSelfOnly(true).build()),
         reply -> reply.getStepsList());
   }
 

@@ -634,7 +634,10 @@ public final class ReplicaHost implements AutoCloseable {
   public void bindTo(NodeMetrics metrics, FileSystem files) {
     IndexMetrics.bind(indexes, metrics);
     reclaimSchedule.bindTo(metrics);
-    metrics.counter("tideline.entries.written", "Entries written by the partitions that this node leads", written::total);
+    metrics.counter(
+        "tideline.entries.written",
+        "Entries written by the partitions that this node leads",
+        written::total);
     HealthMetrics.bindReplicas(this::allReplicas, metrics);
     HealthMetrics.bindDisks(partitions.disks().all(), files, metrics);
     metrics.gauge(

@@ -116,7 +116,8 @@ public final class RpcMetrics {
     List<Long> buckets = new ArrayList<>();
     long faster = 0;
     for (int i = 0; i <= BUCKETS.length; i++) {
-      long upTo = i < BUCKETS.length ? (long) snapshot.histogramCounts()[i].count() : snapshot.count();
+      long upTo =
+          i < BUCKETS.length ? (long) snapshot.histogramCounts()[i].count() : snapshot.count();
       buckets.add(Math.max(0, upTo - faster - (passedOn == null ? 0 : passedOn.get(i))));
       faster = upTo;
     }

@@ -647,7 +647,8 @@ public final class GrpcServices {
     OperatorCalls operators = new OperatorCalls(catalog, stores, diskMoves);
     HotTimelineCalls hotTimelines =
         new HotTimelineCalls(catalog, localReplicas, members, peers, stores);
-    NodeReports reports = new NodeReports(catalog, localReplicas, members, peers, node, nodes::thisNode);
+    NodeReports reports =
+        new NodeReports(catalog, localReplicas, members, peers, node, nodes::thisNode);
     HealthCalls health = new HealthCalls(catalog, protos, reports, monotonic);
     return new ServiceTable(AdminServiceGrpc.getServiceDescriptor(), runner, false)
         .on(AdminServiceGrpc.getGetNodeStatusMethod(), admin::nodeStatus)

@@ -151,7 +151,8 @@ public final class ClusterCommands {
       }
       json.put("finalize_due", versions.isFinalizeDue());
       UpgradeCommands.nextStep(versions).ifPresent(lines::add);
-      if (connection.isPlainText() && nodes.stream().anyMatch(node -> isOnNetwork(node.grpcAddress()))) {
+      if (connection.isPlainText()
+          && nodes.stream().anyMatch(node -> isOnNetwork(node.grpcAddress()))) {
         json.put("open_to_network", true);
         lines.add(
             "OPEN: whoever reaches the nodes may do everything; see docs/operating/security.md.");

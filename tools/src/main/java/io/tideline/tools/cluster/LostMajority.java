@@ -16,7 +16,10 @@ public final class LostMajority {
 
   /** How many groups have none, counting the catalog. */
   public static long groups(ReplicaListing replicas) {
-    return PartitionView.of(replicas).stream().map(Findings::state).filter(PartitionState::lacksMajority).count();
+    return PartitionView.of(replicas).stream()
+        .map(Findings::state)
+        .filter(PartitionState::lacksMajority)
+        .count();
   }
 
   /** Whether a node has refused a question about itself because its start waits for one. */

@@ -80,8 +80,7 @@ class DiagnosisTest {
 
   @Test
   void aNodeThatDoesNotAnswerDegrades() {
-    ClusterHealth health =
-        judge(List.of(node("node-1", true), node("node-2", false)), List.of());
+    ClusterHealth health = judge(List.of(node("node-1", true), node("node-2", false)), List.of());
 
     assertThat(health.problems())
         .extracting(ClusterHealth.Problem::what)
@@ -152,9 +151,10 @@ class DiagnosisTest {
   void copiesThatAcknowledgeNoWritesDegradeHoweverLittleTheyAreBehind() {
     assertThat(
             health(
-                leader("node-1", 1, 100),
-                inRole("node-2", "CATCHING_UP"),
-                followerOfNobody("node-3")).problems())
+                    leader("node-1", 1, 100),
+                    inRole("node-2", "CATCHING_UP"),
+                    followerOfNobody("node-3"))
+                .problems())
         .extracting(ClusterHealth.Problem::what)
         .containsExactly(
             "partition 7 of chat on node-2 is catching up and acknowledges no writes yet",

@@ -66,9 +66,9 @@ function changes(test, cluster) {
     await page.getByLabel("Find the partition of a timeline").fill("room-12x");
     await page.keyboard.press("Enter");
     await page.getByRole("heading", { name: `Partition ${partitions[4].partitionId}`, exact: true }).waitFor();
-    const append = { store: "paged", timeline: timeline("room-12x"), message: { fields: { n: { int64Value: 1 } } } };
+    const item = { timeline: timeline("room-12x"), message: { fields: { n: { int64Value: 1 } } } };
     await until(async () => {
-      await cluster.call("TimelineService/Append", append);
+      await cluster.call("TimelineService/BatchAppend", { store: "paged", items: Array(100).fill(item) });
       return region(page, "Hot timelines").getByRole("link", { name: "room-12x" }).isVisible();
     });
     await inspect(page, "stores-partition");

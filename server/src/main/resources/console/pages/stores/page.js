@@ -1,6 +1,6 @@
 // Shows all stores, or one with its partitions. The address has store, and page, partition or id; or node.
 import { html } from "lit";
-import { call } from "../../core/api.js";
+import { ApiError, call } from "../../core/api.js";
 import { Page } from "../../core/element.js";
 import { counted } from "../../core/format.js";
 import { Query } from "../../core/query.js";
@@ -150,7 +150,7 @@ export class StoresPage extends Page {
   #allStores() {
     const usage = this.#usage.value;
     const stores = card(
-      "Stores",
+      "All stores",
       this.#stores.render((reply) => storeTable(reply.stores ?? [], usage)),
     );
     if (!this.#monitors) return stores;
@@ -162,8 +162,8 @@ export class StoresPage extends Page {
 
   #oneStore() {
     const store = this.#store;
-    const error = this.#described.error;
-    if (error) return failure(error);
+    const absence = [this.#described.error, this.#usage.error, this.#ranges.error].find(isNoStore);
+    if (absence) return failure(absence);
     const about = card(
       "Schema and options",
       this.#described.render((reply) => storeFacts(reply, this.#usage.value)),
@@ -223,4 +223,10 @@ export class StoresPage extends Page {
       ${others ? html`<p><a href=${link("stores")}>${counted(others, "change")} in other stores</a></p>` : undefined}`;
     });
   }
+}
+
+/** @param {unknown} error */
+function isNoStore(error) {
+  const reason = error instanceof ApiError ? error.detail.reason : undefined;
+  return reason === "ERROR_REASON_STORE_NOT_FOUND" || reason === "ERROR_REASON_INVALID_NAME";
 }

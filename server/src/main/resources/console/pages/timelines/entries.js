@@ -105,9 +105,15 @@ class Entries extends View {
   /** @param {Slice} slice */
   #page(slice) {
     const warning = [this.#missed(slice), gone(slice, this.head, this.place)].join(" ").trim();
+    const toOlder = () => {
+      location.hash = this.place.link({ before: slice.older?.toString() });
+      // This button goes with the table, so its twin above takes the focus.
+      /** @type {HTMLElement | null} */ (this.querySelector(".toolbar button:nth-of-type(3)"))?.focus();
+    };
     return html`${warning ? notice("warn", html`<p>${warning}</p>`) : undefined}
       <p class="muted" role="status">${lookedAt(slice, this.place)}</p>
-      ${entryTable(this.place, slice.entries, slice.marked)}`;
+      ${entryTable(this.place, slice.entries, slice.marked)}
+      <div ?hidden=${slice.older === undefined}>${step("Show older entries", toOlder)}</div>`;
   }
 
   /** @param {Slice} slice */

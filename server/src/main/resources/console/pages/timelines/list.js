@@ -64,7 +64,7 @@ class TimelineList extends View {
               >${userText(identifierText(timeline))}</a
             >`,
         },
-        { title: "Ids kept", cell: (head) => idRange(head.firstRetainedSequenceId, head.lastSequenceId) ?? "none" },
+        { title: "Id range", cell: (head) => idRange(head.firstRetainedSequenceId, head.lastSequenceId) ?? "none" },
         { title: "Ever appended", kind: "number", cell: (head) => count(head.appendedCount) },
         { title: "Last append", cell: (head) => (head.lastAppendTimeMs ? time(head.lastAppendTimeMs) : "–") },
       ],

@@ -90,7 +90,7 @@ export class TimelinesPage extends Page {
         : tabs(place, [
             {
               view: "",
-              title: "Find a timeline",
+              title: "Find",
               content: html`<tl-timeline-list .place=${place}></tl-timeline-list>`,
             },
             { view: "search", title: "Search messages", content: search },

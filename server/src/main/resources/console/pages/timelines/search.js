@@ -102,9 +102,9 @@ class SearchView extends View {
           <button class="primary">Search</button>
         </form>
         <p class="muted">
-          Looks in
-          ${this.#searched.map((field) => plain(field.name) + (isText(field) ? "" : " (whole value)")).join(", ")}. In
-          text, <code>"a phrase"</code>, <code>-without</code> and <code>begin*</code> work too.
+          Searched fields:
+          ${this.#searched.map((field) => plain(field.name) + (isText(field) ? "" : " (whole value)")).join(", ")}. You
+          can also write <code>"a phrase"</code>, <code>-without</code> and <code>begin*</code>.
         </p>
         ${this.#found.render(({ hits, coverage = {} }) => html`${gaps(coverage)}${this.#table(hits, coverage)}`)}
         ${pager(place, this.#found.value?.nextPageToken)}`,

@@ -67,7 +67,7 @@ function headFacts(head) {
   const skipped = (head.skippedIds ?? []).map(({ after = "0", through }) => idRange(BigInt(after) + 1n, through));
   /** @type {[string, string | undefined][]} */
   const pairs = [
-    ["Ids kept", idRange(head.firstRetainedSequenceId, head.lastSequenceId) ?? "none"],
+    ["Id range", idRange(head.firstRetainedSequenceId, head.lastSequenceId) ?? "none"],
     ["Last id", count(head.lastSequenceId)],
     ["Ever appended", count(head.appendedCount)],
     ["Last append", head.lastAppendTimeMs && time(head.lastAppendTimeMs)],

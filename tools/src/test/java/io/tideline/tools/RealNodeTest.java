@@ -105,6 +105,16 @@ class RealNodeTest {
   }
 
   @Test
+  void errorNamesTheTrace() {
+    String id = "5c1e0f7a9b3d42e68a0c7d19f2b4e653";
+    assertThat(run("store", "describe", "none", "--traceparent=00-" + id + "-1d7e3a90c4b2f658-01").err())
+        .contains(id);
+    assertThat(run("store", "describe", "none", "--traceparent=new").err())
+        .containsPattern("trace\\s+[0-9a-f]{32}");
+    run(ExitCode.USAGE, "store", "list", "--traceparent=" + id);
+  }
+
+  @Test
   void conversationsAreListedByNamePrefixOrMembership() {
     run(ExitCode.OK, "store", "create", "rooms", "--id", "room");
     run(ExitCode.OK, "store", "create", "joined", "--id", "user:int64,room");

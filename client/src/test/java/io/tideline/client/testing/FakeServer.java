@@ -38,6 +38,9 @@ public final class FakeServer implements AutoCloseable {
   private static final Metadata.Key<String> USER_AGENT =
       Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER);
 
+  private static final Metadata.Key<String> TRACEPARENT =
+      Metadata.Key.of("traceparent", Metadata.ASCII_STRING_MARSHALLER);
+
   private static final Metadata.Key<String> PASSED_ON =
       Metadata.Key.of("tideline-passed-on", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -49,6 +52,7 @@ public final class FakeServer implements AutoCloseable {
 
   private final FakeServices services = new FakeServices();
   private final ConcurrentLinkedQueue<String> userAgents = new ConcurrentLinkedQueue<>();
+  private final ConcurrentLinkedQueue<String> traceparents = new ConcurrentLinkedQueue<>();
   private final ExecutorService executor = Executors.newCachedThreadPool();
   private @Nullable Server server;
   private int port;
@@ -136,6 +140,11 @@ public final class FakeServer implements AutoCloseable {
     return userAgents;
   }
 
+  /** Of the calls that had one. */
+  public Iterable<String> traceparents() {
+    return traceparents;
+  }
+
   @Override
   public void close() {
     kill();
@@ -148,6 +157,9 @@ public final class FakeServer implements AutoCloseable {
         ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
       String userAgent = headers.get(USER_AGENT);
       userAgents.add(userAgent == null ? "" : userAgent);
+      if (headers.containsKey(TRACEPARENT)) {
+        traceparents.add(headers.get(TRACEPARENT));
+      }
       String asked = headers.get(CLUSTER_ID);
       if (asked != null && !asked.equals(clusterId)) {
         StatusRuntimeException refusal =

@@ -196,6 +196,8 @@ final class LargestRequests {
                 EraseRequest.newBuilder().setStore("none").addAllTimelines(fittingNames).build()),
             entry("HistoryService/LoadTimelines", load()),
             smallest("BackupService/CreateBackup"),
+            smallest("BackupService/StartBackup"),
+            smallest("BackupService/DescribeBackups"),
             entry(
                 "RestoreService/Restore",
                 RestoreRequest.newBuilder()

@@ -1,5 +1,6 @@
 package io.tideline.server.node;
 
+import io.tideline.server.backup.create.BackupOverview;
 import io.tideline.server.backup.archive.Archive;
 import io.tideline.server.backup.create.BackupDuty;
 import io.tideline.server.backup.create.BackupHealth;
@@ -37,6 +38,7 @@ final class BackupSetup {
   private final BackupSchedule schedule;
   private final Archive archive;
   private final BackupHealth health;
+  private final BackupOverview overview;
   private volatile BackupSettings settings;
 
   BackupSetup(LiveConfig live, ReplicaHost host, MonotonicClock monotonic) {
@@ -72,6 +74,7 @@ final class BackupSetup {
             live.number(ConfigKey.BACKUP_ARCHIVE_INTERVAL),
             schedule::backupWanted);
     this.health = new BackupHealth(duty, schedule, archive::status, () -> settings);
+    this.overview = new BackupOverview(cluster, backups, duty, schedule, archive::status, health, () -> settings);
   }
 
   private static BackupSettings settings(NodeConfig config, ReplicaHost host) {
@@ -111,6 +114,10 @@ final class BackupSetup {
 
   BackupDuty duty() {
     return duty;
+  }
+
+  BackupOverview overview() {
+    return overview;
   }
 
   List<String> warnings() {

@@ -163,6 +163,7 @@ final class GrpcPort {
             host.peerCalls(),
             backups.backups(),
             backups.duty(),
+            backups.overview(),
             host.watchers(),
             new Tails.Threads(heartbeats, threads, clock),
             runner,

@@ -22,6 +22,7 @@ import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.backup.create.BackupDuty;
+import io.tideline.server.backup.create.BackupOverview;
 import io.tideline.server.backup.create.Backups;
 import io.tideline.server.backup.restore.Restores;
 import io.tideline.server.catalog.Catalog;
@@ -39,6 +40,7 @@ import io.tideline.server.replica.TimelineWatchers;
 import io.tideline.server.service.admin.AccessCalls;
 import io.tideline.server.service.admin.AdminCalls;
 import io.tideline.server.service.admin.BackupCalls;
+import io.tideline.server.service.admin.BackupDutyCalls;
 import io.tideline.server.service.admin.BalanceCalls;
 import io.tideline.server.service.admin.ClusterNodes;
 import io.tideline.server.service.admin.CompactCalls;
@@ -231,6 +233,7 @@ public final class GrpcServices {
       PeerCalls calls,
       Backups backups,
       BackupDuty backupDuty,
+      BackupOverview backupOverview,
       TimelineWatchers watchers,
       Tails.Threads tailThreads,
       CallRunner runner,
@@ -402,7 +405,10 @@ public final class GrpcServices {
                     new CursorPages(stores, forwarding)::read)
                 .build(),
             backupService(
-                new BackupCalls(backups, backupDuty, new VersionGate(catalog, stores)), runner),
+                new BackupCalls(backups, backupDuty, new VersionGate(catalog, stores)),
+                new BackupDutyCalls(
+                    members, calls, backupOverview, backups, new VersionGate(catalog, stores)),
+                runner),
             accessService(access, runner),
             new ServiceTable(RestoreServiceGrpc.getServiceDescriptor(), runner, false)
                 .onStream(RestoreServiceGrpc.getRestoreMethod(), restoreCalls::restore)
@@ -566,9 +572,12 @@ public final class GrpcServices {
         .build();
   }
 
-  private static ServerServiceDefinition backupService(BackupCalls backups, CallRunner runner) {
+  private static ServerServiceDefinition backupService(
+      BackupCalls backups, BackupDutyCalls duty, CallRunner runner) {
     return new ServiceTable(BackupServiceGrpc.getServiceDescriptor(), runner, false)
         .onStream(BackupServiceGrpc.getCreateBackupMethod(), backups::create)
+        .on(BackupServiceGrpc.getStartBackupMethod(), duty::start)
+        .on(BackupServiceGrpc.getDescribeBackupsMethod(), duty::describe)
         .build();
   }
 

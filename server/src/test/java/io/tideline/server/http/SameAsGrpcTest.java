@@ -123,6 +123,7 @@ final class SameAsGrpcTest {
       SetBalance {"enabled":true}
       FinalizeUpgrade {}
       ReloadConfig {}
+      DescribeBackups {}
       PlanCluster {}
       FlushPartitions {"partitionId":<CreateStore.partitions.0.partition_id>}
       SplitPartition {"partitionId":<CreateStore.partitions.0.partition_id>,"splitPoint":$I}
@@ -156,6 +157,7 @@ final class SameAsGrpcTest {
           "CompactStore", "its reply tells how far it has come at that moment",
           "CreateBackup", "its first reply tells how far it has come at that moment",
           "GetTraffic", "its reply gains a step every ten seconds",
+          "StartBackup", "needs a target",
           "Restore", "needs a backup",
           "TransferLeader", "needs a second replica",
           "MoveReplica", "needs a second node",

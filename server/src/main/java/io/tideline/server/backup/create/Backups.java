@@ -1,5 +1,9 @@
 package io.tideline.server.backup.create;
 
+import io.tideline.proto.v1.CreateBackupResponse;
+import org.jspecify.annotations.Nullable;
+import java.util.ArrayList;
+import java.util.List;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.BackupManifest;
 import io.tideline.proto.v1.CreatedBackup;
@@ -52,6 +56,14 @@ public final class Backups {
   private final LongAdder failures = new LongAdder();
   private final LongAdder sentBytes = new LongAdder();
 
+  /** Oldest first; those that are over go with the next start. Guarded by this. */
+  private final List<RunningBackup> started = new ArrayList<>();
+
+  private record Failed(String target, String why) {}
+
+  /** Of the last backup to this node's own target; null if that succeeded. */
+  private volatile @Nullable Failed failed;
+
   public Backups(Cluster cluster, Supplier<BackupSettings> settings) {
     this.cluster = cluster;
     this.settings = settings;
@@ -68,7 +80,7 @@ public final class Backups {
    * @param target an absolute folder or an S3 URL
    * @throws IOException if the target is among the node's own files, or too many backups wait
    */
-  public RunningBackup start(String target) throws IOException {
+  public synchronized RunningBackup start(String target) throws IOException {
     requireOutsideData(target);
     BackupProgress progress = new BackupProgress(sentBytes::add);
     FutureTask<CreatedBackup> task =
@@ -84,7 +96,38 @@ public final class Backups {
                   + WAITING_MAX
                   + " more are waiting; try again when they are done");
     }
-    return new RunningBackup(cluster.members().self().nodeId(), target, progress, task);
+    started.removeIf(RunningBackup::isOver);
+    started.add(new RunningBackup(cluster.members().self().nodeId(), target, progress, task));
+    return started.getLast();
+  }
+
+  /** Begins a backup that nobody waits for; false if one to this target has not ended yet. */
+  public synchronized boolean startUnlessRunning(String target) throws IOException {
+    if (runningTo(target).isPresent()) {
+      return false;
+    }
+    start(target);
+    return true;
+  }
+
+  /** How far the first backup to a target is that has not ended. */
+  synchronized Optional<CreateBackupResponse> runningTo(String target) {
+    return started.stream()
+        .filter(backup -> !backup.isOver() && backup.target().equals(target))
+        .findFirst()
+        .map(backup -> backup.report().build());
+  }
+
+  /** Why the last backup to this node's own target failed; empty if it did not. */
+  String lastFailureAt(String target) {
+    Failed last = failed;
+    return last != null && last.target().equals(target) ? last.why() : "";
+  }
+
+  private void noteOutcome(String target, @Nullable String failure) {
+    if (ownTarget().equals(Optional.of(target))) {
+      failed = failure == null ? null : new Failed(target, failure);
+    }
   }
 
   private void requireOutsideData(String target) throws BackupException {
@@ -119,6 +162,7 @@ public final class Backups {
         LOG.info("the backup to {} was cancelled", target);
       } else {
         failures.increment();
+        noteOutcome(target, e instanceof IOException ? String.valueOf(e.getMessage()) : e.toString());
         LOG.atWarn()
             .setCause(e instanceof IOException ? null : e)
             .log("the backup to {} has failed: {}", target, e.getMessage());
@@ -132,6 +176,7 @@ public final class Backups {
         target,
         backup.getSentBytes(),
         millis);
+    noteOutcome(target, null);
     record(backup);
     long stores =
         backup.getLogEndsList().stream()

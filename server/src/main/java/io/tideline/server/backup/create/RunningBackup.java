@@ -52,7 +52,15 @@ public final class RunningBackup {
     }
   }
 
-  private CreateBackupResponse.Builder report() {
+  boolean isOver() {
+    return task.isDone();
+  }
+
+  String target() {
+    return target;
+  }
+
+  CreateBackupResponse.Builder report() {
     return progress.report().setNodeId(nodeId).setTarget(target);
   }
 

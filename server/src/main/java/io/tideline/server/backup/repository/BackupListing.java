@@ -52,6 +52,11 @@ public record BackupListing(
     }
   }
 
+  /** One backup, without regard to the archive. */
+  public static Backup describe(BackupManifest backup) {
+    return describe(backup, ArchiveProgress.getDefaultInstance());
+  }
+
   private static Backup describe(BackupManifest backup, ArchiveProgress archive) {
     return new Backup(
         backup.getId(),

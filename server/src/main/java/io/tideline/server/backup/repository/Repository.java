@@ -67,18 +67,25 @@ public final class Repository implements Closeable {
       if (writer != null) {
         Marker.create(store, writer, key);
       }
-      String owner = Marker.readClusterId(store, key);
-      if (writer != null && !writer.equals(owner)) {
-        throw new TargetException(
-            Kind.FOREIGN,
-            store.location()
-                + (" holds the backups of cluster " + owner + ", but this is cluster " + writer)
-                + "; give each cluster a folder or prefix of its own");
+      Repository repository = new Repository(store, key, Marker.readClusterId(store, key));
+      if (writer != null) {
+        repository.requireOf(writer);
       }
-      return new Repository(store, key, owner);
+      return repository;
     } catch (IOException | RuntimeException e) {
       store.close();
       throw e;
+    }
+  }
+
+  /** Refuses the repository of another cluster. */
+  public void requireOf(String cluster) throws TargetException {
+    if (!cluster.equals(clusterId)) {
+      throw new TargetException(
+          Kind.FOREIGN,
+          store.location()
+              + (" holds the backups of cluster " + clusterId + ", but this is cluster " + cluster)
+              + "; give each cluster a folder or prefix of its own");
     }
   }
 

@@ -662,6 +662,24 @@ public final class TidelineClient implements AutoCloseable {
   }
 
   /**
+   * Finds out why a user does not see a message. It needs the right to read each store that the
+   * spec names. A partition that cannot be read makes its step UNKNOWN.
+   */
+  public DeliveryReport checkDelivery(DeliverySpec spec) {
+    return DeliveryReport.fromWire(
+        Caller.await(
+            core.caller()
+                .call(
+                    TimelineServiceGrpc.getCheckDeliveryMethod(),
+                    spec.request(),
+                    WriteKind.READ,
+                    spec.request().getStore(),
+                    settings),
+            false),
+        spec);
+  }
+
+  /**
    * New entries of many timelines, each after its own position, freshest first within one budget.
    *
    * @return one result per position, in the order of the positions

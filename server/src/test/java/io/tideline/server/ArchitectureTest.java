@@ -69,7 +69,7 @@ final class ArchitectureTest {
           .layer("monitor")
           .layer("admin")
           .layer("search")
-          .layer("tail")
+          .layer("tail", "delivery")
           .layer("records", "conversation")
           .layer("multiplex")
           .layer("write")

@@ -47,6 +47,7 @@ import io.tideline.tools.data.SyncCommand;
 import io.tideline.tools.data.TailCommand;
 import io.tideline.tools.data.TimelineCommands;
 import io.tideline.tools.data.WriteCommands;
+import io.tideline.tools.delivery.DeliveryCommand;
 import io.tideline.tools.demo.DemoCommand;
 import io.tideline.tools.doctor.DoctorCommand;
 import io.tideline.tools.dump.DumpCommand;
@@ -178,6 +179,7 @@ public final class Main implements Runnable {
                 timelineCommands(context),
                 metaCommands(context),
                 cursorCommands(context),
+                new DeliveryCommand(context),
                 new EraseCommand(context),
                 new SearchCommand(context)));
     commands.addAll(clusterCommands(context));

@@ -105,6 +105,38 @@ class RealNodeTest {
   }
 
   @Test
+  void deliveryFindsTheStoresOfImportAndOfIm() throws IOException {
+    assertThat(run("delivery", "bob", "lunch").err()).contains("--store");
+    Path log = directory.resolve("lunch.jsonl");
+    Files.writeString(
+        log,
+        """
+        {"conversation":"lunch","sender":"ana","ts_ms":1767603600000,"text":"hello"}
+        {"conversation":"lunch","sender":"bob","ts_ms":1767603605000,"text":"hello"}
+        """);
+    run(ExitCode.OK, "import", log.toString());
+    run(ExitCode.OK, "store", "create", "im_conversations", "--id=conversation");
+    run(ExitCode.OK, "store", "create", "im_memberships", "--id=user:int64,conversation");
+    run(ExitCode.OK, "timeline", "append", "im_conversations", "team", "--field=text=hi");
+    run(ExitCode.OK, "meta", "put", "im_memberships", "7,team", "--field=after:int64=1");
+    run(ExitCode.OK, "cursor", "commit", "inbox", "bob", "1", "--reader=bob/phone");
+
+    assertThat(run(ExitCode.OK, "delivery", "bob", "lunch"))
+        .startsWith("A device has received the message.")
+        .contains("passed   The inbox has a copy at id 1. (inbox, ")
+        .containsPattern("bob/phone +inbox +1 +yes")
+        .doesNotContain("hello");
+    assertThat(run(ExitCode.OK, "delivery", "bob", "lunch", "1", "-o=json"))
+        .startsWith("{\"verdict\":\"not_in_inbox\",\"status\":\"failed\"");
+    assertThat(run(ExitCode.OK, "delivery", "bob", "lunch", "1", "--inbox=-", "-o=json"))
+        .startsWith("{\"verdict\":\"unread\"");
+    assertThat(run(ExitCode.OK, "delivery", "7", "team")).startsWith("The user joined after");
+    assertThat(run(ExitCode.FAILED, "delivery", "ana", "lunch", "--conversation-fields=room"))
+        .contains("cannot be recognized");
+    run(ExitCode.USAGE, "delivery", "bob", "team");
+  }
+
+  @Test
   void errorNamesTheTrace() {
     String id = "5c1e0f7a9b3d42e68a0c7d19f2b4e653";
     assertThat(run("store", "describe", "none", "--traceparent=00-" + id + "-1d7e3a90c4b2f658-01").err())

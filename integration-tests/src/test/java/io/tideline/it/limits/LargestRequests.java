@@ -13,6 +13,7 @@ import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.BatchGetMetaRequest;
 import io.tideline.proto.v1.BatchPutMetaRequest;
 import io.tideline.proto.v1.BatchReadRequest;
+import io.tideline.proto.v1.CheckDeliveryRequest;
 import io.tideline.proto.v1.CommitCursorsRequest;
 import io.tideline.proto.v1.Comparison;
 import io.tideline.proto.v1.ComparisonOperator;
@@ -295,6 +296,18 @@ final class LargestRequests {
                     .setReader("r".repeat(128))
                     .setUnreadFilter(filter())
                     .setLimit(1_000)
+                    .build()),
+            entry(
+                "TimelineService/CheckDelivery",
+                CheckDeliveryRequest.newBuilder()
+                    .setStore(DENSE)
+                    .setTimeline(large.getFirst())
+                    .setUser(fittingNames.getFirst())
+                    .setReader("r".repeat(128))
+                    .setInboxStore(DENSE)
+                    .addConversationFields("c".repeat(255))
+                    .setSequenceIdField("s".repeat(255))
+                    .addAllMatchFields(Collections.nCopies(16, "m".repeat(255)))
                     .build()),
             entry(
                 "TimelineService/Sync",

@@ -63,6 +63,7 @@ import io.tideline.server.service.admin.StoreCalls;
 import io.tideline.server.service.admin.UpgradeCalls;
 import io.tideline.server.service.conversation.ConversationCalls;
 import io.tideline.server.service.conversation.Summaries;
+import io.tideline.server.service.delivery.DeliveryCalls;
 import io.tideline.server.service.monitor.HealthCalls;
 import io.tideline.server.service.monitor.HeatCalls;
 import io.tideline.server.service.monitor.NodeReports;
@@ -463,6 +464,9 @@ public final class GrpcServices {
     UserReads users = new UserReads(gate, validator, reads, many, listing);
     ConversationCalls conversations =
         new ConversationCalls(stores, forwarding, new Summaries(stores, forwarding));
+    MetaCalls metas = new MetaCalls(stores, forwarding, messages, operations);
+    DeliveryCalls delivery =
+        new DeliveryCalls(stores, reads, many, metas, new CursorCalls(stores, forwarding), clock);
     UserSyncs userSyncs = new UserSyncs(gate, validator, sync, reads);
     UserTails userTails = new UserTails(validator, userSyncs, tails);
     return new ServiceTable(TimelineServiceGrpc.getServiceDescriptor(), runner, true)
@@ -490,6 +494,7 @@ public final class GrpcServices {
             TimelineServiceGrpc.getListConversationsMethod(),
             conversations::list,
             new UserConversations(gate, conversations)::list)
+        .on(TimelineServiceGrpc.getCheckDeliveryMethod(), delivery::check)
         .onRead(TimelineServiceGrpc.getSyncMethod(), sync::sync, userSyncs::sync)
         .onStream(TimelineServiceGrpc.getTailMethod(), tails::open, userTails::open)
         .on(TimelineServiceGrpc.getBatchReadMethod(), batchReads::read)

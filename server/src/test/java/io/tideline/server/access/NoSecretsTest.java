@@ -97,6 +97,7 @@ final class NoSecretsTest {
       Tail {$S,"positions":[{$T}]}
       BatchPutMeta {$S,"items":[{$T,"fields":$M,"mustNotExist":true}],"requestId":"b"}
       BatchGetMeta {$S,"timelines":[$I]}
+      CheckDelivery {$S,$T,"user":$I,"inboxStore":"im","conversationFields":["c"],"matchFields":["text"]}
       GetMeta {$S,$T}
       ListMeta {$S}
       SearchMessages {$S,"query":{"match":{"field":"text","text":$W}},"page":{"highlight":true}}

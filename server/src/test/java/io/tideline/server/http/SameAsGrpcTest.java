@@ -93,6 +93,7 @@ final class SameAsGrpcTest {
       UpdateMeta {$S,$T,"removeFields":["text"]}
       BatchPutMeta {$S,"items":[{$T,"fields":$M,"mustNotExist":true}],"requestId":"b"}
       BatchGetMeta {$S,"timelines":[$I]}
+      CheckDelivery {$S,$T,"user":$I,"inboxStore":$N,"conversationFields":["c"],"matchFields":["text"]}
       GetMeta {$S,$T}
       ListMeta {$S}
       SearchMessages {$S}

@@ -1,0 +1,110 @@
+import assert from "node:assert/strict";
+import { byKeyboard, loaded } from "../browser.mjs";
+
+const USER = "<img src=x onerror=alert(1)>\u202ebob";
+const ROOM = "<b>lunch</b>\u2066&id=9";
+const STORES = { store: "delivery_rooms", memberships: "delivery_joined", inbox: "delivery_inboxes" };
+
+const id = (...names) => ({ fields: names.map((stringValue) => ({ stringValue })) });
+const verdict = (page, text) => page.getByRole("status", { name: "Verdict" }).getByText(text).waitFor();
+const marks = (page) =>
+  page
+    .getByRole("listitem")
+    .getByRole("img")
+    .evaluateAll((all) => all.map((mark) => mark.ariaLabel));
+
+/** Three messages. The user joined after the first, and the fan-out of the last is missing. */
+async function write(cluster) {
+  const { store, memberships, inbox } = STORES;
+  for (const [name, fields] of [
+    [store, ["room"]],
+    [memberships, ["user", "room"]],
+    [inbox, ["user"]],
+  ]) {
+    const identifierSchema = fields.map((field) => ({ name: field, type: "IDENTIFIER_TYPE_STRING" }));
+    const options = { sequenceMode: "SEQUENCE_MODE_DENSE" };
+    await cluster.call("StoreService/CreateStore", { name, identifierSchema, options });
+  }
+  const append = (into, name, fields) =>
+    cluster.call("TimelineService/Append", { store: into, timeline: id(name), message: { fields } });
+  const text = { stringValue: "private words" };
+  for (let i = 0; i < 3; i++) await append(store, ROOM, { text });
+  await append(inbox, USER, { text, room: { stringValue: ROOM }, conversation_sequence_id: { int64Value: "2" } });
+  const fields = { fields: { after: { int64Value: "1" } } };
+  await cluster.call("MetaService/PutMeta", { store: memberships, timeline: id(USER, ROOM), fields });
+  const cursors = [
+    { timeline: id(ROOM), reader: USER, sequenceId: "2" },
+    { timeline: id(ROOM), reader: `${USER}/phone`, sequenceId: "1" },
+  ];
+  await cluster.call("CursorService/CommitCursors", { store, cursors });
+}
+
+export default function (test, cluster) {
+  test("delivery gives a verdict for each message, and names stay text", async ({ open, inspect }) => {
+    await write(cluster);
+    const page = await open("delivery", { as: "reader", node: cluster.nodes.at(-1) });
+    await page.getByLabel("User", { exact: true }).fill(USER);
+    await page.getByLabel("Conversation", { exact: true }).fill(ROOM);
+    await byKeyboard(page.getByText("Stores and fields"));
+    await page.getByLabel("Store of conversations").selectOption(STORES.store);
+    await page.getByLabel("Store of memberships").selectOption(STORES.memberships);
+    await page.getByLabel("Store of inboxes").selectOption(STORES.inbox);
+    await byKeyboard(page.getByRole("button", { name: "Check" }));
+    await verdict(page, "The message is not in the user's inbox.");
+    assert.deepEqual(await marks(page), ["Yes", "Yes", "No", "Note"]);
+
+    for (const [message, expected] of [
+      ["1", "The user joined after"],
+      ["2", "not all of their devices"],
+    ]) {
+      await page.getByLabel("Message id").fill(message);
+      await page.keyboard.press("Enter");
+      await verdict(page, expected);
+    }
+    await page.reload();
+    await verdict(page, "not all of their devices");
+    await page.getByRole("row", { name: "onerror=alert(1)>⟨U+202E⟩bob/phone Behind" }).waitFor();
+    assert.equal(await page.locator("main img, main b").count(), 0);
+    assert.doesNotMatch(await page.locator("main").innerText(), /private words|[\u202e\u2066]/);
+    await inspect(page, "delivery");
+
+    const address = await page.getByRole("link", { name: "Open the conversation" }).getAttribute("href");
+    const target = Object.fromEntries(new URLSearchParams(address.replace("#/timelines?", "")));
+    assert.deepEqual(target, { store: STORES.store, id: ROOM, at: "2" });
+
+    await page.getByLabel("Message id").fill("last");
+    await page.keyboard.press("Enter");
+    await page.getByRole("alert").getByText("must be a 64-bit integer").waitFor();
+  });
+
+  test("delivery finds an imported message without being told the stores", async ({ open }) => {
+    const { heads } = await cluster.call("TimelineService/ListTimelines", { store: "inbox", limit: 1 });
+    const { results } = await cluster.call("TimelineService/Latest", {
+      store: "inbox",
+      timelines: [heads[0].timeline],
+    });
+    const user = heads[0].timeline.fields[0].stringValue;
+    const { conversation, ts_ms, text } = results[0].entry.message.fields;
+    const equal = (fieldName, value) => ({ comparison: { fieldName, operator: "COMPARISON_OPERATOR_EQUAL", value } });
+    const { entries } = await cluster.call("TimelineService/Scan", {
+      store: "conversations",
+      timeline: { fields: [conversation] },
+      filter: { and: { filters: [equal("ts_ms", ts_ms), equal("text", text)] } },
+    });
+    const params = new URLSearchParams({ user, conversation: conversation.stringValue, id: entries[0].sequenceId });
+
+    const page = await open(`delivery?${params}`, { as: "reader" });
+
+    await page.getByText("The inbox has a copy at id").waitFor();
+    assert.deepEqual((await marks(page)).slice(0, 3), ["Yes", "Not checked", "Yes"]);
+  });
+
+  if (cluster.isSecured) {
+    test("delivery tells a viewer which permission is missing", async ({ open }) => {
+      const page = await open("delivery?user=bob&conversation=lunch", { as: "viewer" });
+      await page.getByText("needs the permission to read").waitFor();
+      await loaded(page);
+      assert.equal(await page.getByRole("alert").count(), 0);
+    });
+  }
+}

@@ -1,0 +1,10 @@
+/**
+ * Finds out why a user does not see a message. It makes the reads that any caller could make, and
+ * knows the names of no application's stores or fields.
+ *
+ * <p>Start reading at {@link io.tideline.server.service.delivery.DeliveryCalls}.
+ */
+@NullMarked
+package io.tideline.server.service.delivery;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,87 @@
+package io.tideline.tools.delivery;
+
+import io.tideline.client.IdentifierField;
+import io.tideline.client.StoreInfo;
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TimelineKey;
+import io.tideline.tools.cli.ExitCode;
+import io.tideline.tools.cli.ToolException;
+import io.tideline.tools.data.IdentifierText;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The stores that a check reads; empty for none. */
+record DeliveryStores(String conversations, String memberships, String inboxes) {
+
+  private static final DeliveryStores IM =
+      new DeliveryStores("im_conversations", "im_memberships", "im_inboxes");
+
+  /** Of demo and import. */
+  private static final DeliveryStores IMPORTED = new DeliveryStores("conversations", "", "inbox");
+
+  /**
+   * The stores that usually go with a store of conversations, as far as they exist.
+   *
+   * @param store null to choose one
+   */
+  static DeliveryStores usual(TidelineClient client, @Nullable String store, String conversation) {
+    Map<String, List<IdentifierField>> schemas =
+        client.stores().list().stream()
+            .collect(Collectors.toMap(StoreInfo::name, StoreInfo::identifierSchema));
+    String chosen = store == null ? choose(client, schemas, conversation) : store;
+    for (DeliveryStores usual : List.of(IM, IMPORTED)) {
+      if (usual.conversations.equals(chosen)) {
+        return new DeliveryStores(
+            chosen,
+            schemas.containsKey(usual.memberships) ? usual.memberships : "",
+            schemas.containsKey(usual.inboxes) ? usual.inboxes : "");
+      }
+    }
+    return new DeliveryStores(chosen, "", "");
+  }
+
+  private static String choose(
+      TidelineClient client, Map<String, List<IdentifierField>> schemas, String conversation) {
+    List<IdentifierField> im = schemas.get(IM.conversations);
+    boolean hasImported = schemas.containsKey(IMPORTED.conversations);
+    if (im == null && !hasImported) {
+      throw new ToolException(
+          ExitCode.FAILED,
+          "there is no store "
+              + IM.conversations
+              + " or "
+              + IMPORTED.conversations
+              + " that you may read",
+          "Name the store of the conversations with --store; 'tideline store list' shows them.");
+    }
+    return im != null && (!hasImported || imHas(conversation, im, client))
+        ? IM.conversations
+        : IMPORTED.conversations;
+  }
+
+  private static boolean imHas(
+      String conversation, List<IdentifierField> schema, TidelineClient client) {
+    TimelineKey timeline;
+    try {
+      timeline = new TimelineKey(IM.conversations, IdentifierText.parse(conversation, schema));
+    } catch (IllegalArgumentException doesNotFit) {
+      return false;
+    }
+    return client.head(timeline).exists();
+  }
+
+  /** With the stores of the options: null keeps one, and "-" leaves it out. */
+  DeliveryStores with(@Nullable String newMemberships, @Nullable String newInboxes) {
+    return new DeliveryStores(
+        conversations, either(newMemberships, memberships), either(newInboxes, inboxes));
+  }
+
+  private static String either(@Nullable String option, String usual) {
+    if (option == null) {
+      return usual;
+    }
+    return option.equals("-") ? "" : option;
+  }
+}

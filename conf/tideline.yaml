@@ -125,10 +125,10 @@ reads:
   session_staleness_ms: 10s
 
 http:
-  # Port for calls by HTTP (docs/coding/http.md), metrics (/metrics) and health (/health/live, /health/ready). 0 takes
-  # a free one.
+  # Port for calls by HTTP (docs/coding/http.md), the console (/console/), metrics (/metrics) and health (/health/live,
+  # /health/ready). 0 takes a free one.
   port: 7422
-  # Web sites whose pages may call this node, separated by commas, as in "https://chat.example.org,
+  # Other sites whose pages may call this node, separated by commas, as in "https://chat.example.org,
   # http://localhost:3000"; "*" for all. Requests from the pages of all others are refused.
   origins: "" # live
 

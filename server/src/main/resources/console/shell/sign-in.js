@@ -52,6 +52,7 @@ class SignInForm extends Component {
 
   /** @override */
   render() {
+    if (location.protocol !== "https:") return needsTls();
     return html`<form
       class="card alone sign-in"
       @submit=${submitted(({ token = "" }) => void this.#submit(token.trim()))}
@@ -86,6 +87,15 @@ class SignInForm extends Component {
       <p class="muted">A viewer sees the cluster but no messages. An <code>admin</code> may do everything.</p>
     </form>`;
   }
+}
+
+/** A node that is being secured also answers in plain text, where a token could be read on its way. */
+function needsTls() {
+  return html`<div class="card alone sign-in">
+    <h1>Sign in</h1>
+    <p>This connection is not encrypted, so the console does not ask for your token here.</p>
+    <p><a href=${location.href.replace(/^http:/, "https:")}>Open this page with HTTPS</a></p>
+  </div>`;
 }
 
 customElements.define("tl-sign-in", SignInForm);

@@ -47,7 +47,9 @@ class Node {
       "raft.port": this.raftPort,
       "grpc.port": this.grpcPort,
       "http.port": this.httpPort,
-      "cluster.members": this.cluster.nodes.map((n) => `${n.id}=127.0.0.1:${n.raftPort}/${n.grpcPort}`).join(),
+      ...(this.cluster.nodes.length > 1 && {
+        "cluster.members": this.cluster.nodes.map((n) => `${n.id}=127.0.0.1:${n.raftPort}/${n.grpcPort}`).join(),
+      }),
       ...(this.cluster.isSecured && {
         "security.mode": "enforce",
         "tls.directory": `${this.cluster.certs}/nodes/${this.id}`,

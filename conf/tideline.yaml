@@ -77,6 +77,12 @@ logging:
   # -Dlogback.configurationFile overrides it.
   format: text
 
+slow_log:
+  # A read that takes so long is recorded for `tideline slow` and the console. 0 records every read.
+  read_ms: 200ms # live
+  # The same for a write.
+  write_ms: 500ms # live
+
 tls:
   # This node's folder as `tideline certs create` makes it, for example certs/nodes/node-1: its certificate
   # (tls.crt), its key (tls.key) and the CAs that it trusts (ca.crt). Relative to the working directory.

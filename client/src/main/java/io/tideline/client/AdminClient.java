@@ -248,6 +248,19 @@ public final class AdminClient {
         .toList();
   }
 
+  /** The last slow calls of all nodes, with where their time went. Each node keeps 1,000. */
+  public SlowCalls slowCalls(SlowCallQuery query) {
+    return SlowCalls.fromWire(
+        Caller.await(
+            caller.call(
+                AdminServiceGrpc.getListSlowCallsMethod(),
+                query.toWire(),
+                WriteKind.READ,
+                "",
+                settings),
+            false));
+  }
+
   /**
    * Has every node take the store's recalled, replaced, deleted, trimmed and expired data off its
    * disks now. Returns when each node is done or was not reached, however long that takes. The

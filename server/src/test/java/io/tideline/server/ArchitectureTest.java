@@ -54,7 +54,7 @@ final class ArchitectureTest {
           .layer("cluster", "raft")
           .layer("replica")
           .layer("transfer")
-          .layer("access")
+          .layer("access", "slowlog")
           .layer("tls")
           .layer("metrics")
           .layer("search")

@@ -19,6 +19,7 @@ import io.tideline.tools.cluster.ConfigCommands;
 import io.tideline.tools.cluster.NodeCommands;
 import io.tideline.tools.cluster.OperatorCommands;
 import io.tideline.tools.cluster.PartitionCommands;
+import io.tideline.tools.cluster.SlowCommand;
 import io.tideline.tools.cluster.StatusCommand;
 import io.tideline.tools.cluster.TopCommand;
 import io.tideline.tools.cluster.UnsafeRecoverCommand;
@@ -190,6 +191,7 @@ public final class Main implements Runnable {
             new RestoreCommand(context),
             certsCommands(context),
             new TopCommand(context),
+            new SlowCommand(context),
             CommandTree.of(new ImCommand(context), new ImServeCommand(context)),
             new ImportCommand(context),
             new ExportCommand(context)));

@@ -477,6 +477,7 @@ final class LargestRequests {
             smallest("AdminService/ReloadConfig"),
             smallest("AdminService/ListOperators"),
             smallest("AdminService/GetHeatMap"),
+            smallest("AdminService/ListSlowCalls"),
             smallest("AdminService/ListHotTimelines")));
   }
 

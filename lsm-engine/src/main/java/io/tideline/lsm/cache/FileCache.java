@@ -1,6 +1,7 @@
 package io.tideline.lsm.cache;
 
 import io.tideline.lsm.MemoryOnly;
+import io.tideline.lsm.ReadMeter;
 import io.tideline.lsm.UnreadableException;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.StorageFile;
@@ -234,6 +235,8 @@ public final class FileCache {
 
     @Override
     public int read(ByteBuffer dst, long position) throws IOException {
+      ReadMeter meter = ReadMeter.current();
+      meter.fileReadBegins();
       try {
         Handle held = hold();
         try {
@@ -243,6 +246,8 @@ public final class FileCache {
         }
       } catch (IOException e) {
         throw new UnreadableException(path, e);
+      } finally {
+        meter.fileReadEnds();
       }
     }
 

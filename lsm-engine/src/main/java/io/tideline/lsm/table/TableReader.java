@@ -1,6 +1,7 @@
 package io.tideline.lsm.table;
 
 import io.tideline.lsm.CorruptionException;
+import io.tideline.lsm.ReadMeter;
 import io.tideline.lsm.UnsupportedFormatException;
 import io.tideline.lsm.cache.BlockCache;
 import io.tideline.lsm.cache.PinnedBlock;
@@ -254,6 +255,7 @@ public final class TableReader implements AutoCloseable {
     if (stored.limit() < length) {
       throw new CorruptionException(path, offset, length + " bytes", "a truncated file");
     }
+    ReadMeter.current().blockRead();
     int raw = BlockCodec.check(stored, path, offset);
     PinnedBlock block = new PinnedBlock(cache.memory(), raw);
     try {

@@ -1,6 +1,5 @@
 package io.tideline.lsm.view;
 
-import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.row.RowSource;
 import io.tideline.lsm.version.Version;
 import java.io.IOException;
@@ -74,7 +73,7 @@ final class BackwardRows extends LayerRows {
         current = last;
         return true;
       }
-      MemoryOnly.skipsRow();
+      skipRow();
       bound = last.sequenceId();
       if (isExpired(last) && isAppend(last)) {
         raiseFloor(open.indexOf(last));

@@ -1,6 +1,5 @@
 package io.tideline.lsm.view;
 
-import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.row.RowSource;
 import io.tideline.lsm.version.Version;
 import java.io.IOException;
@@ -98,7 +97,7 @@ final class ForwardRows extends LayerRows {
         current = first;
         return true;
       }
-      MemoryOnly.skipsRow();
+      skipRow();
       step(id);
       for (int i = 0; i < open.size(); i++) {
         RowSource source = open.get(i);

@@ -1,6 +1,8 @@
 package io.tideline.lsm.view;
 
 import io.tideline.lsm.CorruptionException;
+import io.tideline.lsm.MemoryOnly;
+import io.tideline.lsm.ReadMeter;
 import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.row.RowSource;
 import io.tideline.lsm.row.RowType;
@@ -28,6 +30,7 @@ abstract sealed class LayerRows implements RowCursor permits ForwardRows, Backwa
   final List<RowSource> open = new ArrayList<>(4);
   @Nullable RowSource current;
   private boolean closed;
+  private long examined;
 
   /** Takes over one reference on {@code version}. */
   LayerRows(Version version, Layers layers, long low, long high, long expireBeforeMillis) {
@@ -44,7 +47,9 @@ abstract sealed class LayerRows implements RowCursor permits ForwardRows, Backwa
       throw new IllegalStateException("the cursor is closed");
     }
     try {
-      return advance();
+      boolean isFound = advance();
+      examined += isFound ? 1 : 0;
+      return isFound;
     } catch (CorruptionException e) {
       throw layers.met(e);
     }
@@ -52,6 +57,12 @@ abstract sealed class LayerRows implements RowCursor permits ForwardRows, Backwa
 
   /** See {@link #next}. */
   abstract boolean advance() throws IOException;
+
+  /** Notes a row that is hidden. */
+  final void skipRow() {
+    examined++;
+    MemoryOnly.skipsRow();
+  }
 
   static boolean isAppend(RowSource source) {
     return RowType.type(source.meta()) == RowType.APPEND
@@ -106,6 +117,7 @@ abstract sealed class LayerRows implements RowCursor permits ForwardRows, Backwa
       current = null;
       open.forEach(RowSource::close);
       version.release();
+      ReadMeter.current().rowsExamined(examined);
     }
   }
 }

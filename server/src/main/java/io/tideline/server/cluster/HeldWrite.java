@@ -3,6 +3,8 @@ package io.tideline.server.cluster;
 import io.grpc.Context;
 import io.tideline.server.replica.Refusal;
 import io.tideline.server.replica.WriteOutcome;
+import io.tideline.server.slowlog.CallWatch;
+import io.tideline.server.slowlog.Phase;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -16,13 +18,19 @@ final class HeldWrite {
    * does not: its caller has gone on, perhaps with writes that this one would undo.
    */
   static <R> CompletableFuture<WriteOutcome<R>> after(
-      CompletableFuture<Void> turn, Supplier<CompletableFuture<WriteOutcome<R>>> write) {
+      CompletableFuture<Void> turn,
+      CallWatch watch,
+      Supplier<CompletableFuture<WriteOutcome<R>>> write) {
     if (turn.isDone()) {
       return write.get();
     }
     Context call = Context.current();
+    watch.begin(Phase.LEADER_WAIT);
     return turn.thenComposeAsync(
-        now -> call.isCancelled() ? CompletableFuture.completedFuture(givenUp()) : write.get(),
+        now -> {
+          watch.end(Phase.LEADER_WAIT);
+          return call.isCancelled() ? CompletableFuture.completedFuture(givenUp()) : write.get();
+        },
         call.fixedContextExecutor(Runnable::run));
   }
 

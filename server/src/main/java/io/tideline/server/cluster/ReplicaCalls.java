@@ -37,6 +37,7 @@ import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.Refusal;
 import io.tideline.server.replica.ReplicaFitness;
 import io.tideline.server.replica.WriteOutcome;
+import io.tideline.server.slowlog.CallWatch;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -132,13 +133,15 @@ final class ReplicaCalls extends ReplicaServiceGrpc.ReplicaServiceImplBase {
           Status.INVALID_ARGUMENT.withDescription(e.getMessage()).withCause(e).asException());
       return;
     }
+    CallWatch watch = CallWatch.current();
     var _ =
         HeldWrite.after(
                 whenLed.apply(partitionId),
+                watch,
                 () ->
                     replicas
                         .apply(partitionId)
-                        .map(replica -> replica.write(commands, request.getInternal()))
+                        .map(replica -> replica.write(commands, request.getInternal(), watch))
                         .orElseGet(() -> CompletableFuture.completedFuture(notHere(partitionId))))
             .whenComplete(
                 (done, error) -> {

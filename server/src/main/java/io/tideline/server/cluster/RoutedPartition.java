@@ -22,6 +22,8 @@ import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.ReadOutcome;
 import io.tideline.server.replica.Refusal;
 import io.tideline.server.replica.WriteOutcome;
+import io.tideline.server.slowlog.CallWatch;
+import io.tideline.server.slowlog.Phase;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -266,26 +268,33 @@ public final class RoutedPartition implements Partition {
 
   private <R> CompletableFuture<WriteOutcome<R>> write(
       List<Command> commands, boolean internal, Function<List<CommandResult>, R> toResult) {
+    CallWatch watch = CallWatch.current();
+    watch.usesPartition(partitionId);
     return HeldWrite.after(
-        splits.whenLed(partitionId), () -> writeNow(commands, internal, toResult));
+        splits.whenLed(partitionId), watch, () -> writeNow(commands, internal, watch, toResult));
   }
 
   private <R> CompletableFuture<WriteOutcome<R>> writeNow(
-      List<Command> commands, boolean internal, Function<List<CommandResult>, R> toResult) {
+      List<Command> commands,
+      boolean internal,
+      CallWatch watch,
+      Function<List<CommandResult>, R> toResult) {
     Optional<PartitionReplica> here = local.get();
     if (here.isPresent()
         && (here.get().leads()
             || here.get().isSplit()
             || (isHereOnly() && !isLedElsewhere(here.get())))) {
       return here.get()
-          .write(commands, internal)
+          .write(commands, internal, watch)
           .thenApply(outcome -> map(retryable(outcome), toResult));
     }
     List<Member> targets = targets(here.filter(replica -> replica.isServing() && isServedHere()));
     if (targets.isEmpty()) {
       return CompletableFuture.completedFuture(new WriteOutcome.Refused<>(nobody()));
     }
-    return pass(targets, commands, internal, HOPS_MAX).thenApply(outcome -> map(outcome, toResult));
+    return watch
+        .during(Phase.FORWARDING, pass(targets, commands, internal, HOPS_MAX))
+        .thenApply(outcome -> map(outcome, toResult));
   }
 
   /**

@@ -42,6 +42,9 @@ public enum ConfigKey {
   LOGGING_LEVEL("logging.level", "", TextForm.oneOf("error", "warn", "info", "debug").orEmpty()),
   LOGGING_FORMAT("logging.format", "text", TextForm.oneOf("text", "json")),
 
+  SLOW_READ("slow_log.read_ms", ConfigType.MILLIS, 200, 0, 3_600_000),
+  SLOW_WRITE("slow_log.write_ms", ConfigType.MILLIS, 500, 0, 3_600_000),
+
   TLS_DIRECTORY("tls.directory", "", TextForm.PATH.orEmpty()),
   TLS_PUBLIC_DIRECTORY("tls.public_directory", "", TextForm.PATH.orEmpty()),
   TLS_RELOAD("tls.reload_ms", ConfigType.MILLIS, 30_000, 50, 3_600_000),
@@ -132,6 +135,8 @@ public enum ConfigKey {
   private static final Set<ConfigKey> LIVE =
       EnumSet.of(
           LOGGING_LEVEL,
+          SLOW_READ,
+          SLOW_WRITE,
           GRPC_WAIT,
           HTTP_ORIGINS,
           ENGINE_COMPACTION_RATE,

@@ -23,6 +23,7 @@ import io.tideline.server.reclaim.Reclaimer;
 import io.tideline.server.replica.Freshness;
 import io.tideline.server.replica.ReadOutcome;
 import io.tideline.server.replica.Replica;
+import io.tideline.server.slowlog.SlowLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -110,6 +111,7 @@ public final class OwnFiles {
   private final LocalReplicas replicas;
   private final Reclaimer reclaimer;
   private final AuditRedaction audit;
+  private final SlowLog slowLog;
   private final Target target;
   private final String self;
   private final ExecutorService threads =
@@ -127,6 +129,7 @@ public final class OwnFiles {
       LocalReplicas replicas,
       Reclaimer reclaimer,
       AuditRedaction audit,
+      SlowLog slowLog,
       Target target,
       String self) {
     this.catalog = catalog;
@@ -134,6 +137,7 @@ public final class OwnFiles {
     this.replicas = replicas;
     this.reclaimer = reclaimer;
     this.audit = audit;
+    this.slowLog = slowLog;
     this.target = target;
     this.self = self;
   }
@@ -301,6 +305,7 @@ public final class OwnFiles {
     clearing.waitsFor = "rewrites its files, or waits for a backup that reads them";
     Failpoint.ERASURE_CLEARING.pass();
     long catalogIndex = catalogHere.get().status().applied().position().index();
+    slowLog.forgetTimelines(storeId);
     if (store.isPresent()) {
       Erasures erased = Erasures.of(due);
       audit.redact(

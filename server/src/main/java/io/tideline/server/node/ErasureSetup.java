@@ -16,6 +16,7 @@ import io.tideline.server.erasure.OwnFiles;
 import io.tideline.server.host.ReplicaHost;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.PartitionStatus;
+import io.tideline.server.slowlog.SlowLog;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -25,7 +26,8 @@ final class ErasureSetup {
 
   private ErasureSetup() {}
 
-  static Eraser eraser(LiveConfig live, ReplicaHost host, Doorkeeper door, MonotonicClock monotonic)
+  static Eraser eraser(
+      LiveConfig live, ReplicaHost host, Doorkeeper door, SlowLog slowLog, MonotonicClock monotonic)
       throws ConfigException {
     OwnFiles files =
         new OwnFiles(
@@ -34,6 +36,7 @@ final class ErasureSetup {
             host.localReplicas(),
             host.reclaimer(),
             new AuditRedaction(live.current().dataDirectory().resolve(AuditLog.DIRECTORY), door),
+            slowLog,
             erasures -> keep(erasures, live.current(), host.members().clusterId()),
             host.members().self().nodeId());
     return new Eraser(

@@ -24,6 +24,7 @@ import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.service.GrpcServices;
 import io.tideline.server.service.admin.JavaCallers;
 import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.monitor.ForwardedWrites;
 import io.tideline.server.service.routing.NodeInfo;
 import io.tideline.server.service.rpc.AccessGuard;
 import io.tideline.server.service.rpc.CallRunner;
@@ -127,7 +128,8 @@ final class GrpcPort {
     NettyServerBuilder builder = limitedBuilder(config, address, inbound);
     Stream.of(
             stock(health.getHealthService()),
-            ServerInterceptors.intercept(peers, new InboundGuard()),
+            ServerInterceptors.intercept(
+                peers, new ForwardedWrites(runner.slowLog(), host.catalog()), new InboundGuard()),
             ServerInterceptors.intercept(host.snapshotService(), new InboundGuard()),
             ServerInterceptors.intercept(host.recoveryService(), new InboundGuard()),
             ServerInterceptors.intercept(host.logs().service(), new InboundGuard()),

@@ -37,6 +37,8 @@ import io.tideline.server.service.routing.NodeAddress;
 import io.tideline.server.service.routing.NodeInfo;
 import io.tideline.server.service.rpc.CallRunner;
 import io.tideline.server.service.rpc.InboundBudget;
+import io.tideline.server.slowlog.SlowLog;
+import io.tideline.server.slowlog.SlowLogWriter;
 import io.tideline.server.tls.NodeTls;
 import io.tideline.server.tls.PeerTransport;
 import java.io.IOException;
@@ -231,11 +233,13 @@ public final class TidelineServer implements AutoCloseable {
     opened("flush before the stop", () -> flush(host, directory));
     tls.ifPresent(it -> closing.watch(host.catalog(), host.members(), it));
 
+    SlowLog slowLog = openSlowLog(directory, metrics);
     CallMemory callMemory = new CallMemory(memory.callBytes(), monotonic);
     CallRunner runner =
         new CallRunner(
             callMemory,
             metrics.rpc(),
+            slowLog,
             live.number(ConfigKey.GRPC_WAIT),
             memory.networkBytes(),
             monotonic);
@@ -250,7 +254,7 @@ public final class TidelineServer implements AutoCloseable {
             memory,
             audit -> opened("audit log", audit),
             monotonic);
-    Eraser eraser = opened("eraser", ErasureSetup.eraser(live, host, door, monotonic));
+    Eraser eraser = opened("eraser", ErasureSetup.eraser(live, host, door, slowLog, monotonic));
     InboundBudget inbound = new InboundBudget(memory.networkBytes(), monotonic);
     BackupSetup backups = new BackupSetup(live, host, monotonic);
     // Before the host serves: other members may need its snapshots to make a majority with it.
@@ -333,6 +337,21 @@ public final class TidelineServer implements AutoCloseable {
           failures.size(),
           failures.stream().map(f -> f.partitionId() + " (" + f.place() + ")").toList());
     }
+  }
+
+  private SlowLog openSlowLog(DataDirectory directory, NodeMetrics metrics) {
+    SlowLog slowLog =
+        new SlowLog(
+            directory.identity().nodeId(),
+            live.number(ConfigKey.SLOW_READ),
+            live.number(ConfigKey.SLOW_WRITE),
+            clock,
+            monotonic);
+    slowLog.bindTo(metrics);
+    opened(
+        "slow log",
+        SlowLogWriter.start(slowLog, directory.path().resolve(SlowLogWriter.DIRECTORY)));
+    return slowLog;
   }
 
   /** After the replicas are closed. */

@@ -4,6 +4,7 @@ import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
 import io.tideline.server.command.CommandResult;
 import io.tideline.server.receipt.Seed;
+import io.tideline.server.slowlog.Phase;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -53,6 +54,22 @@ final class EntryProposal implements Proposal {
     return bytes;
   }
 
+  /** The entry is handed to the log. */
+  void proposing() {
+    enter(Phase.REPLICATION);
+  }
+
+  @Override
+  public void applying() {
+    enter(Phase.APPLY);
+  }
+
+  private void enter(Phase phase) {
+    for (PendingWrite<?> write : writes) {
+      write.enter(phase);
+    }
+  }
+
   @Override
   public void applied(long index, List<CommandResult> results) {
     end(
@@ -84,6 +101,7 @@ final class EntryProposal implements Proposal {
   private void end(Runnable outcome) {
     if (told.compareAndSet(false, true)) {
       answers = outcome;
+      enter(Phase.QUEUE); // For the thread that answers.
       ended.accept(this);
     }
   }

@@ -18,6 +18,7 @@ import io.tideline.server.command.SealRecord;
 import io.tideline.server.command.StateMachine;
 import io.tideline.server.failpoint.Failpoint;
 import io.tideline.server.search.index.PartitionIndexes;
+import io.tideline.server.slowlog.CallWatch;
 import io.tideline.server.transfer.SnapshotOffer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -213,6 +214,12 @@ public final class PartitionReplica implements Replica, AutoCloseable {
    */
   public CompletableFuture<WriteOutcome<List<CommandResult>>> write(
       List<Command> commands, boolean internal) {
+    return write(commands, internal, CallWatch.OFF);
+  }
+
+  /** As above, for a call whose watch is told how far the write has come. */
+  public CompletableFuture<WriteOutcome<List<CommandResult>>> write(
+      List<Command> commands, boolean internal, CallWatch watch) {
     wakefulness.wake();
     if (commands.getFirst() instanceof Command.Erase erase
         && leads()
@@ -224,12 +231,12 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     // Of one that was split the successors have the timeline, and room for it.
     PartialWrite part = internal || !leads() || isSplit() ? null : load.take(commands);
     if (part == null) {
-      return writeAll(commands, internal);
+      return writeAll(commands, internal, watch);
     }
     List<Command> rest = part.rest();
     return rest.isEmpty()
         ? CompletableFuture.completedFuture(new WriteOutcome.Refused<>(part.refusal()))
-        : writeAll(rest, false).thenApply(part::complete);
+        : writeAll(rest, false, watch).thenApply(part::complete);
   }
 
   /**
@@ -253,14 +260,15 @@ public final class PartitionReplica implements Replica, AutoCloseable {
               new WriteOutcome.Refused<>(
                   Refusal.of(Refusal.Reason.UNAVAILABLE, e.toString(), ReplicaReads.RETRY_MILLIS)));
         }
-        yield writeAll(List.of(erase), true);
+        yield writeAll(List.of(erase), true, CallWatch.OFF);
       }
     };
   }
 
   private CompletableFuture<WriteOutcome<List<CommandResult>>> writeAll(
-      List<Command> commands, boolean internal) {
-    PendingWrite<List<CommandResult>> write = new PendingWrite<>(commands, results -> results);
+      List<Command> commands, boolean internal, CallWatch watch) {
+    PendingWrite<List<CommandResult>> write =
+        new PendingWrite<>(commands, results -> results, watch);
     Refusal ended = lifecycle.retirement();
     if (ended == null && state.isSealed() && leads() && !isOfMerge(commands.getFirst())) {
       ended = state.sealed();

@@ -3,6 +3,8 @@ package io.tideline.server.replica;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandFormat;
 import io.tideline.server.command.CommandResult;
+import io.tideline.server.slowlog.CallWatch;
+import io.tideline.server.slowlog.Phase;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -26,7 +28,14 @@ final class PendingWrite<R> {
   private final int weight;
   private final CompletableFuture<WriteOutcome<R>> future = new CompletableFuture<>();
 
-  PendingWrite(List<Command> commands, Function<List<CommandResult>, R> toResult) {
+  private final CallWatch watch;
+
+  // Guarded by this.
+  private Phase phase = Phase.OTHER;
+  private boolean isAnswered;
+
+  PendingWrite(List<Command> commands, Function<List<CommandResult>, R> toResult, CallWatch watch) {
+    this.watch = watch;
     this.commands = commands;
     this.toResult = toResult;
     long sum = 0;
@@ -70,15 +79,31 @@ final class PendingWrite<R> {
     return future;
   }
 
+  /** Tells the caller's watch. An entry may be applied after its writes were given up. */
+  synchronized void enter(Phase next) {
+    if (!isAnswered) {
+      watch.move(phase, next);
+      phase = next;
+    }
+  }
+
   void applied(List<CommandResult> results, long position) {
-    future.complete(new WriteOutcome.Applied<>(toResult.apply(results), position));
+    answer(new WriteOutcome.Applied<>(toResult.apply(results), position));
   }
 
   void refused(Refusal refusal) {
-    future.complete(new WriteOutcome.Refused<>(refusal));
+    answer(new WriteOutcome.Refused<>(refusal));
   }
 
   void unknown(String why) {
-    future.complete(new WriteOutcome.Unknown<>(why));
+    answer(new WriteOutcome.Unknown<>(why));
+  }
+
+  private void answer(WriteOutcome<R> outcome) {
+    synchronized (this) {
+      enter(Phase.OTHER);
+      isAnswered = true;
+    }
+    future.complete(outcome);
   }
 }

@@ -15,6 +15,9 @@ public interface Proposal {
    */
   CommandBatch batch();
 
+  /** The entry is committed, and is applied now. */
+  default void applying() {}
+
   /** The entry was committed and applied at {@code index}; one result per command. */
   void applied(long index, List<CommandResult> results);
 

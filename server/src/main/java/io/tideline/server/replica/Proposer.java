@@ -7,6 +7,7 @@ import io.tideline.server.command.CommandFormat;
 import io.tideline.server.receipt.Receipts;
 import io.tideline.server.receipt.Seed;
 import io.tideline.server.receipt.SeedSource;
+import io.tideline.server.slowlog.Phase;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -134,6 +135,7 @@ final class Proposer {
 
   /** Takes a write that was admitted; its bytes are released when it is answered. */
   void submit(PendingWrite<?> write) {
+    write.enter(Phase.QUEUE);
     Refusal refusal;
     lock.lock();
     try {
@@ -218,6 +220,7 @@ final class Proposer {
         lock.unlock();
       }
       try {
+        entry.proposing();
         target.propose(entry, CommandFormat.encode(entry.batch()), entryTerm);
       } catch (RuntimeException e) {
         // A defect; the callers must not wait for ever, and the next entry may still go through.

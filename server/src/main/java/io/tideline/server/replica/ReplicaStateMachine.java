@@ -156,6 +156,9 @@ final class ReplicaStateMachine implements ReplicatedState {
       byte @Nullable [] configuration,
       @Nullable Proposal proposal)
       throws IOException {
+    if (proposal != null) {
+      proposal.applying();
+    }
     wakefulness.wake();
     Refusal ended = lifecycle.retirement();
     if (ended != null) {

@@ -68,6 +68,7 @@ import io.tideline.server.service.monitor.HealthCalls;
 import io.tideline.server.service.monitor.HeatCalls;
 import io.tideline.server.service.monitor.NodeReports;
 import io.tideline.server.service.monitor.RangeListing;
+import io.tideline.server.service.monitor.SlowCalls;
 import io.tideline.server.service.monitor.TrafficCalls;
 import io.tideline.server.service.monitor.TrafficHistory;
 import io.tideline.server.service.monitor.UsageCalls;
@@ -425,6 +426,7 @@ public final class GrpcServices {
                 heat,
                 new ConfigCalls(members, cluster, calls, reloader),
                 new TrafficCalls(members, peers, traffic),
+                new SlowCalls(runner.slowLog(), catalog, members, calls),
                 new CompactCalls(reclaimer, members, peers, stores),
                 catalog,
                 localReplicas,
@@ -620,6 +622,7 @@ public final class GrpcServices {
       HeatCalls heat,
       ConfigCalls config,
       TrafficCalls traffic,
+      SlowCalls slowCalls,
       CompactCalls compaction,
       Catalog catalog,
       LocalReplicas localReplicas,
@@ -694,6 +697,7 @@ public final class GrpcServices {
         .on(AdminServiceGrpc.getListOperatorsMethod(), operators::list)
         .on(AdminServiceGrpc.getListHotTimelinesMethod(), hotTimelines::list)
         .on(AdminServiceGrpc.getGetHeatMapMethod(), heat::map)
+        .on(AdminServiceGrpc.getListSlowCallsMethod(), slowCalls::list)
         .build();
   }
 }

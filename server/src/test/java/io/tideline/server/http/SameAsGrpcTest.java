@@ -70,6 +70,7 @@ final class SameAsGrpcTest {
       ListHotTimelines {"limit":5,"allNodes":true}
       ListOperators {}
       GetHeatMap {"hotRangesOnly":true}
+      ListSlowCalls {"method":"none","limit":5}
       CreateStore {"name":$N,"identifierSchema":[{"name":"c","type":"IDENTIFIER_TYPE_STRING"}],"options":{"messageIndex":{"fields":[{"name":"n","type":"INDEX_FIELD_TYPE_LONG"}]},"metaIndex":{"fields":[{"name":"n","type":"INDEX_FIELD_TYPE_LONG"}]}}}
       DescribeStore {"name":$N}
       DescribeIndexes {$S}

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.tideline.lsm.Pressure;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandResult;
+import io.tideline.server.slowlog.CallWatch;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -198,7 +199,7 @@ final class ProposerTest {
   /** Answers with the text of the write's first result, which {@link #applyEntry} makes up. */
   private CompletableFuture<WriteOutcome<String>> proposer(List<Command> commands) {
     PendingWrite<String> write =
-        new PendingWrite<>(commands, results -> echoed(results.getFirst()));
+        new PendingWrite<>(commands, results -> echoed(results.getFirst()), CallWatch.OFF);
     assertThat(admission.tryAcquire(write.bytes())).isNull();
     proposer.submit(write);
     return write.future();

@@ -17,6 +17,8 @@ import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.Outcomes;
+import io.tideline.server.slowlog.CallWatch;
+import io.tideline.server.slowlog.Phase;
 import io.tideline.server.trace.Trace;
 import java.net.SocketAddress;
 import java.util.concurrent.CompletableFuture;
@@ -101,6 +103,9 @@ public final class CallContext {
   private volatile Object connection = UNKNOWN_CONNECTION;
   private int pauses;
 
+  /** Shared with its parts. Set before another thread knows of the call. */
+  private CallWatch watch = CallWatch.OFF;
+
   /** What is left of {@link #AT_ONCE_BYTES_MAX}. Confined to the network's thread. */
   private long atOnceBytesLeft = AT_ONCE_BYTES_MAX;
 
@@ -156,6 +161,16 @@ public final class CallContext {
     this.callerDeadline = callerDeadline;
     this.waitMillisMax = waitMillisMax;
     this.memory = memory;
+  }
+
+  /** Before another thread knows of the call. */
+  public void timeBy(CallWatch ofTheCall) {
+    watch = ofTheCall;
+  }
+
+  /** Measures the call for the slow log. */
+  public CallWatch watch() {
+    return watch;
   }
 
   /** What the caller may do. */
@@ -259,6 +274,7 @@ public final class CallContext {
     CallContext part =
         new CallContext(end, waitMillisMax, memory, permit, forwarded, PeerCalls.NO_LIMIT);
     part.claim = claim;
+    part.watch = watch;
     part.connection = connection;
     return new Part(part);
   }
@@ -416,7 +432,12 @@ public final class CallContext {
     long longest = Math.min(PAUSE_MILLIS_MAX, hint << Math.min(pauses++, Short.SIZE));
     long millis = ThreadLocalRandom.current().nextLong(longest / 2, longest + 1);
     forgetAttempt();
-    TimeUnit.MILLISECONDS.sleep(millis);
+    watch.begin(Phase.LEADER_WAIT);
+    try {
+      TimeUnit.MILLISECONDS.sleep(millis);
+    } finally {
+      watch.end(Phase.LEADER_WAIT);
+    }
     refuseIfOver();
     if (isHeavy) {
       beginHeavyWork();
@@ -439,6 +460,7 @@ public final class CallContext {
       smallBytesLeft.set(AT_ONCE_BYTES_MAX);
     }
     passedOn.clear();
+    watch.forgetRows();
     waitsEnd = null;
   }
 
@@ -510,8 +532,13 @@ public final class CallContext {
   public void awaitLock(Lock lock) throws InterruptedException {
     MemoryOnly.beforeWaiting();
     endHeavyWork();
-    if (!lock.tryLock(millisLeft(), TimeUnit.MILLISECONDS)) {
-      throw nothingDone().toException();
+    watch.begin(Phase.QUEUE);
+    try {
+      if (!lock.tryLock(millisLeft(), TimeUnit.MILLISECONDS)) {
+        throw nothingDone().toException();
+      }
+    } finally {
+      watch.end(Phase.QUEUE);
     }
   }
 
@@ -520,7 +547,13 @@ public final class CallContext {
     MemoryOnly.beforeWaiting();
     endHeavyWork();
     long millis = Math.min(turnMillisMax, millisUntil(callerDeadline));
-    boolean hasTurn = turns.tryAcquire(millis, TimeUnit.MILLISECONDS);
+    boolean hasTurn;
+    watch.begin(Phase.QUEUE);
+    try {
+      hasTurn = turns.tryAcquire(millis, TimeUnit.MILLISECONDS);
+    } finally {
+      watch.end(Phase.QUEUE);
+    }
     if (!hasTurn) {
       refuseIfOver();
     }

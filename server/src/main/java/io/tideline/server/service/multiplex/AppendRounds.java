@@ -11,6 +11,7 @@ import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.Outcomes;
 import io.tideline.server.service.write.SingleAppend;
 import io.tideline.server.service.write.TimelineWrites;
+import io.tideline.server.slowlog.CallWatch;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -46,8 +47,7 @@ final class AppendRounds {
   void add(CarriedCall<SingleAppend> call) {
     TimelineWrites.Routed append;
     try {
-      SingleAppend request = call.request();
-      append = new MemoryOnly().call(() -> writes.route(request, call.context));
+      append = call.fromMemory(request -> writes.route(request, call.context));
     } catch (MemoryOnly.Miss wouldWait) {
       stream.runInThread(call);
       return;
@@ -66,8 +66,9 @@ final class AppendRounds {
   void submit() {
     round.forEach(
         (partition, items) -> {
-          items.forEach(item -> parked.park(item.call()));
-          stream.inThread(() -> write(partition, items));
+          CallWatch watch = stream.newRound();
+          items.forEach(item -> parked.park(item.call(), watch));
+          stream.inThread(watch.wrap(() -> write(partition, items)));
         });
     round.clear();
   }

@@ -15,6 +15,8 @@ import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.rpc.CallRunner;
 import io.tideline.server.service.rpc.TracedCalls;
+import io.tideline.server.slowlog.CallWatch;
+import io.tideline.server.slowlog.Phase;
 import io.tideline.server.trace.Trace;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +48,9 @@ final class CarriedCall<Q> {
 
   private @Nullable Q request;
 
+  /** Measures the work that the call waits for together with others; null if there is none. */
+  private @Nullable CallWatch shared;
+
   /**
    * In the {@link Context} of the stream, with the trace of the envelope.
    *
@@ -66,6 +71,7 @@ final class CarriedCall<Q> {
     this.context = context;
     this.runner = runner;
     this.measured = runner.measure(method.rule().name());
+    context.timeBy(runner.slowLog().watch(method.kind()));
   }
 
   /** Takes the memory of the request's bytes, or refuses the call. */
@@ -94,10 +100,41 @@ final class CarriedCall<Q> {
    */
   Answer attempt() {
     try {
-      Q parsed = request();
-      return answered(new MemoryOnly().call(() -> handle(parsed)));
+      return answered(fromMemory(this::handle));
     } catch (Exception e) {
       return failed(CallErrors.toFailure(e));
+    }
+  }
+
+  /** A step of the call. */
+  interface Step<Q, R> {
+    R take(Q request) throws Exception;
+  }
+
+  /**
+   * Takes a step on the event loop. The call counts as queued again afterwards.
+   *
+   * @throws MemoryOnly.Miss if it would have to wait
+   */
+  <R> R fromMemory(Step<Q, R> step) throws Exception {
+    context.watch().end(Phase.QUEUE);
+    try {
+      Q parsed = request();
+      return context.watch().call(() -> new MemoryOnly().call(() -> step.take(parsed)));
+    } finally {
+      context.watch().begin(Phase.QUEUE);
+    }
+  }
+
+  /** From now until {@link #stopSharing}, its time goes where that of a new watch goes. */
+  void share(CallWatch ofTheRound) {
+    shared = ofTheRound;
+  }
+
+  void stopSharing() {
+    if (shared != null) {
+      context.watch().include(shared);
+      shared = null;
     }
   }
 
@@ -110,8 +147,9 @@ final class CarriedCall<Q> {
 
   /** Answers it as its plain method does; may block. */
   Answer run() {
+    context.watch().end(Phase.QUEUE);
     try {
-      Reply reply = handle(request());
+      Reply reply = context.watch().call(() -> handle(request()));
       return answered(reply, context.passedOn());
     } catch (Exception e) {
       return failed(CallErrors.toFailure(e));
@@ -144,6 +182,7 @@ final class CarriedCall<Q> {
     if (trace != null) {
       TracedCalls.ended(trace, method.rule().name(), code);
     }
+    runner.logIfSlow(method.rule().name(), method.kind(), context, code, requestBytes, replyBytes);
     measured.finish(code.name(), requestBytes, replyBytes);
   }
 }

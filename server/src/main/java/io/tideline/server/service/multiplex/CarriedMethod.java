@@ -5,6 +5,7 @@ import io.tideline.server.access.MethodRule;
 import io.tideline.server.service.call.AtOnceOdds;
 import io.tideline.server.service.call.Handler;
 import io.tideline.server.service.call.RequestReader;
+import io.tideline.server.slowlog.CallKind;
 
 /**
  * A method whose calls a stream carries.
@@ -13,10 +14,21 @@ import io.tideline.server.service.call.RequestReader;
  * @param odds of its attempts on the event loop
  */
 record CarriedMethod<Q>(
-    int field, MethodRule rule, RequestReader<Q> reader, Handler<Q> handler, AtOnceOdds odds) {
+    int field,
+    MethodRule rule,
+    CallKind kind,
+    RequestReader<Q> reader,
+    Handler<Q> handler,
+    AtOnceOdds odds) {
 
   CarriedMethod(
       int field, MethodDescriptor<?, ?> plain, RequestReader<Q> reader, Handler<Q> handler) {
-    this(field, MethodRule.of(plain), reader, handler, new AtOnceOdds());
+    this(
+        field,
+        MethodRule.of(plain),
+        CallKind.of(MethodRule.of(plain).name()),
+        reader,
+        handler,
+        new AtOnceOdds());
   }
 }

@@ -15,6 +15,7 @@ import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.rpc.CallRunner;
 import io.tideline.server.service.rpc.DuplexStream;
 import io.tideline.server.service.write.SingleAppend;
+import io.tideline.server.slowlog.CallWatch;
 import io.tideline.server.trace.Trace;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -267,6 +268,11 @@ final class MultiplexStream implements DuplexStream.Listener {
     } else {
       reply(call.failed(failure));
     }
+  }
+
+  /** The watch of work that several calls share. It counts as queued unless it is in a phase. */
+  CallWatch newRound() {
+    return CallWatch.queued(node.monotonic);
   }
 
   /** Runs a task where it may block. */

@@ -2,6 +2,7 @@ package io.tideline.server.service.multiplex;
 
 import io.grpc.Deadline;
 import io.tideline.server.service.rpc.DuplexStream;
+import io.tideline.server.slowlog.CallWatch;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -37,7 +38,11 @@ final class ParkedCalls {
     this.giveUp = giveUp;
   }
 
-  void park(CarriedCall<?> call) {
+  /**
+   * @param round measures what the call waits for; it has just been started
+   */
+  void park(CarriedCall<?> call, CallWatch round) {
+    call.share(round);
     Deadline end = Deadline.after(call.context.millisLeft(), TimeUnit.MILLISECONDS);
     ends.put(call, end);
     wakeBy(end);
@@ -45,6 +50,7 @@ final class ParkedCalls {
 
   /** False if the call was given up. */
   boolean unpark(CarriedCall<?> call) {
+    call.stopSharing();
     return ends.remove(call) != null;
   }
 
@@ -66,7 +72,7 @@ final class ParkedCalls {
             late.add(call);
           }
         });
-    late.forEach(ends::remove);
+    late.forEach(this::unpark);
     ends.values().stream().min(Deadline::compareTo).ifPresent(this::wakeBy);
     late.forEach(giveUp);
   }
@@ -75,7 +81,7 @@ final class ParkedCalls {
   void close() {
     stopTimer();
     List<CarriedCall<?>> all = List.copyOf(ends.keySet());
-    ends.clear();
+    all.forEach(this::unpark);
     all.forEach(giveUp);
   }
 

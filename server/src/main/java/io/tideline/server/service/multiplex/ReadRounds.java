@@ -9,6 +9,8 @@ import io.tideline.server.service.call.AtOnceOdds;
 import io.tideline.server.service.error.CallErrors;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.Outcomes;
+import io.tideline.server.slowlog.CallWatch;
+import io.tideline.server.slowlog.Phase;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -67,17 +69,20 @@ final class ReadRounds {
   void submit() {
     round.forEach(
         (partition, calls) -> {
-          calls.forEach(parked::park);
-          stream.inThread(() -> ask(partition, calls));
+          CallWatch watch = stream.newRound();
+          calls.forEach(call -> parked.park(call, watch));
+          stream.inThread(() -> ask(partition, calls, watch));
         });
     round.clear();
   }
 
   /** On another thread. */
-  private void ask(Partition partition, List<CarriedCall<?>> calls) {
+  private void ask(Partition partition, List<CarriedCall<?>> calls, CallWatch watch) {
+    watch.begin(Phase.READ_INDEX);
     var _ =
         CompletableFuture.completedFuture(partition)
             .thenCompose(Partition::read)
+            .whenComplete((_, _) -> watch.end(Phase.READ_INDEX))
             .thenApply(outcome -> nextStep(partition, outcome))
             .exceptionally(defect -> refuse(CallErrors.toFailure(defect)))
             .thenAccept(

@@ -169,7 +169,7 @@ public final class BatchReads {
               running.countDown();
             }
           };
-      THREADS.newThread(Context.current().wrap(task)).start();
+      THREADS.newThread(Context.current().wrap(context.watch().wrap(task))).start();
     }
     long millis = Math.min(WAIT_MILLIS_MAX, context.millisLeft() / WAIT_SHARE);
     var _ = running.await(millis, TimeUnit.MILLISECONDS);

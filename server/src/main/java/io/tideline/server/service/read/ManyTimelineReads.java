@@ -30,6 +30,7 @@ import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.ManyTimelines;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.TimelineValidator;
+import io.tideline.server.slowlog.CallWatch;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Collections;
@@ -298,6 +299,7 @@ public final class ManyTimelineReads {
         try (RowCursor rows = view.scan(key, Long.MIN_VALUE, Long.MAX_VALUE, Direction.BACKWARD)) {
           found = rows.next();
           fits = !found || take(rows, projection, decoder, pace, room, result);
+          CallWatch.current().rowsReturned(found && fits ? 1 : 0);
         }
       }
     }

@@ -84,6 +84,7 @@ public final class PageReader {
         rows.expect(page.entriesMax() + 1);
         ended = readRows(rows, decoder, pace);
       }
+      context.watch().rowsReturned(entries);
     }
     return coverage(!ended);
   }

@@ -51,6 +51,7 @@ final class SingleSync {
   }
 
   Answer answer(Stores stores, CoverageCut cut) throws InterruptedException {
+    context.watch().usesTimeline(store.storeId(), key);
     Partition partition;
     try {
       partition = stores.route(store, key);

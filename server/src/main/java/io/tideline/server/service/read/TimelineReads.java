@@ -77,6 +77,7 @@ public final class TimelineReads {
               .withSessionToken(Reads.tokenOf(partition, view))
               .toException();
         }
+        context.watch().rowsReturned(1);
         Entry entry =
             Projector.apply(request.getProjection(), new RowDecoder(context).decode(rows, pace));
         return Reply.of(

@@ -199,6 +199,7 @@ public final class CursorCalls {
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     byte[] from = firstReader(request.getPageToken());
     int limit = request.hasLimit() ? request.getLimit() : Limits.PAGE_ENTRIES_DEFAULT;
+    context.watch().usesTimeline(store.storeId(), key);
     Partition partition = stores.route(store, key);
     Optional<Reply> elsewhere =
         forwarding.read(

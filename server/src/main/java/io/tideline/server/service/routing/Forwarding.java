@@ -26,6 +26,7 @@ import io.tideline.server.service.call.ObjectSize;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.Outcomes;
+import io.tideline.server.slowlog.Phase;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -184,6 +185,8 @@ public final class Forwarding {
       throws Exception {
     MemoryOnly.beforeWaiting();
     List<Member> holders = holders(partition);
+    context.watch().usesPartition(partition.partitionId());
+    context.watch().begin(Phase.FORWARDING);
     try (ReadTurns.Turn turn = repeatable ? turns.next(partition.partitionId(), holders) : null) {
       Consumer<Member> prefer = holder -> preferred.put(partition.partitionId(), holder);
       if (turn != null) {
@@ -191,6 +194,8 @@ public final class Forwarding {
         prefer = _ -> {};
       }
       return ask(holders, prefer, partition, method, request, context, repeatable, entryBytesMax);
+    } finally {
+      context.watch().end(Phase.FORWARDING);
     }
   }
 

@@ -19,6 +19,7 @@ import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.validate.Identifiers;
+import io.tideline.server.slowlog.CallWatch;
 import io.tideline.server.trace.Trace;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -89,6 +90,7 @@ public final class ManyTimelines implements AutoCloseable {
     this.reads = new Reads(options, context);
     this.keys = keys;
     this.failures = new Failure[keys.size()];
+    keys.forEach(key -> context.watch().usesTimeline(store.storeId(), key));
   }
 
   /** Encodes the identifiers; a wrong one refuses the whole call. */
@@ -352,7 +354,7 @@ public final class ManyTimelines implements AutoCloseable {
     }
     try (ExecutorService threads =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("read-", 0).factory())) {
-      for (Future<?> task : tasks.stream().map(Trace::carried).map(threads::submit).toList()) {
+      for (Future<?> task : tasks.stream().map(Trace::carried).map(CallWatch.current()::wrap).map(threads::submit).toList()) {
         task.get();
       }
     } catch (ExecutionException e) {

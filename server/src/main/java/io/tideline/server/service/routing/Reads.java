@@ -11,6 +11,7 @@ import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.SessionToken;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Outcomes;
+import io.tideline.server.slowlog.Phase;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -52,9 +53,10 @@ public final class Reads {
 
   /** Waits for the view of a partition; the caller closes it. */
   public ReadView view(Partition partition) throws Exception {
+    context.watch().usesPartition(partition.partitionId());
     CompletableFuture<ReadOutcome> future = ask(partition);
     try {
-      return switch (context.awaitRead(future)) {
+      return switch (context.awaitRead(context.watch().during(Phase.READ_INDEX, future))) {
         case ReadOutcome.Ready(ReadView view) -> {
           note(partition.partitionId(), view.state().position().index());
           context.saw(partition.partitionId(), view.state().position().index());

@@ -21,6 +21,8 @@ import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Texts;
 import io.tideline.server.service.validate.StoreValidator;
+import io.tideline.server.slowlog.CallWatch;
+import io.tideline.server.slowlog.Phase;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -65,14 +67,18 @@ public final class Stores {
    */
   public StoreDescriptor require(String name, CallContext context) {
     context.permit().requireStore(name);
-    return catalog
-        .find(name)
-        .orElseGet(
-            () -> {
-              // No store has a name that none may have, so only one that is not found is looked at.
-              StoreValidator.validateName(STORE, name);
-              return requireCurrent(name, context);
-            });
+    StoreDescriptor store =
+        catalog
+            .find(name)
+            .orElseGet(
+                () -> {
+                  // No store has a name that none may have, so only one that is not found is looked
+                  // at.
+                  StoreValidator.validateName(STORE, name);
+                  return requireCurrent(name, context);
+                });
+    context.watch().usesStore(store.storeId(), store.name());
+    return store;
   }
 
   /** As {@link #require}, but refuses a store that is being loaded: a write would take its ids. */
@@ -111,7 +117,9 @@ public final class Stores {
     }
     MemoryOnly.beforeWaiting();
     try {
-      if (catalog.current().get(CURRENT_MILLIS_MAX, TimeUnit.MILLISECONDS)) {
+      if (CallWatch.current()
+          .during(Phase.READ_INDEX, catalog.current())
+          .get(CURRENT_MILLIS_MAX, TimeUnit.MILLISECONDS)) {
         return;
       }
     } catch (InterruptedException e) {
@@ -141,8 +149,12 @@ public final class Stores {
 
   /** The partition of a timeline, if the caller's belief about it is not stale. */
   public Partition route(StoreDescriptor store, byte[] timeline, RouteHint hint) {
+    CallWatch watch = CallWatch.current();
+    watch.usesTimeline(store.storeId(), timeline);
     refuseIfStale(store, timeline, hint);
-    return route(store, timeline);
+    Partition partition = route(store, timeline);
+    watch.usesPartition(partition.partitionId());
+    return partition;
   }
 
   /** Refuses a call whose belief about the partition of a timeline is stale. */

@@ -17,6 +17,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tideline.lsm.MemoryOnly;
+import io.tideline.proto.v1.SlowCall;
 import io.tideline.server.access.Permit;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.cluster.PeerCalls;
@@ -39,6 +40,9 @@ import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.UserErrors;
+import io.tideline.server.slowlog.CallKind;
+import io.tideline.server.slowlog.Phase;
+import io.tideline.server.slowlog.SlowLog;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -95,6 +99,7 @@ public final class CallRunner {
 
   private final CallMemory memory;
   private final RpcMetrics metrics;
+  private final SlowLog slowLog;
   private final LongSupplier waitMillisMax;
   private final long untakenBytesMax;
   private final MonotonicClock monotonic;
@@ -118,6 +123,7 @@ public final class CallRunner {
   public CallRunner(
       CallMemory memory,
       RpcMetrics metrics,
+      SlowLog slowLog,
       LongSupplier waitMillisMax,
       long networkBytes,
       MonotonicClock monotonic) {
@@ -128,12 +134,18 @@ public final class CallRunner {
     this.untakenBytesMax = networkBytes / STREAMS_SHARE;
     this.memory = memory;
     this.metrics = metrics;
+    this.slowLog = slowLog;
     this.waitMillisMax = waitMillisMax;
   }
 
   /** Memory of calls in flight. */
   public CallMemory memory() {
     return memory;
+  }
+
+  /** Of all calls with one reply. */
+  public SlowLog slowLog() {
+    return slowLog;
   }
 
   /** That of the unary calls. */
@@ -205,6 +217,29 @@ public final class CallRunner {
     return metrics.start(method);
   }
 
+  /** Adds a call that has ended to the slow log, if it was slow. */
+  public void logIfSlow(
+      String method,
+      CallKind kind,
+      CallContext context,
+      Status.Code code,
+      int requestBytes,
+      int replyBytes) {
+    if (slowLog.isSlow(kind, context.watch())) {
+      slowLog.add(
+          context.watch(),
+          SlowCall.newBuilder()
+              .setMethod(method)
+              // The name of an end user is personal data.
+              .setAccount(context.permit().shareName())
+              .setStatus(code.name())
+              .setTraceId(context.traceId())
+              .setRequestBytes(requestBytes)
+              .setReplyBytes(replyBytes)
+              .build());
+    }
+  }
+
   /** Counts a read that the network's thread has answered. */
   public void noteAnsweredAtOnce() {
     answeredAtOnce.increment();
@@ -235,7 +270,15 @@ public final class CallRunner {
       Manner manner,
       @Nullable RefusalDelay refusalDelay) {
     Served<Q> served =
-        new Served<>(method, reader, handler, isRepeatable, manner, refusalDelay, new AtOnceOdds());
+        new Served<>(
+            method,
+            CallKind.of(method),
+            reader,
+            handler,
+            isRepeatable,
+            manner,
+            refusalDelay,
+            new AtOnceOdds());
     return (call, headers) -> {
       // Two, so that a second message is seen and refused rather than waited for.
       call.request(2);
@@ -275,6 +318,7 @@ public final class CallRunner {
   /** A unary method. */
   private record Served<Q>(
       String method,
+      CallKind kind,
       RequestReader<Q> reader,
       Handler<Q> handler,
       boolean isRepeatable,
@@ -322,6 +366,7 @@ public final class CallRunner {
               permit,
               forwarded,
               entryBytesMax);
+      context.timeBy(slowLog.watch(served.kind()));
     }
 
     @Override
@@ -358,15 +403,18 @@ public final class CallRunner {
         answeredAtOnce.increment();
       } else {
         context.forgetAttempt();
+        context.watch().begin(Phase.QUEUE);
         threads.goOnElsewhere(Context.current().wrap((Runnable) () -> answer(this::run)));
       }
     }
 
     /** Whether it has; if not, it would have had to wait, and was not allowed to. */
     private boolean answer(Callable<Reply> run) {
+      context.watch().end(Phase.QUEUE);
       context.claim(rightOfWay);
       try {
-        Reply reply = run.call();
+        Reply reply = context.watch().call(run::call);
+        ended(Status.Code.OK, reply.size());
         context.permit().answered(Status.Code.OK.name(), reply.size());
         call.sendHeaders(new Metadata());
         call.sendMessage(reply.toStream());
@@ -380,6 +428,7 @@ public final class CallRunner {
         Failure failure =
             UserErrors.told(context.withWhatWasSeen(CallErrors.toFailure(e)), context.permit());
         context.permit().answered(ErrorMapper.code(failure.reason()).name(), 0);
+        ended(ErrorMapper.code(failure.reason()), 0);
         RefusalDelay delay = served.refusalDelay();
         if (delay == null) {
           fail(failure, requestSize);
@@ -392,6 +441,10 @@ public final class CallRunner {
       }
       accepted = null;
       return true;
+    }
+
+    private void ended(Status.Code code, int replySize) {
+      logIfSlow(served.method(), served.kind(), context, code, requestSize, replySize);
     }
 
     private void failAfter(RefusalDelay delay, Failure failure, int requestSize) {

@@ -20,6 +20,7 @@ import io.tideline.server.service.error.CallErrors;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.routing.Forwarding;
+import io.tideline.server.slowlog.Phase;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -197,6 +198,7 @@ public final class ReplicaSearches {
   }
 
   private byte[] call(Member node, PartitionSearch request, CallContext context) throws Exception {
+    context.watch().begin(Phase.FORWARDING);
     try {
       return peers
           .call(
@@ -216,6 +218,8 @@ public final class ReplicaSearches {
           .filter(told -> told.reason() != ERROR_REASON_WRONG_CLUSTER)
           .orElseGet(() -> noAnswer(node, request.getPartitionId(), failed))
           .toException();
+    } finally {
+      context.watch().end(Phase.FORWARDING);
     }
   }
 

@@ -8,6 +8,8 @@ import io.tideline.server.search.index.IndexView;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.RightOfWay;
 import io.tideline.server.service.error.Failure;
+import io.tideline.server.slowlog.CallWatch;
+import io.tideline.server.slowlog.Phase;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.util.concurrent.Callable;
@@ -125,21 +127,26 @@ final class SearchThreads implements AutoCloseable {
       CompletionStage<?> left,
       CompletableFuture<?> result,
       Callable<?> task) {
+    CallWatch watch = context.watch();
+    watch.begin(Phase.QUEUE);
     Runnable withdrawal =
         lane.execute(
             context,
             () -> {
+              watch.end(Phase.QUEUE);
               try {
-                task.call();
+                watch.call(task::call);
               } catch (Throwable e) {
                 result.completeExceptionally(e);
               }
             },
-            () ->
-                result.completeExceptionally(
-                    busy(WAITING_MAX + " searches of partitions wait on this node")
-                        .withLimit(Integer.toString(WAITING_MAX))
-                        .toException()));
+            () -> {
+              watch.end(Phase.QUEUE);
+              result.completeExceptionally(
+                  busy(WAITING_MAX + " searches of partitions wait on this node")
+                      .withLimit(Integer.toString(WAITING_MAX))
+                      .toException());
+            });
     var _ = left.thenRun(withdrawal);
   }
 

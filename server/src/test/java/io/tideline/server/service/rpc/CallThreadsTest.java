@@ -22,10 +22,12 @@ import io.tideline.server.service.Refusals;
 import io.tideline.server.service.call.CallMemory;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Limits;
+import io.tideline.server.slowlog.SlowLog;
 import io.tideline.server.tls.PlainNodes;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -101,6 +103,7 @@ final class CallThreadsTest {
         new CallRunner(
             new CallMemory(64 << 20, MonotonicClock.SYSTEM),
             new RpcMetrics(new SimpleMeterRegistry()),
+            new SlowLog("n1", () -> 200, () -> 500, InstantSource.system(), MonotonicClock.SYSTEM),
             () -> 1_000,
             NETWORK_BYTES,
             MonotonicClock.SYSTEM);

@@ -22,10 +22,12 @@ import io.tideline.server.service.call.CallMemory;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.OpenStream;
 import io.tideline.server.service.call.Outbound;
+import io.tideline.server.slowlog.SlowLog;
 import io.tideline.server.tls.PlainNodes;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -43,6 +45,7 @@ final class StreamResetsTest {
       new CallRunner(
           new CallMemory(64 << 20, MonotonicClock.SYSTEM),
           new RpcMetrics(new SimpleMeterRegistry()),
+          new SlowLog("n1", () -> 200, () -> 500, InstantSource.system(), MonotonicClock.SYSTEM),
           () -> 1_000,
           64 << 20,
           MonotonicClock.SYSTEM);

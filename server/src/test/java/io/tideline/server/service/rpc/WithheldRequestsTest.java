@@ -19,6 +19,7 @@ import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.metrics.RpcMetrics;
 import io.tideline.server.service.call.CallMemory;
 import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.slowlog.SlowLog;
 import io.tideline.server.tls.PlainNodes;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -29,6 +30,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -48,6 +50,7 @@ final class WithheldRequestsTest {
       new CallRunner(
           new CallMemory(64 << 20, MonotonicClock.SYSTEM),
           new RpcMetrics(new SimpleMeterRegistry()),
+          new SlowLog("n1", () -> 200, () -> 500, InstantSource.system(), MonotonicClock.SYSTEM),
           () -> 1_000,
           64 << 20,
           MonotonicClock.SYSTEM);

@@ -111,7 +111,7 @@ class Chart extends Component {
       width: this.clientWidth,
       height: HEIGHT,
       ms: 1,
-      padding: [8, 16, 0, 0],
+      padding: [8, 28, 0, 0],
       legend: { show: false },
       cursor: { y: false, drag: { x: false, y: false } },
       scales: { y: { range: (_plot, _min, max) => [0, Math.max(1, max) * 1.1] } },
@@ -119,7 +119,7 @@ class Chart extends Component {
         { ...axis, size: 24, space: 80, grid: { show: false }, values: (_plot, ticks) => clockTimes(ticks) },
         {
           ...axis,
-          size: 56,
+          size: 52,
           space: 28,
           grid: { stroke: borderTopColor, width: 1 },
           values: (_plot, ticks) => ticks.map((tick) => (this.spec.formatAxis ?? this.spec.format)(tick)),

@@ -3,6 +3,7 @@ import { call } from "../../core/api.js";
 import { Page } from "../../core/element.js";
 import { Query } from "../../core/query.js";
 import { heading } from "../../core/widgets.js";
+import "../heat/hot-ranges.js";
 import { nodes } from "./nodes.js";
 import "./traffic.js";
 import { backups, certificates, versions } from "./upkeep.js";
@@ -20,6 +21,7 @@ export class HealthPage extends Page {
     ${this.#health.render(
       (health) =>
         html`${verdict(health)}
+          <tl-hot-ranges></tl-hot-ranges>
           <tl-traffic></tl-traffic>
           ${nodes(health)}
           <div class="columns">${certificates(health)}${backups(health)}${versions(health)}</div>`,

@@ -36,7 +36,7 @@ export function certificates({ nodes = [], problems = [] }) {
 export function backups({ lastBackupMs, problems = [] }) {
   const last = lastBackupMs
     ? html`<p>The last backup was made <strong>${relative(lastBackupMs)}</strong>, at ${time(lastBackupMs)}.</p>`
-    : html`<p>No backup has been made. Set <code>backup.target</code> for a daily one.</p>`;
+    : html`<p>No backup has been made. Scheduled ones need <code>backup.target</code>.</p>`;
   const isTroubled = problems.some(({ topic }) => topic === "TOPIC_BACKUP");
   return card(
     "Backups",

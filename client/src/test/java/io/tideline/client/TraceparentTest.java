@@ -23,8 +23,12 @@ final class TraceparentTest {
                 .addresses(server.address())
                 .traceparent(() -> own.equals(Thread.currentThread()) ? HEADER : null)
                 .build()) {
-      server.faults().next("Get", Fault.refuse(Status.Code.UNAVAILABLE, ERROR_REASON_PARTITION_UNAVAILABLE));
-      server.faults().next("Get", Fault.refuse(Status.Code.NOT_FOUND, ERROR_REASON_STORE_NOT_FOUND));
+      server
+          .faults()
+          .next("Get", Fault.refuse(Status.Code.UNAVAILABLE, ERROR_REASON_PARTITION_UNAVAILABLE));
+      server
+          .faults()
+          .next("Get", Fault.refuse(Status.Code.NOT_FOUND, ERROR_REASON_STORE_NOT_FOUND));
 
       assertThatExceptionOfType(TidelineException.class)
           .isThrownBy(() -> client.get(TimelineKey.of("chat", "room"), 1))

@@ -139,7 +139,9 @@ class RealNodeTest {
   @Test
   void errorNamesTheTrace() {
     String id = "5c1e0f7a9b3d42e68a0c7d19f2b4e653";
-    assertThat(run("store", "describe", "none", "--traceparent=00-" + id + "-1d7e3a90c4b2f658-01").err())
+    assertThat(
+            run("store", "describe", "none", "--traceparent=00-" + id + "-1d7e3a90c4b2f658-01")
+                .err())
         .contains(id);
     assertThat(run("store", "describe", "none", "--traceparent=new").err())
         .containsPattern("trace\\s+[0-9a-f]{32}");

@@ -1,9 +1,9 @@
 package io.tideline.server.node;
 
-import io.tideline.server.backup.create.BackupOverview;
 import io.tideline.server.backup.archive.Archive;
 import io.tideline.server.backup.create.BackupDuty;
 import io.tideline.server.backup.create.BackupHealth;
+import io.tideline.server.backup.create.BackupOverview;
 import io.tideline.server.backup.create.BackupSchedule;
 import io.tideline.server.backup.create.BackupSettings;
 import io.tideline.server.backup.create.Backups;
@@ -74,7 +74,9 @@ final class BackupSetup {
             live.number(ConfigKey.BACKUP_ARCHIVE_INTERVAL),
             schedule::backupWanted);
     this.health = new BackupHealth(duty, schedule, archive::status, () -> settings);
-    this.overview = new BackupOverview(cluster, backups, duty, schedule, archive::status, health, () -> settings);
+    this.overview =
+        new BackupOverview(
+            cluster, backups, duty, schedule, archive::status, health, () -> settings);
   }
 
   private static BackupSettings settings(NodeConfig config, ReplicaHost host) {

@@ -45,7 +45,8 @@ public final class BackupOverview {
     BackupSettings now = settings.get();
     DescribeBackupsResponse.Builder own = DescribeBackupsResponse.newBuilder();
     String target = now.target().orElse("");
-    // Before the time of the last backup, so that one which ends just now is seen as one or the other.
+    // Before the time of the last backup, so that one which ends just now is seen as one or the
+    // other.
     backups.runningTo(target).ifPresent(own::setRunning);
     own.setLastBackupMs(backups.lastMillis());
     if (target.isEmpty()) {
@@ -86,5 +87,4 @@ public final class BackupOverview {
         .setGapOpen(log.needsBase())
         .build();
   }
-
 }

@@ -1,11 +1,8 @@
 package io.tideline.server.backup.create;
 
-import io.tideline.proto.v1.CreateBackupResponse;
-import org.jspecify.annotations.Nullable;
-import java.util.ArrayList;
-import java.util.List;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.BackupManifest;
+import io.tideline.proto.v1.CreateBackupResponse;
 import io.tideline.proto.v1.CreatedBackup;
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.backup.storage.TargetException;
@@ -15,6 +12,8 @@ import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.trace.Trace;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutionException;
@@ -25,6 +24,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -162,7 +162,8 @@ public final class Backups {
         LOG.info("the backup to {} was cancelled", target);
       } else {
         failures.increment();
-        noteOutcome(target, e instanceof IOException ? String.valueOf(e.getMessage()) : e.toString());
+        noteOutcome(
+            target, e instanceof IOException ? String.valueOf(e.getMessage()) : e.toString());
         LOG.atWarn()
             .setCause(e instanceof IOException ? null : e)
             .log("the backup to {} has failed: {}", target, e.getMessage());

@@ -51,7 +51,11 @@ public final class BackupDutyCalls {
   private final VersionGate gate;
 
   public BackupDutyCalls(
-      Members members, PeerCalls calls, BackupOverview overview, Backups backups, VersionGate gate) {
+      Members members,
+      PeerCalls calls,
+      BackupOverview overview,
+      Backups backups,
+      VersionGate gate) {
     this.members = members;
     this.calls = calls;
     this.overview = overview;
@@ -125,7 +129,8 @@ public final class BackupDutyCalls {
           e.getCause() instanceof PeerCalls.PeerCallException failed
               ? ErrorMapper.fromStatus(failed.status())
               : Optional.empty();
-      String silence = maker.nodeId() + " did not answer, and may have started the backup; try again";
+      String silence =
+          maker.nodeId() + " did not answer, and may have started the backup; try again";
       throw told.orElseGet(() -> Failure.of(ERROR_REASON_OUTCOME_UNKNOWN, silence)).toException();
     }
   }

@@ -37,8 +37,8 @@ export function partitionCard({ range, hot, store, timeline, nodes = [], actions
   </div>`;
   const sought = html`<a href=${link("timelines", { store: store?.name, id: timeline })}>${userText(timeline)}</a>`;
   const content = html`<p>
-      It has the timelines from <strong>${border(range.start, "the start")}</strong> up to${range.end ? ", but not including," : ""}
-      <strong>${border(range.end, "the end")}</strong>.
+      It has the timelines from <strong>${border(range.start, "the start")}</strong> up
+      to${range.end ? ", but not including," : ""} <strong>${border(range.end, "the end")}</strong>.
       ${timeline ? html`The timeline ${sought} belongs here.` : undefined}
     </p>
     <h3>Hot timelines</h3>

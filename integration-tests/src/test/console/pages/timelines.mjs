@@ -337,7 +337,7 @@ async function openAndTime(to) {
 
 export function disruptive(test, cluster) {
   if (cluster.nodes.length < 3) return;
-  test("without a node, search says what it has missed and its tail comes back", async ({ open }) => {
+  test("without a node, search says what it has missed, and a tail that it is not live", async ({ open }) => {
     const initialPartitions = { splitPoints: ["b", "c", "d", "e", "f"].map(named) };
     const options = { replicas: 1, messageIndex: INDEX };
     const { store, fill } = await createStore(cluster, "tl-partial", { options, initialPartitions });

@@ -1,5 +1,5 @@
 import { html } from "lit";
-import { ApiError } from "../../core/api.js";
+import { ApiError, call } from "../../core/api.js";
 import { counted, time } from "../../core/format.js";
 import { stream } from "../../core/stream.js";
 import { prose } from "../../core/text.js";
@@ -14,6 +14,7 @@ import { ROWS, idOf, readNewest } from "./slice.js";
 /** @typedef {{is: "opening" | "live"} | {is: "broken", why: string, sinceMillis: number} | {is: "refused", error: unknown}} State */
 
 const HEARTBEAT_MS = 5_000;
+const HEARTBEATS_PER_CHECK = 3;
 const SILENCE_MAX_MS = 12_000;
 const RENDER_EVERY_MS = 250;
 const REOPEN_EVERY_MS = 1_000;
@@ -140,6 +141,7 @@ export class LiveTail {
     this.#add(newest.entries);
     const positions = [{ timeline, afterSequenceId: timelineExists ? lastSequenceId : undefined }];
     const request = { store, positions, projection, heartbeatIntervalMs: HEARTBEAT_MS };
+    let heartbeats = 0;
     for await (const event of stream("TimelineService", "Tail", request, { signal, silenceMaxMs: SILENCE_MAX_MS })) {
       signal.throwIfAborted();
       const { entries = [], coverage = event.heartbeat?.coverages?.[0] ?? {} } = event.entries ?? {};
@@ -153,6 +155,10 @@ export class LiveTail {
       const first = BigInt(coverage.firstRetainedSequenceId ?? 0);
       if (coverage.timelineExists) this.#rows = this.#rows.filter(({ entry }) => idOf(entry) >= first);
       if (entries.some((entry) => entry.kind === "ENTRY_KIND_CHANGE")) return;
+      // A node notices that a quiet partition is away only when it reads there. This call then fails.
+      if (event.heartbeat && ++heartbeats % HEARTBEATS_PER_CHECK === 0) {
+        await call("TimelineService", "Heads", { store, timelines: [timeline] }, { signal });
+      }
     }
   }
 

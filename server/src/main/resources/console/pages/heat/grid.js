@@ -92,9 +92,9 @@ export function partitionName({ partitions, partition }) {
 
 /** @param {Row} row */
 export function rangeName({ store, lastStore, start, end }) {
-  const from = start !== undefined && html` from ${userText(start, NAME_CHARS_MAX)}`;
+  const from = start !== undefined && html` from <code>${userText(start, NAME_CHARS_MAX)}</code>`;
   const through = lastStore !== store && html` through ${userText(lastStore)}`;
-  const to = end !== undefined && html` up to ${userText(end, NAME_CHARS_MAX)}`;
+  const to = end !== undefined && html` up to <code>${userText(end, NAME_CHARS_MAX)}</code>`;
   return html`${userText(store)}${[from, through, to].filter(Boolean)}`;
 }
 

@@ -63,8 +63,8 @@ export class HotRanges extends Component {
  */
 function hotRange(range, nodeCount) {
   const { store, partitionId, start, end } = range;
-  const from = start && html` from ${userText(identifierText(start), NAME_CHARS_MAX)}`;
-  const to = end && html` up to ${userText(identifierText(end), NAME_CHARS_MAX)}`;
+  const from = start && html` from <code>${userText(identifierText(start), NAME_CHARS_MAX)}</code>`;
+  const to = end && html` up to <code>${userText(identifierText(end), NAME_CHARS_MAX)}</code>`;
   return notice(
     "warn",
     html`<p>

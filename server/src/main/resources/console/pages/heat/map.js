@@ -211,8 +211,10 @@ function ticks({ startMs, stepMs, isComplete }) {
   const tickMs = 60_000 * (TICK_MINUTES.find((minutes) => spanMs <= 6 * 60_000 * minutes) ?? 4_320);
   const zoneMs = -60_000 * new Date(startMs).getTimezoneOffset();
   const [from, to] = tickMs < 60_000 ? [11, 19] : tickMs < 86_400_000 ? [11, 16] : [5, 10];
+  // A later label would be cut off on a narrow screen.
+  const lastMs = startMs + 0.85 * spanMs;
   const marks = [];
-  for (let at = Math.ceil((startMs + zoneMs) / tickMs) * tickMs - zoneMs; at < startMs + spanMs; at += tickMs) {
+  for (let at = Math.ceil((startMs + zoneMs) / tickMs) * tickMs - zoneMs; at < lastMs; at += tickMs) {
     marks.push(html`<span .style=${`--x: ${String((at - startMs) / spanMs)}`}>${time(at).slice(from, to)}</span>`);
   }
   return marks;

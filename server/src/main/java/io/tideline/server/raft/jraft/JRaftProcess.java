@@ -28,6 +28,8 @@ public final class JRaftProcess {
           // The transport's own logging set-up does not know this Logback; it then uses ours as it
           // is.
           new String[] {"sofa.middleware.log.disable", "true"},
+          // Else it says so in a line of its own format.
+          new String[] {"sofa.middleware.log.internal.level", "ERROR"},
           // Pooled buffers per thread leak and bloat with many threads.
           new String[] {"jraft.recyclers.maxCapacityPerThread", "0"},
           // A rejected callback stops heartbeats for ever; threads are made as needed, so no limit.

@@ -101,10 +101,15 @@ class HealthCallsTest {
         await()
             .atMost(PATIENCE)
             .until(
-                () -> first.admin().getTraffic(GetTrafficRequest.getDefaultInstance()).getStepsList(),
-                all -> !all.isEmpty() && all.getLast().getStartMs() + TrafficHistory.STEP_MILLIS > doneMillis && all.getLast().getMissingNodeIdsCount() == 0);
+                () ->
+                    first.admin().getTraffic(GetTrafficRequest.getDefaultInstance()).getStepsList(),
+                all ->
+                    !all.isEmpty()
+                        && all.getLast().getStartMs() + TrafficHistory.STEP_MILLIS > doneMillis
+                        && all.getLast().getMissingNodeIdsCount() == 0);
 
-    TrafficStep sum = steps.stream().reduce((a, b) -> TrafficTotals.combine(a, b, Long::sum)).orElseThrow();
+    TrafficStep sum =
+        steps.stream().reduce((a, b) -> TrafficTotals.combine(a, b, Long::sum)).orElseThrow();
     assertThat(sum.getEntriesWritten()).isEqualTo(6);
     assertThat(calls(sum.getWrites()) + calls(sum.getReads()) - sum.getServerErrors()).isEqualTo(9);
   }

@@ -384,6 +384,13 @@ class RealNodeTest {
     run(ExitCode.USAGE, "top", "-n", "101");
   }
 
+  @Test
+  void slowNamesTheThresholdsAndRefusesWrongFilters() {
+    assertThat(run(ExitCode.OK, "slow", "--method", "None"))
+        .contains("200 ms for a read", "500 ms for a write");
+    run(ExitCode.USAGE, "slow", "--limit", "0");
+  }
+
   /** What 'top' draws until it is interrupted, which is after so many frames. */
   private String framesOnATerminal(int frames) throws InterruptedException {
     TestSurroundings terminal = new TestSurroundings(true, Map.of());

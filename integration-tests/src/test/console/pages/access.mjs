@@ -59,7 +59,7 @@ export default function (test, cluster) {
 }
 
 export function disruptive(test, cluster) {
-  if (!cluster.isSecured) return;
+  if (!cluster.isSecured || cluster.nodes.length === 1) return;
   test("a node that observes lists what it would refuse", async ({ open, inspect }) => {
     const node = cluster.nodes.at(-1);
     await node.kill();

@@ -10,7 +10,8 @@ import { ownRights } from "./grants.js";
 import { issuersView } from "./issuers.js";
 import { howToSecure, modeBadge, modesView, offencesView } from "./modes.js";
 
-const POLL_MS = 10_000;
+/** Seldom, because each call that needs the right secure gets a line in the audit log. */
+const POLL_MS = 60_000;
 
 export class AccessPage extends Page {
   #key = () => (may(this.caller, "RIGHT_SECURE") ? "" : null);

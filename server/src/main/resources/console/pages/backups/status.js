@@ -75,7 +75,7 @@ export function scheduleView({ nodeId, onDuty, intervalMs, nextBackupMs, keepMs,
     ["Every", duration(intervalMs)],
     ["Next", onDuty ? next : "unknown"],
     ["Run by", onDuty ? userText(nodeId) : "no node"],
-    ["Kept", keepMs ? `for ${duration(keepMs)}, and the newest ${count(keepCount)}` : "for ever"],
+    ["Kept", keepMs ? `${duration(keepMs)}; at least ${count(keepCount)}` : "for ever"],
     ["Encrypted", encrypted ? "yes" : "no"],
   ]);
 }

@@ -20,7 +20,8 @@ const cluster = new Cluster({
 let browser;
 
 before(async () => {
-  [browser] = await Promise.all([launch(), cluster.start()]);
+  browser = await launch();
+  await cluster.start();
   for (const log of CHAT_LOGS.split(":")) await cluster.tideline("import", log, "--index", "--inbox-cap", "3");
 });
 

@@ -27,7 +27,7 @@ final class ConsoleIT {
   private static final int CHAT_LINES = 1_000;
 
   /** Three for each node, also for those that single tests start. */
-  private static final int PORTS = 18;
+  private static final int PORTS = 30;
 
   @TempDir private Path directory;
 

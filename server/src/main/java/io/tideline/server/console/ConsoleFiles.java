@@ -3,8 +3,10 @@ package io.tideline.server.console;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
+import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URI;
 import java.net.URL;
 import java.util.Map;
 import java.util.Properties;
@@ -29,7 +31,8 @@ public final class ConsoleFiles {
   /** No segment is empty or begins with a dot, and nothing is escaped. */
   private static final Pattern NAME = Pattern.compile("(?:[\\w-]++/){0,8}[\\w-][\\w.-]*\\.(\\w+)");
 
-  private static final Pattern LIBRARY = Pattern.compile("lib/([^/]+)/(.+)");
+  private static final Pattern LIBRARY =
+      Pattern.compile("lib/(lit|lit-element|lit-html|lit__reactive-element|uplot)/(.+)");
 
   private static final Map<String, String> TYPES =
       Map.of(
@@ -67,38 +70,55 @@ public final class ConsoleFiles {
     }
     Matcher parts = NAME.matcher(name);
     String type = parts.matches() ? TYPES.get(parts.group(1)) : null;
-    URL resource = type == null ? null : locate(name);
+    URI resource = type == null ? null : locate(name);
     if (type == null || resource == null) {
       return null;
     }
-    try (InputStream in = resource.openStream()) {
+    try (InputStream in = resource.toURL().openStream()) {
       byte[] bytes = in.readAllBytes();
       String policy =
           name.equals(INDEX)
               ? BrowserRules.policyOf(new String(bytes, UTF_8))
               : BrowserRules.NOTHING;
       File file = new File(type, bytes, "\"" + Hashing.sha256().hashBytes(bytes) + "\"", policy);
-      return resource.getProtocol().equals("file") ? file : read.computeIfAbsent(name, _ -> file);
+      return resource.getScheme().equals("file") ? file : read.computeIfAbsent(name, _ -> file);
+    } catch (FileNotFoundException none) {
+      return null;
     }
   }
 
-  private @Nullable URL locate(String name) throws IOException {
+  private @Nullable URI locate(String name) throws IOException {
     Matcher library = LIBRARY.matcher(name);
     if (!library.matches()) {
-      return classPath.getResource("console/" + name);
+      return beside("console/" + INDEX, "console/" + name);
     }
-    String version = version(library.group(1));
-    return version == null
-        ? null
-        : classPath.getResource(
-            String.join(
-                "/", "META-INF/resources/webjars", library.group(1), version, library.group(2)));
+    String id = library.group(1);
+    return beside(
+        description(id),
+        "META-INF/resources/webjars/" + id + "/" + version(id) + "/" + library.group(2));
+  }
+
+  /**
+   * Where a path is in the jar or directory that has a known file; null if none has that. The JDK's
+   * class loaders remember every name that they are asked for, so they get none that a caller
+   * chose.
+   */
+  private @Nullable URI beside(String known, String path) {
+    URL found = classPath.getResource(known);
+    if (found == null) {
+      return null;
+    }
+    String url = found.toString();
+    return URI.create(url.substring(0, url.length() - known.length()) + path);
+  }
+
+  private static String description(String library) {
+    return "META-INF/maven/org.webjars.npm/" + library + "/pom.properties";
   }
 
   /** Null if there is no such WebJar. */
   @Nullable String version(String library) throws IOException {
-    String description = "META-INF/maven/org.webjars.npm/" + library + "/pom.properties";
-    try (InputStream in = classPath.getResourceAsStream(description)) {
+    try (InputStream in = classPath.getResourceAsStream(description(library))) {
       if (in == null) {
         return null;
       }

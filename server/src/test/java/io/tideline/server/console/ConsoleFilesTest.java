@@ -10,6 +10,7 @@ import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
@@ -76,7 +77,12 @@ final class ConsoleFilesTest {
   @Test
   void nothingElseOfADirectoryOrAJarIsFound(@TempDir Path directory) throws IOException {
     List<String> names =
-        List.of("console/a/b.js", "console/notes.txt", "console/.b.js", "other.js");
+        List.of(
+            "console/index.html",
+            "console/a/b.js",
+            "console/notes.txt",
+            "console/.b.js",
+            "other.js");
     Path classes = directory.resolve("classes");
     Path jar = directory.resolve("classes.jar");
     try (JarOutputStream out = new JarOutputStream(Files.newOutputStream(jar))) {
@@ -100,6 +106,8 @@ final class ConsoleFilesTest {
                 "a//b.js",
                 "a/./b.js",
                 "notes.txt",
+                "none.js",
+                "a".repeat(7_000) + ".js",
                 ".b.js",
                 "../other.js",
                 "a/../../other.js",
@@ -111,6 +119,27 @@ final class ConsoleFilesTest {
         }
       }
     }
+  }
+
+  /** The JDK's would keep each of them, and anybody may ask for a file. */
+  @Test
+  void theClassLoaderIsAskedForNoNameThatACallerMadeUp() throws IOException {
+    List<String> asked = new ArrayList<>();
+    ConsoleFiles watched =
+        new ConsoleFiles(
+            new ClassLoader(ConsoleFiles.class.getClassLoader()) {
+              @Override
+              public URL getResource(String name) {
+                asked.add(name);
+                return super.getResource(name);
+              }
+            });
+
+    for (String name : List.of("made-up.js", "lib/made-up/a.js", "lib/lit/made-up.js")) {
+      assertThat(watched.find(name)).as(name).isNull();
+    }
+
+    assertThat(asked).isNotEmpty().noneMatch(name -> name.contains("made-up"));
   }
 
   private String text(String name) throws IOException {

@@ -50,7 +50,7 @@ public sealed interface Caller {
     /** What most lack. */
     static final String CREDENTIALS = "credentials";
 
-    public Stranger(String problem) {
+    Stranger(String problem) {
       this(CREDENTIALS, problem);
     }
 

@@ -8,6 +8,7 @@ import com.google.common.base.Splitter;
 import com.google.common.hash.Hashing;
 import io.grpc.Attributes;
 import io.tideline.server.access.Caller;
+import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.access.Session;
 import io.tideline.server.access.Sessions;
 import io.tideline.server.service.error.Failure;
@@ -32,11 +33,6 @@ final class SignIn {
 
   private static final String PROOF = "Tideline-Session";
 
-  private static final Caller OTHER_SITE =
-      new Caller.Stranger(
-          "the call has no credentials; the page of another site must send the header"
-              + " \"authorization: Bearer TOKEN\"");
-
   private final Origins origins;
   private final Untaken untaken;
 
@@ -47,7 +43,7 @@ final class SignIn {
 
   /**
    * Who calls from a page, unless the call has a token. Null if the connection's certificate is to
-   * tell; a browser may show that on behalf of any site.
+   * tell.
    */
   @Nullable Caller callerOf(Request request, Sessions sessions) {
     String origin = request.getHeaders().get(HttpHeader.ORIGIN);
@@ -55,7 +51,7 @@ final class SignIn {
       return null;
     }
     if (!origins.isOwn(origin, request)) {
-      return OTHER_SITE;
+      return Doorkeeper.OTHER_SITE;
     }
     String proof = request.getHeaders().get(PROOF);
     return proof == null ? null : sessions.identify(proof, cookies(request, origin), origin);

@@ -40,6 +40,7 @@ final class SignInTest {
   private static final String SCAN = "{\"store\":\"im\",\"timeline\":" + Caller.timeline("c") + "}";
 
   @TempDir private static Path directory;
+  private static TestCertificates certificates;
   private static TestNode node;
   private static Caller admin;
   private static Caller browser;
@@ -59,7 +60,7 @@ final class SignInTest {
 
   @BeforeAll
   static void start() throws Exception {
-    TestCertificates certificates = new TestCertificates(directory.resolve("certs"));
+    certificates = new TestCertificates(directory.resolve("certs"));
     CertifiedKey key = CertifiedKey.read(certificates.account("admin"));
     node =
         TestNode.start(
@@ -137,6 +138,23 @@ final class SignInTest {
   }
 
   @Test
+  void onlyAServicesCertificateCountsForAListedSite() throws Exception {
+    assertThat(statusFromListedSite("gateway", "ACCOUNT_KIND_SERVICE")).isEqualTo(200);
+    assertThat(statusFromListedSite("eva", "ACCOUNT_KIND_PERSON")).isEqualTo(401);
+  }
+
+  private static int statusFromListedSite(String name, String kind) throws Exception {
+    createReader(name, kind);
+    CertifiedKey key = CertifiedKey.read(certificates.account(name));
+    try (Caller holder =
+        new Caller(
+            node, "https", HttpClient.newBuilder().sslContext(certificates.clientContext(key)))) {
+      assertThat(holder.send(holder.json("Scan", SCAN)).statusCode()).isEqualTo(200);
+      return holder.send(holder.json("Scan", SCAN, "Origin", LISTED)).statusCode();
+    }
+  }
+
+  @Test
   void aWrongTokenIsCountedAndAudited() throws Exception {
     double before = authFailures();
 
@@ -210,12 +228,16 @@ final class SignInTest {
             .getStringValue());
   }
 
-  private static String tokenOfReader(String name) throws Exception {
+  private static void createReader(String name, String kind) throws Exception {
     String account =
         """
-        {"name":"%s","kind":"ACCOUNT_KIND_PERSON","grants":[{"stores":"im","rights":["RIGHT_READ"]}]}
+        {"name":"%s","kind":"%s","grants":[{"stores":"im","rights":["RIGHT_READ"]}]}
         """;
-    admin.send(admin.json("CreateAccount", account.formatted(name)));
+    admin.send(admin.json("CreateAccount", account.formatted(name, kind)));
+  }
+
+  private static String tokenOfReader(String name) throws Exception {
+    createReader(name, "ACCOUNT_KIND_PERSON");
     String made = admin.send(admin.json("CreateToken", "{\"account\":\"" + name + "\"}")).body();
     return Caller.parse(made, CreateTokenResponse.newBuilder()).getToken();
   }

@@ -91,16 +91,20 @@ public final class RangeListing {
     return Reply.of(reply.build());
   }
 
+  /** By this node's own catalog where it can, because a cluster without a majority needs a look. */
   private StoreDescriptor store(ListRangesRequest request, CallContext context) {
-    if (request.getStore().isEmpty() && request.hasPartitionId()) {
+    if (request.hasPartitionId() && catalog.storeOf(request.getPartitionId()).isEmpty()) {
+      // Another node may have made it a moment ago, by a split.
       stores.awaitCurrent();
+    }
+    if (request.getStore().isEmpty() && request.hasPartitionId()) {
       return catalog
           .storeOf(request.getPartitionId())
           .filter(store -> store.state() == StoreState.LIVE)
           .orElseThrow(() -> PartitionFailures.notFound(request.getPartitionId()).toException());
     }
     StoreValidator.validateName(FieldPath.of("store"), request.getStore());
-    return stores.requireCurrent(request.getStore(), context);
+    return stores.require(request.getStore(), context);
   }
 
   private static Optional<byte[]> soughtKey(ListRangesRequest request, StoreDescriptor store) {

@@ -21,6 +21,7 @@ import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -175,6 +176,15 @@ final class RangesTest {
                     .extracting(RangeReplica::hasLag)
                     .containsExactly(true, true, false);
               });
+
+      // Health links to the partitions that have no leader.
+      cluster.stop(1);
+      await()
+          .atMost(Duration.ofSeconds(60))
+          .until(
+              () -> asked.admin().listRanges(im).getRanges(0).getLeaderNodeId(), String::isEmpty);
+      ListRangesRequest byId = ListRangesRequest.newBuilder().setPartitionId(1).build();
+      assertThat(asked.admin().listRanges(byId).getSilentNodeIdsList()).containsExactly("n2", "n3");
     }
   }
 

@@ -161,6 +161,15 @@ final class LoadSampler {
     }
   }
 
+  /** Drops the samples that are kept. */
+  synchronized void forget() {
+    Sample[] samples = kept;
+    if (samples != null) {
+      Arrays.fill(samples, null);
+      next = 0;
+    }
+  }
+
   /** Those that are kept, in no order. */
   synchronized List<Sample> samples() {
     Sample[] samples = kept;

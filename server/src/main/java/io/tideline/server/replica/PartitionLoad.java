@@ -99,12 +99,14 @@ public final class PartitionLoad {
             piece.rows().forEach(row -> wrote(piece.timeline(), row.value().length));
           }
         }
+        // Samples hold identifiers, and people are shown them.
+        case Command.Erase c ->
+            Stream.of(writes, reads, followerReads).forEach(LoadSampler::forget);
         // The cluster's own, few.
         case Command.AdvanceTime c -> {}
         case Command.RaiseIdFloor c -> {}
         case Command.Flush c -> {}
         case Command.Split c -> {}
-        case Command.Erase c -> {}
         case Command.Seal c -> {}
         case Command.Unseal c -> {}
         case Command.SetOptions c -> {}
@@ -197,7 +199,12 @@ public final class PartitionLoad {
     writes.keep(LoadSampler.SAMPLES_SHOWN);
     reads.keep(LoadSampler.SAMPLES_SHOWN);
     followerReads.keep(LoadSampler.SAMPLES_SHOWN);
-    return !writes.samples().isEmpty() || !reads.samples().isEmpty();
+    return !recentOf(writes).isEmpty() || !recentOf(reads).isEmpty();
+  }
+
+  /** Of the seconds that the load is measured in. Under little load, much older ones are kept. */
+  private static List<LoadSampler.Sample> recentOf(LoadSampler sampler) {
+    return sampler.samples(LoadHistory.SECONDS);
   }
 
   private static long perSecond(long cost, long millis) {
@@ -215,8 +222,7 @@ public final class PartitionLoad {
    */
   public List<LoadSample> samples(boolean withReads) {
     return Stream.concat(
-            writes.samples(LoadHistory.SECONDS).stream(),
-            withReads ? reads.samples(LoadHistory.SECONDS).stream() : Stream.empty())
+            recentOf(writes).stream(), withReads ? recentOf(reads).stream() : Stream.empty())
         .map(sample -> new LoadSample(sample.timeline(), sample.cost(), sample.second()))
         .toList();
   }
@@ -224,7 +230,7 @@ public final class PartitionLoad {
   /** The timelines with the most load, the busiest first; empty while no samples are kept. */
   public List<HotTimeline> hottest(int count) {
     return HotTimeline.of(
-            writes.samples(), writesPerSecond(), reads.samples(), readsPerSecond(), count)
+            recentOf(writes), writesPerSecond(), recentOf(reads), readsPerSecond(), count)
         .stream()
         .map(hot -> hot.withRefused(limits.refusedPerSecond(hot.timeline())))
         .toList();
@@ -234,7 +240,7 @@ public final class PartitionLoad {
   public List<HotTimeline> hottestServed(int count) {
     long followed = followerLoad;
     return followed > perSecond()
-        ? HotTimeline.of(List.of(), 0, followerReads.samples(), followed, count)
+        ? HotTimeline.of(List.of(), 0, recentOf(followerReads), followed, count)
         : hottest(count);
   }
 

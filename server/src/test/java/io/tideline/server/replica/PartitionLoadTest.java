@@ -111,6 +111,19 @@ class PartitionLoadTest {
   }
 
   @Test
+  void aTimelineThatHasFallenQuietIsNotCreditedWithTheLoadOfOthers() {
+    second(0);
+    load.show();
+    for (int i = 0; i < 100; i++) {
+      load.wrote(List.of(append("earlier", 100)));
+    }
+    for (int i = 0; i <= LoadHistory.SECONDS; i++) {
+      second(1);
+    }
+    assertThat(load.hottest(3)).extracting(HotTimeline::timeline).containsExactly(bytes("t0"));
+  }
+
+  @Test
   void aBurstDoesNotDriveOutWhatWasThereBefore() {
     second(0);
     for (int i = 0; i < 12; i++) {

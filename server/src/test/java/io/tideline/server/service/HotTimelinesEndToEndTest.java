@@ -12,6 +12,8 @@ import io.tideline.proto.v1.BatchAppendItem;
 import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.BatchAppendResponse;
 import io.tideline.proto.v1.BatchAppendResult;
+import io.tideline.proto.v1.EraseRequest;
+import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.ErrorDetail;
 import io.tideline.proto.v1.FanOutRequest;
 import io.tideline.proto.v1.FanOutResponse;
@@ -20,6 +22,7 @@ import io.tideline.proto.v1.HotTimeline;
 import io.tideline.proto.v1.ItemError;
 import io.tideline.proto.v1.ListHotTimelinesRequest;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
@@ -74,6 +77,34 @@ class HotTimelinesEndToEndTest {
         writer.join();
       }
     }
+  }
+
+  @Tag("slow")
+  @Test
+  void anErasedTimelineIsNotNamed() throws Exception {
+    try (TestNode node = TestNode.start(directory.resolve("data"))) {
+      node.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE);
+      appendUntilListed(node, "erased");
+      var _ =
+          ErasureServiceGrpc.newBlockingStub(node.channel())
+              .erase(
+                  EraseRequest.newBuilder()
+                      .setStore("im")
+                      .addTimelines(TestNode.timeline("erased"))
+                      .build());
+      assertThat(appendUntilListed(node, "other")).containsExactly(TestNode.timeline("other"));
+    }
+  }
+
+  private static List<TimelineId> appendUntilListed(TestNode node, String timeline) {
+    return await()
+        .atMost(Duration.ofSeconds(60))
+        .until(
+            () -> {
+              node.append("im", timeline, "m");
+              return list(node, 0, 0).stream().map(HotTimeline::getTimeline).toList();
+            },
+            listed -> listed.contains(TestNode.timeline(timeline)));
   }
 
   /** So that one timeline cannot take all that the node can do. */

@@ -35,6 +35,7 @@ const NAME_CHARS_MAX = 60;
  * @property {string} partition the busiest
  * @property {number} apportionedSteps
  * @property {(number | undefined)[]} rates for each step; undefined if unknown
+ * @property {number} mean over the steps that some node has recorded
  */
 
 /** @typedef {ReturnType<typeof toGrid>} Grid */
@@ -45,6 +46,7 @@ const NAME_CHARS_MAX = 60;
  */
 export function toGrid({ rows = [], steps = [], nodeCount = 1, startTimeMs, stepMs }, measure) {
   const isComplete = steps.map(({ recordedNodes = 0 }) => recordedNodes >= nodeCount);
+  const recorded = steps.filter(({ recordedNodes }) => recordedNodes).length;
   /** @type {Row[]} */
   const shown = rows.map(({ store = "", lastStore = store, values = [], ...row }, i) => {
     const end = rows[i + 1]?.start;
@@ -58,26 +60,19 @@ export function toGrid({ rows = [], steps = [], nodeCount = 1, startTimeMs, step
       apportionedSteps: row.apportionedSteps ?? 0,
       // A node without a record may have served what the others did not.
       rates: isComplete.map((isWhole, step) => Number(values[step] ?? 0) || (isWhole ? 0 : undefined)),
+      mean: values.reduce((/** @type {number} */ sum, rate) => sum + Number(rate), 0) / Math.max(1, recorded),
     };
   });
   const peaks = shown.map((row) => peak(row) / row.partitions);
   const scaleMax = Math.max(measure.scaleMin, ...peaks);
-  return { rows: shown, isComplete, measure, scaleMax, startMs: Number(startTimeMs), stepMs: Number(stepMs) };
+  const isPartial = recorded > isComplete.filter(Boolean).length;
+  const times = { startMs: Number(startTimeMs), stepMs: Number(stepMs) };
+  return { rows: shown, isComplete, isPartial, measure, scaleMax, ...times };
 }
 
 /** @param {Row} row */
 export function peak(row) {
   return Math.max(0, ...row.rates.map((rate) => rate ?? 0));
-}
-
-/**
- * Over the steps that are known.
- *
- * @param {Row} row
- */
-export function mean(row) {
-  const known = row.rates.filter((rate) => rate !== undefined);
-  return known.reduce((sum, rate) => sum + rate, 0) / Math.max(1, known.length);
 }
 
 /** @param {Row} row */

@@ -6,7 +6,7 @@ import { Query } from "../../core/query.js";
 import { go } from "../../core/router.js";
 import { plain } from "../../core/text.js";
 import { card, heading, notice, table } from "../../core/widgets.js";
-import { MEASURES, mean, partitionLink, partitionName, peak, rangeName, rateText, toGrid } from "./grid.js";
+import { MEASURES, partitionLink, partitionName, peak, rangeName, rateText, toGrid } from "./grid.js";
 import "./hot-ranges.js";
 import "./map.js";
 
@@ -133,7 +133,8 @@ function legend({ measure, scaleMax, rows }) {
 /** @param {Grid} grid */
 function busiest(grid) {
   const { rate, name } = grid.measure;
-  const rows = grid.rows.filter(peak).sort((a, b) => mean(b) / b.partitions - mean(a) / a.partitions);
+  const rows = grid.rows.filter(peak).sort((a, b) => b.mean / b.partitions - a.mean / a.partitions);
+  const doubt = grid.isPartial ? "At least " : "";
   return table({
     label: "Busiest ranges",
     rows: rows.slice(0, BUSIEST_MAX),
@@ -142,8 +143,8 @@ function busiest(grid) {
       { title: "Partition", cell: (row) => html`<a href=${partitionLink(row)}>${partitionName(row)}</a>` },
       { title: "Range", cell: rangeName, kind: "wide" },
       { title: "Latest", cell: (row) => rateText(grid, row, row.rates.length - 1), kind: "number" },
-      { title: "Mean", cell: (row) => rate(mean(row)), kind: "number" },
-      { title: "Peak", cell: (row) => rate(peak(row)), kind: "number" },
+      { title: "Mean", cell: (row) => doubt + rate(row.mean), kind: "number" },
+      { title: "Peak", cell: (row) => doubt + rate(peak(row)), kind: "number" },
     ],
     empty: `No ${name} are recorded for this time. New traffic shows within ten seconds.`,
   });

@@ -87,6 +87,7 @@ class BadInputIT {
             BadWrites.all(),
             BadFanOuts.all(),
             BadCursors.all(),
+            BadDeliveries.all(),
             BadErasures.all(),
             BadLoads.all(),
             BadTails.all(),

@@ -53,6 +53,9 @@ public record IdFloor(long timeMillis, long throughSequenceId, long indexOffset)
   /** The year 2107. A clock beyond it must leave room for further entries. */
   private static final long INDEX_BY_TIME_MAX = (Long.MAX_VALUE >>> ORDINAL_BITS) - (1L << 40);
 
+  /** More deletions than a timeline can have; as a time, the year 2004. */
+  private static final long DELETIONS_MAX = 1L << 40;
+
   /** The floor of the partition that a reader's view shows. Reads nothing. */
   public static IdFloor of(ReadView view) {
     return view instanceof FlooredView floored ? floored.floor() : NONE;
@@ -75,6 +78,13 @@ public record IdFloor(long timeMillis, long throughSequenceId, long indexOffset)
   /** A floor that is raised at this time is above all ids up to this one. */
   public static long idsThrough(long timeMillis, SequenceMode mode) {
     return NONE.raised(timeMillis, 0, mode).throughSequenceId;
+  }
+
+  /** Whether a timeline of this {@link #epoch} skips an id above its last, once it goes on. */
+  public static boolean willSkip(long sequenceId, long epoch, SequenceMode mode) {
+    return mode != SequenceMode.SEQUENCE_MODE_MANUAL
+        && epoch > DELETIONS_MAX
+        && sequenceId <= idsThrough(epoch, mode);
   }
 
   /** The floor whose numbers, from a log entry on, are above an id that this one's are not. */

@@ -23,6 +23,7 @@ import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineHead;
+import io.tideline.server.command.IdFloor;
 import io.tideline.server.service.error.Limits;
 
 /** The first step: whether the conversation has the message, and why not. */
@@ -101,6 +102,15 @@ record MessageCheck(CheckDeliveryRequest request, StoreDescriptor store, Lookups
   }
 
   private DeliveryStep.Builder absent(long id, TimelineHead head, Coverage coverage) {
+    SequenceMode mode = store.options().getSequenceMode();
+    if (id > head.getLastSequenceId() && IdFloor.willSkip(id, head.getEpoch(), mode)) {
+      return Steps.of(
+          DELIVERY_FINDING_LOST,
+          (head.getExists()
+                  ? "The conversation has ended at id " + head.getLastSequenceId()
+                  : "The store has had no conversation of this name")
+              + " since a restore or a recovery.");
+    }
     if (!head.getExists()) {
       return neverWritten();
     }
@@ -119,8 +129,8 @@ record MessageCheck(CheckDeliveryRequest request, StoreDescriptor store, Lookups
           DELIVERY_FINDING_LOST,
           "The conversation skipped id " + id + " after a restore or a recovery.");
     }
-    boolean isDense = store.options().getSequenceMode() == SequenceMode.SEQUENCE_MODE_DENSE;
-    String end = isDense ? "." : ", or no message ever had that id.";
+    String end =
+        mode == SequenceMode.SEQUENCE_MODE_DENSE ? "." : ", or no message ever had that id.";
     if (head.hasTrimmedThroughSequenceId() && id <= head.getTrimmedThroughSequenceId()) {
       return Steps.of(
           DELIVERY_FINDING_TRIMMED,
@@ -131,7 +141,7 @@ record MessageCheck(CheckDeliveryRequest request, StoreDescriptor store, Lookups
               + end);
     }
     return coverage.getStatus() == CoverageStatus.COVERAGE_STATUS_TRIMMED
-        ? Steps.of(DELIVERY_FINDING_EXPIRED, "Message " + id + " has expired" + end)
+        ? Steps.of(DELIVERY_FINDING_EXPIRED, "Message " + id + " has expired or was deleted" + end)
         : Steps.of(DELIVERY_FINDING_DELETED, "Message " + id + " was deleted" + end);
   }
 

@@ -110,8 +110,8 @@ final class Verdicts {
               "A trim, a retention cap or the deletion of the conversation removed it. Only a backup can bring it back.");
       case DELIVERY_FINDING_EXPIRED ->
           new Words(
-              "The message has expired.",
-              "The store's TTL removed it. Raise the TTL to keep later messages longer.");
+              "The message has expired or was deleted.",
+              "If it was older than the store's TTL, raise the TTL to keep later messages longer. Otherwise the application removed it.");
       case DELIVERY_FINDING_LOST ->
           new Words(
               "If a message had this id, it was lost in a restore or a recovery.",

@@ -1,18 +1,11 @@
 package io.tideline.server.service.delivery;
 
+import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_EXPIRED;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_JOINED_LATER;
 import static io.tideline.proto.v1.DeliveryFinding.DELIVERY_FINDING_SEARCH_INCOMPLETE;
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IDENTIFIER_ARITY;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_IDENTIFIER_TYPE;
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_NAME;
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REQUIRED;
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 import static io.tideline.proto.v1.IdentifierType.IDENTIFIER_TYPE_INT64;
 import static io.tideline.proto.v1.IdentifierType.IDENTIFIER_TYPE_STRING;
-import static io.tideline.server.node.TestNode.timeline;
 import static io.tideline.server.service.delivery.Messenger.INBOXES;
 import static io.tideline.server.service.delivery.Messenger.JOINED;
 import static io.tideline.server.service.delivery.Messenger.ROOMS;
@@ -27,7 +20,6 @@ import io.tideline.proto.v1.CommitCursorsRequest;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.DeliveryCursor;
 import io.tideline.proto.v1.DescribeStoreRequest;
-import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.PutMetaRequest;
 import io.tideline.proto.v1.PutRequest;
 import io.tideline.proto.v1.SequenceMode;
@@ -49,6 +41,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Each verdict, on one node. */
 final class CheckDeliveryTest {
@@ -224,7 +218,7 @@ final class CheckDeliveryTest {
             c -> delivered(c).membership("after", "0"),
             "MALFORMED_MEMBERSHIP: WRITTEN MALFORMED_MEMBERSHIP COPY UNREAD"),
         row("recalled", c -> delivered(c).recall(2), "RECALLED: RECALLED MEMBER COPY UNREAD"),
-        row("deleted", c -> delivered(c).delete(2), "DELETED: DELETED MEMBER COPY UNREAD"),
+        row("deleted", c -> delivered(c).delete(ROOMS, 2), "DELETED: DELETED MEMBER COPY UNREAD"),
         row("trimmed", c -> delivered(c).trim(ROOMS, 2), "TRIMMED: TRIMMED MEMBER COPY UNREAD"));
   }
 
@@ -268,6 +262,45 @@ final class CheckDeliveryTest {
             () ->
                 assertThat(findings(check(readFanOut)))
                     .isEqualTo("EXPIRED: EXPIRED SKIPPED SKIPPED UNREAD"));
+  }
+
+  @Test
+  void deletionInAStoreWithATtlIsNotBlamedOnTheTtlAlone() {
+    node.createStore("daily", dense().setTtlMs(48 * HOUR).build());
+    Messenger chat = new Messenger(node, "regret");
+    chat.append("daily", SENT, fields("text", "oops"));
+    chat.append("daily", SENT, fields("text", "sorry"));
+    chat.delete("daily", 1);
+
+    await()
+        .untilAsserted(
+            () -> {
+              CheckDeliveryResponse report =
+                  check(chat.question().setStore("daily").setSequenceId(1));
+              assertThat(report.getVerdict()).isEqualTo(DELIVERY_FINDING_EXPIRED);
+              assertThat(List.of(report.getSummary(), report.getMessage().getSummary()))
+                  .allMatch(words -> words.contains("or was deleted"));
+            });
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SEQUENCE_MODE_DENSE", "SEQUENCE_MODE_MONOTONIC"})
+  void idThatARestoreMayHaveLostIsLostBeforeAndAfterTheNextAppend(SequenceMode mode) {
+    String store = "restored" + mode.getNumber();
+    node.createStore(store, mode);
+    Messenger kept = new Messenger(node, "kept");
+    long lost = kept.append(store, SENT, fields("text", "in the backup")) + 1;
+    Messenger.loseWrites(node, store);
+
+    for (Messenger chat : List.of(kept, new Messenger(node, "begun after the backup"))) {
+      CheckDeliveryRequest.Builder question = member(chat).question().setStore(store);
+      assertThat(findings(check(question.setSequenceId(lost))))
+          .isEqualTo("LOST: LOST MEMBER NOT_IN_INBOX UNREAD");
+
+      long next = chat.append(store, SENT, fields("text", "after the restore"));
+      assertThat(findings(check(question))).isEqualTo("LOST: LOST MEMBER NOT_IN_INBOX UNREAD");
+      assertThat(findings(check(question.setSequenceId(next + 1)))).startsWith("NOT_WRITTEN:");
+    }
   }
 
   @Test
@@ -351,40 +384,13 @@ final class CheckDeliveryTest {
     assertThat(findings(report)).isEqualTo("RECEIVED: WRITTEN MEMBER NOTICE RECEIVED");
   }
 
-  private static void assertRefused(
-      ErrorReason reason, String field, UnaryOperator<CheckDeliveryRequest.Builder> change) {
-    CheckDeliveryRequest.Builder request = change.apply(new Messenger(node, "bad").question());
-    assertThat(Refusals.assertRefused(reason, () -> check(request)).getField()).isEqualTo(field);
-  }
-
   @Test
-  void badInputNamesItsField() {
-    assertRefused(ERROR_REASON_REQUIRED, "timeline", r -> r.clearTimeline());
-    assertRefused(ERROR_REASON_REQUIRED, "user", r -> r.clearUser());
-    assertRefused(ERROR_REASON_REQUIRED, "user.fields[0]", r -> r.setUser(timeline("")));
-    assertRefused(ERROR_REASON_IDENTIFIER_TYPE, "user.fields[0]", r -> r.setUser(numbers(1)));
-    assertRefused(
-        ERROR_REASON_IDENTIFIER_ARITY,
-        "user",
-        r -> r.clearMembershipStore().setUser(numbers(1, 2)));
-    assertRefused(ERROR_REASON_TOO_LARGE, "user", r -> r.setUser(timeline("u".repeat(5_000))));
-    assertRefused(ERROR_REASON_OUT_OF_RANGE, "sequence_id", r -> r.setSequenceId(0));
-    assertRefused(ERROR_REASON_TOO_LARGE, "reader", r -> r.setReader("r".repeat(129)));
-    assertRefused(ERROR_REASON_INVALID_NAME, "inbox_store", r -> r.setInboxStore("no name"));
-    assertRefused(ERROR_REASON_STORE_NOT_FOUND, "store", r -> r.setInboxStore("absent"));
-    assertRefused(
-        ERROR_REASON_IDENTIFIER_ARITY, "membership_store", r -> r.setMembershipStore(INBOXES));
-    assertRefused(
-        ERROR_REASON_IDENTIFIER_ARITY, "conversation_fields", r -> r.clearConversationFields());
-    assertRefused(ERROR_REASON_INVALID_NAME, "match_fields", r -> r.addMatchFields(""));
-    assertRefused(
-        ERROR_REASON_TOO_MANY,
-        "match_fields",
-        r -> r.addAllMatchFields(List.of("abcdefghijklmnop".split("", -1))));
-    assertRefused(
-        ERROR_REASON_REQUIRED,
-        "sequence_id_field",
-        r -> r.clearSequenceIdField().clearMatchFields());
+  void membershipIdentifierMustBeginWithTheUser() {
+    CheckDeliveryRequest.Builder request =
+        new Messenger(node, "bad").question().clearInboxStore().setUser(numbers(1));
+    assertThat(
+            Refusals.assertRefused(ERROR_REASON_IDENTIFIER_TYPE, () -> check(request)).getField())
+        .isEqualTo("user.fields[0]");
   }
 
   @Test

@@ -3,6 +3,9 @@ package io.tideline.server.service.delivery;
 import static io.tideline.server.node.TestNode.timeline;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
+import io.tideline.proto.internal.v1.WriteRequest;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.BatchAppendResult;
@@ -11,6 +14,7 @@ import io.tideline.proto.v1.CommitCursorsRequest;
 import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.DeleteRequest;
+import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.PutMetaRequest;
@@ -20,6 +24,9 @@ import io.tideline.proto.v1.TimedMessage;
 import io.tideline.proto.v1.TrimRequest;
 import io.tideline.proto.v1.UpdateRequest;
 import io.tideline.proto.v1.Value;
+import io.tideline.server.command.Command;
+import io.tideline.server.command.CommandBatch;
+import io.tideline.server.command.CommandFormat;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.service.Refusals;
 import java.util.List;
@@ -42,6 +49,21 @@ record Messenger(TestNode node, String name) {
           .setType(type);
     }
     var _ = Refusals.paced(() -> node.stores().createStore(request.build()));
+  }
+
+  /** Does to a store of one partition what a restore does last. */
+  static void loseWrites(TestNode node, String store) {
+    DescribeStoreRequest describe = DescribeStoreRequest.newBuilder().setName(store).build();
+    Command raise = new Command.RaiseIdFloor(System.currentTimeMillis());
+    WriteRequest request =
+        WriteRequest.newBuilder()
+            .setPartitionId(node.stores().describeStore(describe).getPartitions(0).getPartitionId())
+            .setCommands(
+                ByteString.copyFrom(CommandFormat.encode(new CommandBatch(0, List.of(raise)))))
+            .setInternal(true)
+            .build();
+    assertThat(ReplicaServiceGrpc.newBlockingStub(node.channel()).write(request).hasApplied())
+        .isTrue();
   }
 
   /** Of names and values in turn. */
@@ -72,7 +94,7 @@ record Messenger(TestNode node, String name) {
         .addMatchFields("text");
   }
 
-  void append(String store, long timeMillis, Message message) {
+  long append(String store, long timeMillis, Message message) {
     AppendRequest request =
         AppendRequest.newBuilder()
             .setStore(store)
@@ -80,7 +102,7 @@ record Messenger(TestNode node, String name) {
             .setTimedMessage(
                 TimedMessage.newBuilder().setMessage(message).setAppendTimeMs(timeMillis))
             .build();
-    var _ = Refusals.paced(() -> node.timelines().append(request));
+    return Refusals.paced(() -> node.timelines().append(request)).getSequenceId();
   }
 
   Messenger inbox(long timeMillis, Object... pairs) {
@@ -161,12 +183,12 @@ record Messenger(TestNode node, String name) {
     return this;
   }
 
-  Messenger delete(long id) {
+  Messenger delete(String store, long id) {
     var _ =
         node.timelines()
             .delete(
                 DeleteRequest.newBuilder()
-                    .setStore(ROOMS)
+                    .setStore(store)
                     .setTimeline(timeline(name))
                     .setSequenceId(id)
                     .build());

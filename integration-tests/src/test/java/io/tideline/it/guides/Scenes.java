@@ -273,7 +273,8 @@ final class Scenes {
           Served node = terminal.serve(command);
           dev.set(node.process());
           terminal.use(node);
-          String output = node.process().output().replaceFirst(":[0-9]+/console/", ":7422/console/");
+          String output =
+              node.process().output().replaceFirst(":[0-9]+/console/", ":7422/console/");
           terminal.compare(command, new Printed(0, "", output));
         });
     terminal.before("tideline store index add", _ -> chat("chat"));

@@ -140,6 +140,7 @@ public final class BatchingAppender implements AutoCloseable {
   }
 
   private CompletableFuture<AppendResult> admit(PendingAppend append) {
+    append.trace = settings.traceparent();
     CompletableFuture<AppendResult> result = append.future;
     Actions actions = new Actions();
     lock.lock();
@@ -313,7 +314,9 @@ public final class BatchingAppender implements AutoCloseable {
                 caller,
                 sent,
                 items.stream().map(item -> item.wire).toList(),
-                settings.ofAttempt(left, BatchCall.mayRepeat(sent), caller.channels().toSeveral()))
+                settings
+                    .withTraces(commonTrace(items))
+                    .ofAttempt(left, BatchCall.mayRepeat(sent), caller.channels().toSeveral()))
             .exceptionally(defect -> BatchCall.failed(sent, defect))
             .thenAccept(replies -> answered(batch, replies))
             .whenComplete(
@@ -322,6 +325,14 @@ public final class BatchingAppender implements AutoCloseable {
                     LOG.error("an answered batch could not be settled", defect);
                   }
                 });
+  }
+
+  /** A request has one trace, and the thread that sends it may work for none of its items. */
+  private static Traceparent commonTrace(List<PendingAppend> items) {
+    Traceparent first = items.get(0).trace;
+    return items.stream().allMatch(item -> item.trace.isOfSameTrace(first))
+        ? first
+        : Traceparent.NONE;
   }
 
   // --- Answers. ---

@@ -151,6 +151,7 @@ record Failure(
         traceId);
   }
 
+  /** Keeps what the node has named: an instrumented channel may have sent a trace of its own. */
   Failure withTraceId(String id) {
     return new Failure(
         code,
@@ -166,7 +167,7 @@ record Failure(
         isOutcomeUnknown,
         attempts,
         appendItem,
-        id);
+        traceId.isEmpty() ? id : traceId);
   }
 
   TidelineException toException() {

@@ -40,8 +40,9 @@ public final class HistoryClient {
   /** As {@link #load}, without waiting. */
   public CompletableFuture<LoadResult> loadAsync(String store, List<TimelinePiece> pieces) {
     CompletableFuture<LoadResult> done = CompletableFuture.completedFuture(new LoadResult(0, 0, 0));
+    HistoryClient ofCall = new HistoryClient(caller, settings.ofCall());
     for (LoadTimelinesRequest request : LoadRequests.of(store, pieces)) {
-      done = Futures.then(done, before -> send(request, before));
+      done = Futures.then(done, before -> ofCall.send(request, before));
     }
     return done;
   }

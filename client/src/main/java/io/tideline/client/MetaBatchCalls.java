@@ -16,6 +16,11 @@ import java.util.function.Function;
 /** The calls of {@link MetaClient} about many timelines. */
 record MetaBatchCalls(Caller caller, MessageKeys requestIds, CallSettings settings) {
 
+  /** One is made for each call, whose later requests begin in other threads. */
+  MetaBatchCalls {
+    settings = settings.ofCall();
+  }
+
   CompletableFuture<List<MetaPutResult>> put(MetaBatch batch) {
     if (batch.requestId().isPresent()) {
       return put(batch, batch.requestId().get());

@@ -24,6 +24,9 @@ final class PendingAppend {
   /** Whether MESSAGE_KEY_REUSED for it leaves the appender running. */
   boolean keyMayBeTaken;
 
+  /** Of the thread that has added it. */
+  Traceparent trace = Traceparent.NONE;
+
   /** Order of {@code add}, over all timelines. */
   long sequence;
 

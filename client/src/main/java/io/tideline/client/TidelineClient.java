@@ -562,14 +562,15 @@ public final class TidelineClient implements AutoCloseable {
   public CompletableFuture<List<LatestResult>> latestAsync(
       String store, Collection<Identifier> timelines, Projection projection) {
     List<Identifier> asked = MultiRead.require(timelines);
+    TidelineClient ofCall = new TidelineClient(core, settings.ofCall());
     return Futures.then(
-        latestInOneReply(store, asked, projection),
+        ofCall.latestInOneReply(store, asked, projection),
         results -> {
           List<Identifier> leftOut = MultiRead.leftOut(results);
           return leftOut.isEmpty() || leftOut.size() == asked.size()
               ? CompletableFuture.completedFuture(results)
               : Futures.map(
-                  latestAsync(store, leftOut, projection),
+                  ofCall.latestAsync(store, leftOut, projection),
                   others -> MultiRead.filledIn(results, others));
         });
   }

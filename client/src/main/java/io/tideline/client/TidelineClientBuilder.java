@@ -157,7 +157,7 @@ public final class TidelineClientBuilder {
    *
    * @param traceparent asked in the thread that begins a call, and must not block. If it returns
    *     null or an invalid value, the call has no trace. A {@link BatchingAppender} asks it for
-   *     each batch, in the thread that sends the batch.
+   *     each item; a batch has a trace only if all its items have the same.
    */
   public TidelineClientBuilder traceparent(Supplier<@Nullable String> traceparent) {
     this.traces = Objects.requireNonNull(traceparent, "traceparent");

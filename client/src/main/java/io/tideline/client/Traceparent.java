@@ -66,6 +66,10 @@ record Traceparent(String header) implements Supplier<@Nullable String> {
     return header.isEmpty() ? "" : header.substring(ID_START, ID_END);
   }
 
+  boolean isOfSameTrace(Traceparent other) {
+    return traceId().equals(other.traceId());
+  }
+
   /** The same options, for a request with this trace. */
   CallOptions sentWith(CallOptions options) {
     return header.isEmpty() ? options : options.withOption(OF_CALL, header);

@@ -67,6 +67,23 @@ class LauncherIT {
 
   @Tag("slow")
   @Test
+  void aNodeThatLogsInJsonWritesNoTextToEitherOutput() throws IOException {
+    Path noDirectory = Files.createFile(nodes.directory().resolve("file"));
+    Cli.Result start =
+        launcher.run(
+            "server",
+            "--data=" + noDirectory,
+            "--set=logging.format=json",
+            "--set=grpc.port=0",
+            "--set=raft.port=0",
+            "--set=http.port=0");
+
+    assertThat(start.output()).contains("cannot start");
+    assertThat(start.output().lines()).allMatch(line -> line.startsWith("{\"time\":"));
+  }
+
+  @Tag("slow")
+  @Test
   void aCheckoutHasTheLabsCommandsAndAnInstallationSaysSo() throws IOException {
     Cli.Result here = launcher.run("bench", "engine", "--help");
     Path home = Files.createDirectories(nodes.directory().resolve("installed"));

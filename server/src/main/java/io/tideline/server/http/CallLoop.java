@@ -12,8 +12,10 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.tideline.server.http.HttpCall.End;
 import io.tideline.server.service.error.CallErrors;
+import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.rpc.InboundBudget;
+import io.tideline.server.trace.Trace;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -70,8 +72,7 @@ final class CallLoop<Q, R> {
       Headers.requireUnderstood(exchange);
       deadline = Headers.deadline(exchange);
     } catch (RuntimeException e) {
-      End refusal = End.of(CallErrors.toFailure(e));
-      dialect.end(refusal.status(), refusal.trailers());
+      tell(End.of(CallErrors.toFailure(e)));
       return;
     }
     ServerStreamTracer tracer =
@@ -143,11 +144,20 @@ final class CallLoop<Q, R> {
       }
       case HttpCall.Ready _ -> listener.onReady();
       case End end -> {
-        dialect.end(end.status(), end.trailers());
+        tell(end);
         return end;
       }
     }
     return null;
+  }
+
+  /** An end that is not the handler's has passed no interceptor, so it lacks the trace. */
+  private void tell(End end) throws IOException {
+    Trace trace = end.isHandlers() ? null : Trace.of(Headers.metadata(exchange));
+    if (trace != null) {
+      ErrorMapper.addTraceId(end.trailers(), trace.id());
+    }
+    dialect.end(end.status(), end.trailers());
   }
 
   private static End cancellation(@Nullable Deadline deadline) {

@@ -12,6 +12,7 @@ import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.tideline.proto.v1.SlowCall;
+import io.tideline.server.trace.Trace;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.nio.ByteBuffer;
@@ -87,7 +88,9 @@ public final class SlowLogWriter implements AutoCloseable {
             .map(SlowLog.Entry::call)
             .filter(call -> call.getNumber() > lastNumber)
             .toList();
-    tell(Collections.max(fresh, BY_DURATION), fresh.getLast().getNumber() - lastNumber - 1);
+    SlowCall slowest = Collections.max(fresh, BY_DURATION);
+    long others = fresh.getLast().getNumber() - lastNumber - 1;
+    Trace.logFor(slowest.getTraceId(), () -> tell(slowest, others));
     lastNumber = fresh.getLast().getNumber();
     try {
       append(lines(fresh));
@@ -102,13 +105,12 @@ public final class SlowLogWriter implements AutoCloseable {
 
   private static void tell(SlowCall slowest, long others) {
     log.info(
-        "slow call: {} took {} ms, {}{}{}{}",
+        "slow call: {} took {} ms, {}{}{}",
         slowest.getMethod(),
         Math.round(slowest.getDurationMs()),
         slowest.getStatus(),
         slowest.getStore().isEmpty() ? "" : ", store " + slowest.getStore(),
-        slowest.getTraceId().isEmpty() ? "" : ", trace " + slowest.getTraceId(),
-        others == 0 ? "" : "; `tideline slow` has " + others + " more");
+        others == 0 ? "" : "; " + others + " more were slow, see `tideline slow`");
   }
 
   private static String lines(List<SlowCall> fresh) throws IOException {

@@ -81,6 +81,16 @@ public final class Trace {
     return trace == null ? task : trace.addedTo(Context.ROOT).wrap(task);
   }
 
+  /**
+   * Has log lines name the trace of a call that is over.
+   *
+   * @param id empty for none
+   * @param logging makes no calls
+   */
+  public static void logFor(String id, Runnable logging) {
+    Context.ROOT.withValue(CURRENT, id.isEmpty() ? null : new Trace(id, "")).run(logging);
+  }
+
   /** The context with this trace. */
   public Context addedTo(Context context) {
     return context.withValue(CURRENT, this);

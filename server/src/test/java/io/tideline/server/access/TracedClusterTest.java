@@ -163,7 +163,11 @@ final class TracedClusterTest {
     for (TestNode node : cluster.nodes()) {
       MultiplexCall.Builder missing =
           MultiplexCall.newBuilder().setAppend(appending("no", "c", ""));
-      var stream = TimelineServiceGrpc.newBlockingV2Stub(node.channel()).multiplex();
+      // As from an instrumented channel, which names the trace of whoever causes the stream.
+      Channel channel =
+          Callers.with(
+              node.channel(), "traceparent", "00-" + "f".repeat(32) + "-1d7e3a90c4b2f658-01");
+      var stream = TimelineServiceGrpc.newBlockingV2Stub(channel).multiplex();
       stream.write(
           MultiplexRequest.newBuilder()
               .addCalls(missing.clone().setId(1).setTraceparent(traceparent))

@@ -159,6 +159,16 @@ final class FrontDoorTest {
   }
 
   @Test
+  void errorsNameTheTraceWhetherOrNotTheRequestCanBeRead() throws Exception {
+    String id = "a".repeat(32);
+    String traceparent = "00-" + id + "-1d7e3a90c4b2f658-01";
+    for (String body : List.of("{}", "{\"nonsense\":1}")) {
+      assertThat(http.refused(400, http.json("Get", body, "traceparent", traceparent)).detail())
+          .matches(detail -> detail.getTraceId().equals(id), "names the trace for " + body);
+    }
+  }
+
+  @Test
   void deadlineAndClusterOfACallCount() throws Exception {
     assertThat(http.refused(504, http.json("ListStores", "{}", "Connect-Timeout-Ms", "0")).reason())
         .isEqualTo("DEADLINE_EXCEEDED");

@@ -2,6 +2,10 @@ package io.tideline.server.slowlog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import io.grpc.MethodDescriptor;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.MetaServiceGrpc;
@@ -9,15 +13,18 @@ import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.SlowCall;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.access.MethodRule;
+import io.tideline.server.trace.Trace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 final class SlowLogTest {
 
@@ -26,7 +33,11 @@ final class SlowLogTest {
   private long readMillis = 200;
   private final SlowLog log =
       new SlowLog(
-          "n1", () -> readMillis, () -> 500, InstantSource.fixed(Instant.ofEpochMilli(9)), () -> now);
+          "n1",
+          () -> readMillis,
+          () -> 500,
+          InstantSource.fixed(Instant.ofEpochMilli(9)),
+          () -> now);
 
   private CallWatch begin(long storeId) {
     CallWatch watch = log.watch(CallKind.READ);
@@ -116,6 +127,35 @@ final class SlowLogTest {
             {"time_ms":9,"node_id":"n1","number":3501,"method":"S/Scan","store":"im","status":"OK",\
             "duration_ms":1000.0,"phases":{"queue_ms":1000.0}}\
             """);
+  }
+
+  @Test
+  void lineInTheNodesLogHasTheTraceOfItsCallOnly() {
+    List<String> traces = new ArrayList<>();
+    Thread own = Thread.currentThread();
+    AppenderBase<ILoggingEvent> lines =
+        new AppenderBase<>() {
+          @Override
+          protected void append(ILoggingEvent event) {
+            if (own.equals(Thread.currentThread())) {
+              traces.add(Trace.currentId());
+            }
+          }
+        };
+    lines.start();
+    Logger logger = (Logger) LoggerFactory.getLogger(SlowLogWriter.class);
+    logger.setLevel(Level.INFO);
+    logger.addAppender(lines);
+    try (SlowLogWriter writer = new SlowLogWriter(log, directory, 20_000)) {
+      log.add(begin(1), SlowCall.newBuilder().setTraceId("a".repeat(32)).build());
+      writer.writeNew();
+      add(1);
+    } finally {
+      logger.detachAppender(lines);
+      logger.setLevel(null);
+    }
+
+    assertThat(traces).containsExactly("a".repeat(32), "");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.tideline.tools.node;
 
 import io.tideline.server.config.ConfigException;
+import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.Recovery;
 import io.tideline.server.node.ServerMain;
@@ -134,9 +135,6 @@ public final class ServerCommand implements Callable<Integer> {
     // environment may be those of a cluster's member, whose place such a node would take.
     boolean isOwn = onlyOptions || parent != null;
     Path file = isOwn ? config : configurationFile(config);
-    if (file != null) {
-      context.err().println("configuration file: " + file);
-    }
     List<String> all = new ArrayList<>();
     if (!join.isEmpty()) {
       all.add("cluster.join=" + String.join(",", join));
@@ -144,6 +142,10 @@ public final class ServerCommand implements Callable<Integer> {
     all.addAll(settings);
     NodeConfig configuration =
         configuration(file, isOwn ? Map.of() : context.environment(), data, all);
+    // Collectors of logs join both outputs.
+    if (file != null && !configuration.text(ConfigKey.LOGGING_FORMAT).equals("json")) {
+      context.err().println("configuration file: " + file);
+    }
     if (ownCertificates != null) {
       configuration = Issuing.withOwn(configuration, ownCertificates, context);
     }

@@ -36,7 +36,7 @@ final class CarriedCall<Q> {
   /** Null if the caller has set none. */
   final @Nullable Deadline deadline;
 
-  /** That of its envelope; null if it has none, or only that of the stream. */
+  /** That of its envelope; null if it has none. */
   final @Nullable Trace trace;
 
   private final long id;

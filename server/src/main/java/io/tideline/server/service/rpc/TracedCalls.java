@@ -8,6 +8,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.trace.Trace;
 import org.slf4j.Logger;
@@ -21,6 +22,9 @@ public final class TracedCalls implements ServerInterceptor {
 
   private static final Logger LOG = LoggerFactory.getLogger(TracedCalls.class);
 
+  private static final String MULTIPLEX =
+      TimelineServiceGrpc.getMultiplexMethod().getFullMethodName();
+
   /** Logs the end of a traced call, so that a trace shows the nodes that it has passed. */
   public static void ended(Trace trace, String method, Status.Code code) {
     if (LOG.isDebugEnabled()) {
@@ -32,7 +36,8 @@ public final class TracedCalls implements ServerInterceptor {
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     Trace trace = Trace.of(headers);
-    if (trace == null) {
+    // The calls of a Multiplex stream come from many traces, and each names its own.
+    if (trace == null || MULTIPLEX.equals(call.getMethodDescriptor().getFullMethodName())) {
       return next.startCall(call, headers);
     }
     ServerCall<Q, R> traced =

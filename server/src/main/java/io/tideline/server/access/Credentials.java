@@ -5,7 +5,6 @@ import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.tideline.manager.AccessImage;
 import io.tideline.proto.internal.v1.AccountRecord;
-import io.tideline.proto.v1.AccountKind;
 import io.tideline.server.tls.CertificateIdentity;
 import java.security.MessageDigest;
 import java.security.cert.X509Certificate;
@@ -58,20 +57,7 @@ final class Credentials {
       return ofToken(authorization, session, accounts);
     }
     Caller ofPage = connection.get(Doorkeeper.PAGE_CALLER);
-    if (ofPage != null && !ofPage.equals(Doorkeeper.OTHER_SITE)) {
-      return ofPage;
-    }
-    Caller certified = ofCertificate(session, clusterId);
-    return ofPage != null && isPerson(certified, accounts) ? ofPage : certified;
-  }
-
-  /** Whose certificate may be in a browser, which shows it on behalf of any site. */
-  private static boolean isPerson(Caller caller, AccessImage accounts) {
-    return caller instanceof Caller.Certified
-        && accounts
-            .find(caller.name())
-            .filter(record -> record.getAccount().getKind() == AccountKind.ACCOUNT_KIND_SERVICE)
-            .isEmpty();
+    return ofPage != null ? ofPage : ofCertificate(session, clusterId);
   }
 
   private static Caller ofCertificate(SSLSession session, String clusterId) {

@@ -40,12 +40,6 @@ public final class Doorkeeper {
   /** Of a call from a page in a browser: who calls, in place of the connection's certificate. */
   public static final Attributes.Key<Caller> PAGE_CALLER = Attributes.Key.create("page-caller");
 
-  /** The page of another site. It replaces only a person's certificate, and so not a gateway's. */
-  public static final Caller OTHER_SITE =
-      new Caller.Stranger(
-          "a person's certificate does not count for the page of another site; send the header"
-              + " \"authorization: Bearer TOKEN\"");
-
   /** How old the catalog's note of a token's last use may get: each note is a log entry. */
   private static final long USE_MILLIS = Duration.ofDays(1).toMillis();
 

@@ -8,7 +8,6 @@ import com.google.common.base.Splitter;
 import com.google.common.hash.Hashing;
 import io.grpc.Attributes;
 import io.tideline.server.access.Caller;
-import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.access.Session;
 import io.tideline.server.access.Sessions;
 import io.tideline.server.service.error.Failure;
@@ -47,11 +46,8 @@ final class SignIn {
    */
   @Nullable Caller callerOf(Request request, Sessions sessions) {
     String origin = request.getHeaders().get(HttpHeader.ORIGIN);
-    if (origin == null) {
+    if (origin == null || !origins.isOwn(origin, request)) {
       return null;
-    }
-    if (!origins.isOwn(origin, request)) {
-      return Doorkeeper.OTHER_SITE;
     }
     String proof = request.getHeaders().get(PROOF);
     return proof == null ? null : sessions.identify(proof, cookies(request, origin), origin);

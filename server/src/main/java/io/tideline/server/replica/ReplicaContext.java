@@ -1,6 +1,7 @@
 package io.tideline.server.replica;
 
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.metrics.WrittenEntries;
 import io.tideline.server.transfer.SnapshotTransfers;
 import java.time.InstantSource;
 import java.util.concurrent.Executor;

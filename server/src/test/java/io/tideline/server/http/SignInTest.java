@@ -128,19 +128,19 @@ final class SignInTest {
   }
 
   @Test
-  void aBrowsersCertificateCountsOnlyOnTheNodesOwnPages() throws Exception {
+  void aBrowsersCertificateCountsOnTheNodesOwnPagesAndNotOnAStrangers() throws Exception {
     assertThat(admin.send(admin.json("DescribeCaller", "{}", "Origin", own)).body())
         .contains("\"admin\"");
-    admin.refused(401, admin.json("DescribeCaller", "{}", "Origin", LISTED));
+    admin.refused(403, admin.json("DescribeCaller", "{}", "Origin", "https://127.0.0.1:1"));
     admin.refused(
         401, admin.json("DescribeCaller", "{}", "Origin", own, "Tideline-Session", "ended"));
     admin.refused(401, admin.to("/session", "Origin", own).POST(BodyPublishers.noBody()));
   }
 
   @Test
-  void onlyAServicesCertificateCountsForAListedSite() throws Exception {
+  void aGatewaysCertificateCountsWhenItPassesOnAListedOrigin() throws Exception {
     assertThat(statusFromListedSite("gateway", "ACCOUNT_KIND_SERVICE")).isEqualTo(200);
-    assertThat(statusFromListedSite("eva", "ACCOUNT_KIND_PERSON")).isEqualTo(401);
+    assertThat(statusFromListedSite("eva", "ACCOUNT_KIND_PERSON")).isEqualTo(200);
   }
 
   private static int statusFromListedSite(String name, String kind) throws Exception {

@@ -1,4 +1,4 @@
-package io.tideline.server.replica;
+package io.tideline.server.metrics;
 
 import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.CommandResult;
@@ -17,7 +17,7 @@ public final class WrittenEntries {
 
   private final LongAdder total = new LongAdder();
 
-  void add(List<CommandResult> results) {
+  public void add(List<CommandResult> results) {
     total.add(count(results));
   }
 

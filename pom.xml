@@ -118,6 +118,7 @@
     <junit.version>6.1.3</junit.version>
     <nimbus.version>10.11.1</nimbus.version>
     <s3proxy.version>4.1.0</s3proxy.version>
+    <tablestore.version>5.17.10</tablestore.version>
 
     <!-- javac's own JVM ends before the second compiler has paid for itself: so it takes half the CPU. -->
     <javac.jit>-J-XX:TieredStopAtLevel=1</javac.jit>
@@ -616,6 +617,12 @@
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit</artifactId>
         <version>${archunit.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.aliyun.openservices</groupId>
+        <artifactId>tablestore</artifactId>
+        <version>${tablestore.version}</version>
+        <scope>test</scope>
       </dependency>
       <dependency>
         <groupId>com.nimbusds</groupId>

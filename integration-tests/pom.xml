@@ -196,6 +196,11 @@
       <artifactId>jspecify</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>com.aliyun.openservices</groupId>
+      <artifactId>tablestore</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

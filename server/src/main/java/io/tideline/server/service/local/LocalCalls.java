@@ -1,0 +1,41 @@
+package io.tideline.server.service.local;
+
+import com.google.protobuf.Message;
+import io.grpc.MethodDescriptor;
+import io.tideline.proto.v1.Store;
+import io.tideline.server.service.error.FailureException;
+
+/**
+ * The calls that one request to an adapter makes, as its caller and within its deadline. Each
+ * passes the checks of a gRPC call: rights, limits, memory and audit.
+ *
+ * <p>Threading: methods block, and may be called by several virtual threads at once.
+ */
+public interface LocalCalls {
+
+  /**
+   * Calls a unary method of the public API. Its reply counts as the request's memory until the
+   * request ends.
+   *
+   * @throws FailureException as the method fails
+   */
+  <Q extends Message, R extends Message> R call(MethodDescriptor<Q, R> method, Q request);
+
+  /**
+   * Describes a store without the cost of a call. It is the same object until the store changes.
+   * Another node's change may take a moment to show, but a new store is found at once.
+   *
+   * @throws FailureException STORE_NOT_FOUND; PERMISSION_DENIED without any right on that name
+   */
+  Store store(String name);
+
+  /**
+   * Counts memory that the adapter is about to use, until the request ends.
+   *
+   * @throws FailureException if the node has none to spare
+   */
+  void reserve(long bytes);
+
+  /** Until the request's deadline; 0 once it has passed, or the caller has gone. */
+  long remainingMillis();
+}

@@ -1,0 +1,36 @@
+package io.tideline.server.tablestore.wire;
+
+import io.tideline.server.tablestore.proto.ErrorReply;
+
+/** The refusal of a request or of a row. It has no stack trace, because it tells of the request. */
+public final class OtsException extends RuntimeException {
+
+  private static final long serialVersionUID = 1L;
+
+  private final OtsCode code;
+
+  public OtsException(OtsCode code, String message) {
+    super(message, null, false, false);
+    this.code = code;
+  }
+
+  public static OtsException invalid(String message) {
+    return new OtsException(OtsCode.PARAMETER_INVALID, message);
+  }
+
+  /** Refuses, by name, a feature of an action that is otherwise served. */
+  public static OtsException unsupported(String feature) {
+    return invalid("Tideline does not support " + feature + ".");
+  }
+
+  public OtsCode code() {
+    return code;
+  }
+
+  public ErrorReply toReply() {
+    return ErrorReply.newBuilder()
+        .setCode(code.text())
+        .setMessage(String.valueOf(getMessage()))
+        .build();
+  }
+}

@@ -69,6 +69,7 @@ public final class Doorkeeper {
   private final LongAdder limitedUsers = new LongAdder();
   private final Offences offences = new Offences();
   private final Sessions sessions = new Sessions(this);
+  private final AccessKeys accessKeys = new AccessKeys(this);
 
   /** When the catalog was told last that a token is in use, by its id. */
   private final Map<String, Long> toldUses = new ConcurrentHashMap<>();
@@ -169,6 +170,10 @@ public final class Doorkeeper {
 
   public Sessions sessions() {
     return sessions;
+  }
+
+  public AccessKeys accessKeys() {
+    return accessKeys;
   }
 
   /** Heap for the memberships of end users: what their tokens leave. */

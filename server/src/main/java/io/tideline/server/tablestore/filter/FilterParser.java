@@ -1,0 +1,99 @@
+package io.tideline.server.tablestore.filter;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import io.tideline.server.tablestore.proto.ColumnFilter;
+import io.tideline.server.tablestore.proto.CompositeFilter;
+import io.tideline.server.tablestore.proto.PaginationFilter;
+import io.tideline.server.tablestore.proto.SingleFilter;
+import io.tideline.server.tablestore.wire.OtsException;
+import io.tideline.server.tablestore.wire.Row;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** Reads one filter, within the limits of its size. */
+final class FilterParser {
+
+  /** Tablestore's own limit. */
+  private static final int COMPARISONS_MAX = 32;
+
+  /** Enough for a chain of all comparisons, with a NOT at each link. */
+  private static final int DEPTH_MAX = 2 * COMPARISONS_MAX;
+
+  /** Each level of a filter is a copy of the bytes below it, so this bounds memory. */
+  private static final int NESTED_BYTES_MAX = 16 << 20;
+
+  private int comparisons;
+  private long nestedBytes;
+
+  RowFilter filter(ByteString bytes) {
+    ColumnFilter filter = decode(ColumnFilter.parser(), bytes);
+    if (filter.getType() != ColumnFilter.Type.PAGINATION) {
+      return new RowFilter(predicate(filter, 1), 0, Integer.MAX_VALUE);
+    }
+    PaginationFilter page = decode(PaginationFilter.parser(), filter.getBody());
+    if (page.getOffset() < 0 || page.getLimit() <= 0) {
+      throw OtsException.invalid(
+          "A column pagination needs an offset of 0 or more and a limit of 1 or more, not %d and %d."
+              .formatted(page.getOffset(), page.getLimit()));
+    }
+    return new RowFilter(row -> true, page.getOffset(), page.getLimit());
+  }
+
+  RowFilter condition(ByteString bytes) {
+    return new RowFilter(predicate(decode(ColumnFilter.parser(), bytes), 1), 0, Integer.MAX_VALUE);
+  }
+
+  private Predicate<Row> predicate(ColumnFilter filter, int depth) {
+    if (depth > DEPTH_MAX) {
+      throw OtsException.invalid("The filter is nested more than " + DEPTH_MAX + " deep.");
+    }
+    return switch (filter.getType()) {
+      case SINGLE -> {
+        if (++comparisons > COMPARISONS_MAX) {
+          throw OtsException.invalid(
+              "The filter has more than " + COMPARISONS_MAX + " conditions.");
+        }
+        yield new Comparison(decode(SingleFilter.parser(), filter.getBody()));
+      }
+      case COMPOSITE -> composite(decode(CompositeFilter.parser(), filter.getBody()), depth);
+      case PAGINATION ->
+          throw OtsException.invalid(
+              "A column pagination cannot be a condition or part of another filter.");
+    };
+  }
+
+  private Predicate<Row> composite(CompositeFilter filter, int depth) {
+    boolean isNot = filter.getOperator() == CompositeFilter.Operator.NOT;
+    int count = filter.getFiltersCount();
+    if (isNot ? count != 1 : count < 2) {
+      throw OtsException.invalid(
+          "The operator %s needs %s, not %d."
+              .formatted(filter.getOperator(), isNot ? "1 filter" : "2 filters or more", count));
+    }
+    List<Predicate<Row>> operands = new ArrayList<>();
+    for (ColumnFilter operand : filter.getFiltersList()) {
+      operands.add(predicate(operand, depth + 1));
+    }
+    return switch (filter.getOperator()) {
+      case NOT -> operands.getFirst().negate();
+      case AND -> operands.stream().reduce(Predicate::and).orElseThrow();
+      case OR -> operands.stream().reduce(Predicate::or).orElseThrow();
+    };
+  }
+
+  private <M> M decode(Parser<M> parser, ByteString bytes) {
+    nestedBytes += bytes.size();
+    if (nestedBytes > NESTED_BYTES_MAX) {
+      throw OtsException.invalid(
+          "The levels of the filter have more than " + NESTED_BYTES_MAX + " bytes together.");
+    }
+    try {
+      return parser.parseFrom(bytes);
+    } catch (InvalidProtocolBufferException e) {
+      throw OtsException.invalid("The filter cannot be read: " + e.getMessage());
+    }
+  }
+}

@@ -1,0 +1,58 @@
+package io.tideline.server.tablestore.filter;
+
+import com.google.protobuf.ByteString;
+import io.tideline.server.tablestore.wire.Cell;
+import io.tideline.server.tablestore.wire.OtsException;
+import io.tideline.server.tablestore.wire.Row;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** Says which rows pass, or which of their columns. It is immutable. */
+public final class RowFilter {
+
+  /** Lets everything pass. */
+  public static final RowFilter NONE = new RowFilter(row -> true, 0, Integer.MAX_VALUE);
+
+  private final Predicate<Row> predicate;
+  private final int columnOffset;
+  private final int columnLimit;
+
+  RowFilter(Predicate<Row> predicate, int columnOffset, int columnLimit) {
+    this.predicate = predicate;
+    this.columnOffset = columnOffset;
+    this.columnLimit = columnLimit;
+  }
+
+  /**
+   * Reads the filter of a read.
+   *
+   * @throws OtsException if it is damaged or over a limit
+   */
+  public static RowFilter parse(ByteString columnFilter) {
+    return new FilterParser().filter(columnFilter);
+  }
+
+  /**
+   * Reads the column condition of a write, which cannot be a column pagination.
+   *
+   * @throws OtsException if it is damaged or over a limit
+   */
+  public static RowFilter parseCondition(ByteString columnFilter) {
+    return new FilterParser().condition(columnFilter);
+  }
+
+  /**
+   * A filter sees key columns too. For a row that is absent, pass one without any cell.
+   *
+   * @throws OtsException if a value is too long for a regular expression
+   */
+  public boolean matches(Row row) {
+    return predicate.test(row);
+  }
+
+  /** What a column pagination leaves of columns that are in the order of their names. */
+  public List<Cell> paginate(List<Cell> columns) {
+    int from = Math.min(columnOffset, columns.size());
+    return columns.subList(from, from + Math.min(columnLimit, columns.size() - from));
+  }
+}

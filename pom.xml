@@ -100,6 +100,7 @@
     <pcollections.version>5.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
     <protobuf.version>4.37.1</protobuf.version>
+    <re2j.version>1.8</re2j.version>
     <rocksdbjni.version>11.14.0</rocksdbjni.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml.version>2.7</snakeyaml.version>
@@ -471,6 +472,11 @@
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
         <version>${guava.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.re2j</groupId>
+        <artifactId>re2j</artifactId>
+        <version>${re2j.version}</version>
       </dependency>
       <dependency>
         <groupId>com.google.api.grpc</groupId>

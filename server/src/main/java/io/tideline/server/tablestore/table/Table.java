@@ -1,6 +1,7 @@
 package io.tideline.server.tablestore.table;
 
 import io.tideline.proto.v1.Store;
+import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.tablestore.proto.KeyColumn;
 import io.tideline.server.tablestore.proto.TableDefinition;
 import java.util.List;
@@ -36,5 +37,15 @@ public record Table(Store store, TableDefinition definition) {
       return Kind.ROWS;
     }
     return primaryKey().getLast().hasOption() ? Kind.AUTO_QUEUE : Kind.MANUAL_QUEUE;
+  }
+
+  /** For {@link Tables#alter}. */
+  public Table with(TableDefinition changed) {
+    return new Table(store, changed);
+  }
+
+  /** For {@link Tables#alter}. */
+  public Table with(StoreOptions changed) {
+    return new Table(store.toBuilder().setOptions(changed).build(), definition);
   }
 }

@@ -16,6 +16,7 @@ import io.tideline.proto.v1.Offence;
 import io.tideline.proto.v1.TokenInfo;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.metrics.NodeMetrics;
+import java.net.SocketAddress;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -131,14 +132,32 @@ public final class Doorkeeper {
           session,
           CheckedPermit.address(connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)));
     }
-    CheckedPermit permit =
-        new CheckedPermit(
-            this,
-            rule,
-            Credentials.identify(headers, connection, cluster.id(), accounts()),
-            connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+    return admit(
+        rule,
+        Credentials.identify(headers, connection, cluster.id(), accounts()),
+        connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+  }
+
+  /** As above, of a caller who is already identified. */
+  public Permit admit(MethodRule rule, Caller caller, @Nullable SocketAddress from) {
+    if (isOpen()) {
+      return Permit.OPEN;
+    }
+    CheckedPermit permit = new CheckedPermit(this, rule, caller, from);
     permit.admit();
     return permit;
+  }
+
+  /**
+   * Requires a method's right on a store, without counting a call against the caller's limits.
+   *
+   * @throws AccessRefusal if the caller lacks it
+   */
+  public void requireStore(
+      MethodRule rule, Caller caller, @Nullable SocketAddress from, String store) {
+    if (!isOpen()) {
+      new CheckedPermit(this, rule, caller, from).requireStore(store);
+    }
   }
 
   private Permit admitUser(

@@ -78,6 +78,12 @@ final class AccountShares {
     return known.sharesUntilMillis();
   }
 
+  void take(String account, long small, long large) {
+    Held has = heldBy(account);
+    has.small().addAndGet(small);
+    has.large().addAndGet(large);
+  }
+
   void release(String account, long small, long large) {
     if (small + large > 0) {
       Held has = heldBy(account);

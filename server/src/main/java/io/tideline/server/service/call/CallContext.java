@@ -106,6 +106,9 @@ public final class CallContext {
   /** Shared with its parts. Set before another thread knows of the call. */
   private CallWatch watch = CallWatch.OFF;
 
+  /** Null unless an adapter makes the call. Set before another thread knows of it. */
+  private @Nullable RequestMemory ofRequest;
+
   /** What is left of {@link #AT_ONCE_BYTES_MAX}. Confined to the network's thread. */
   private long atOnceBytesLeft = AT_ONCE_BYTES_MAX;
 
@@ -166,6 +169,11 @@ public final class CallContext {
   /** Before another thread knows of the call. */
   public void timeBy(CallWatch ofTheCall) {
     watch = ofTheCall;
+  }
+
+  /** Of an adapter's call: the memory of its request counts as the call's own. */
+  public void belongTo(RequestMemory request) {
+    ofRequest = request;
   }
 
   /** Measures the call for the slow log. */
@@ -275,6 +283,7 @@ public final class CallContext {
         new CallContext(end, waitMillisMax, memory, permit, forwarded, PeerCalls.NO_LIMIT);
     part.claim = claim;
     part.watch = watch;
+    part.ofRequest = ofRequest;
     part.connection = connection;
     return new Part(part);
   }
@@ -355,7 +364,8 @@ public final class CallContext {
   /** Takes memory, given back when the call has ended. */
   public synchronized void reserve(long bytes) {
     work(bytes);
-    memory.reserve(bytes, smallBytes + largeBytes, account);
+    long held = smallBytes + largeBytes + (ofRequest == null ? 0 : ofRequest.ownBytes());
+    memory.reserve(bytes, held, account);
     if (CallMemory.isSmall(bytes)) {
       smallBytes += bytes;
     } else {

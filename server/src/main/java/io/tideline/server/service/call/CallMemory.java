@@ -76,6 +76,16 @@ public final class CallMemory {
         .toException();
   }
 
+  /** Takes bytes whether there is room or not. */
+  void take(long bytes, @Nullable String account) {
+    long small = isSmall(bytes) ? bytes : 0;
+    if (account != null) {
+      shares.take(account, small, bytes - small);
+    }
+    smallBytes.addAndGet(small);
+    largeBytes.addAndGet(bytes - small);
+  }
+
   public static boolean isSmall(long bytes) {
     return bytes <= SMALL_BYTES_MAX;
   }

@@ -4,6 +4,8 @@ import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.tideline.proto.v1.Store;
 import io.tideline.server.service.error.FailureException;
+import java.util.List;
+import java.util.function.Function;
 
 /**
  * The calls that one request to an adapter makes, as its caller and within its deadline. Each
@@ -13,6 +15,15 @@ import io.tideline.server.service.error.FailureException;
  */
 public interface LocalCalls {
 
+  /** Of one request, by {@link #mapConcurrently}. */
+  int CONCURRENT_CALLS_MAX = 32;
+
+  /** Calls whose replies, and whatever else they reserve, count only until it is closed. */
+  interface Scope extends LocalCalls, AutoCloseable {
+    @Override
+    void close();
+  }
+
   /**
    * Calls a unary method of the public API. Its reply counts as the request's memory until the
    * request ends.
@@ -20,6 +31,19 @@ public interface LocalCalls {
    * @throws FailureException as the method fails
    */
   <Q extends Message, R extends Message> R call(MethodDescriptor<Q, R> method, Q request);
+
+  /** As {@link #call}, of a request in protobuf's wire format. The bytes must not change again. */
+  <R extends Message> R callEncoded(MethodDescriptor<?, R> method, byte[] request);
+
+  /**
+   * Applies work that makes calls to all items, several at once, and returns the results in the
+   * items' order. Once work has thrown, no further item begins; the first exception is thrown when
+   * the others have ended. So work catches the failures that concern only its item.
+   */
+  <T, R> List<R> mapConcurrently(List<T> items, Function<? super T, ? extends R> work);
+
+  /** Begins a scope, as for one page of a loop. */
+  Scope scope();
 
   /**
    * Describes a store without the cost of a call. It is the same object until the store changes.

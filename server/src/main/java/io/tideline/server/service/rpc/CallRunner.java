@@ -43,6 +43,7 @@ import io.tideline.server.service.error.UserErrors;
 import io.tideline.server.slowlog.CallKind;
 import io.tideline.server.slowlog.Phase;
 import io.tideline.server.slowlog.SlowLog;
+import io.tideline.server.trace.Trace;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -262,42 +263,14 @@ public final class CallRunner {
    *     and may be handled again; see {@link CallContext#waitsOut}
    * @param refusalDelay null if every refusal is told at once
    */
-  <Q> ServerCallHandler<InputStream, InputStream> unary(
+  <Q> UnaryMethod unary(
       String method,
       RequestReader<Q> reader,
       Handler<Q> handler,
       boolean isRepeatable,
       Manner manner,
       @Nullable RefusalDelay refusalDelay) {
-    Served<Q> served =
-        new Served<>(
-            method,
-            CallKind.of(method),
-            reader,
-            handler,
-            isRepeatable,
-            manner,
-            refusalDelay,
-            new AtOnceOdds());
-    return (call, headers) -> {
-      // Two, so that a second message is seen and refused rather than waited for.
-      call.request(2);
-      Permit permit = AccessGuard.permit();
-      UnaryListener<Q> listener =
-          new UnaryListener<>(
-              served, call, permit, isForwarded(headers, permit), entryBytesMax(headers, permit));
-      if (listener.context.isForwarded() && headers.containsKey(PeerCalls.ONLY_IF_SMALL)) {
-        listener.context.staySmall();
-      }
-      InboundBudget.Arriving arriving = listener.arriving;
-      if (arriving != null) {
-        arriving.onRefused(() -> listener.refuse(arriving.failure()));
-        if (manner == Manner.AT_ONCE && served.odds().isWorthTrying()) {
-          arriving.threads().stayOnLoop(headers);
-        }
-      }
-      return listener;
-    };
+    return new Served<>(method, reader, handler, isRepeatable, manner, refusalDelay);
   }
 
   /** Anybody can send the header; it counts from nodes only. */
@@ -316,15 +289,120 @@ public final class CallRunner {
   }
 
   /** A unary method. */
-  private record Served<Q>(
-      String method,
-      CallKind kind,
-      RequestReader<Q> reader,
-      Handler<Q> handler,
-      boolean isRepeatable,
-      Manner manner,
-      @Nullable RefusalDelay refusalDelay,
-      AtOnceOdds odds) {}
+  private final class Served<Q> implements UnaryMethod {
+    private final String method;
+    private final CallKind kind;
+    private final RequestReader<Q> reader;
+    private final Handler<Q> handler;
+    private final boolean isRepeatable;
+    private final Manner manner;
+    private final @Nullable RefusalDelay refusalDelay;
+    private final AtOnceOdds odds = new AtOnceOdds();
+
+    Served(
+        String method,
+        RequestReader<Q> reader,
+        Handler<Q> handler,
+        boolean isRepeatable,
+        Manner manner,
+        @Nullable RefusalDelay refusalDelay) {
+      this.method = method;
+      this.kind = CallKind.of(method);
+      this.reader = reader;
+      this.handler = handler;
+      this.isRepeatable = isRepeatable;
+      this.manner = manner;
+      this.refusalDelay = refusalDelay;
+    }
+
+    @Override
+    public ServerCall.Listener<InputStream> startCall(
+        ServerCall<InputStream, InputStream> call, Metadata headers) {
+      // Two, so that a second message is seen and refused rather than waited for.
+      call.request(2);
+      Permit permit = AccessGuard.permit();
+      UnaryListener<Q> listener =
+          new UnaryListener<>(
+              this, call, permit, isForwarded(headers, permit), entryBytesMax(headers, permit));
+      if (listener.context.isForwarded() && headers.containsKey(PeerCalls.ONLY_IF_SMALL)) {
+        listener.context.staySmall();
+      }
+      InboundBudget.Arriving arriving = listener.arriving;
+      if (arriving != null) {
+        arriving.onRefused(() -> listener.refuse(arriving.failure()));
+        if (manner == Manner.AT_ONCE && odds.isWorthTrying()) {
+          arriving.threads().stayOnLoop(headers);
+        }
+      }
+      return listener;
+    }
+
+    @Override
+    public Reply call(byte[] request, CallContext context, @Nullable SocketAddress caller) {
+      RpcMetrics.Call measured = metrics.start(method);
+      context.timeBy(slowLog.watch(kind));
+      context.cameFrom(caller);
+      context.watch().end(Phase.QUEUE);
+      context.claim(rightOfWay);
+      Failure failure;
+      try {
+        Reply reply = context.watch().call(() -> acceptAndHandle(request, context));
+        ended(context, Status.Code.OK, request.length, reply.size());
+        finish(measured, context, Status.Code.OK, request.length, reply.size());
+        return reply;
+      } catch (Exception e) {
+        failure = failed(e, context, request.length);
+      } finally {
+        context.giveUpRightOfWay();
+      }
+      if (refusalDelay != null) {
+        context.releaseAll();
+        refusalDelay.due(failure, caller, request.length, context.millisLeft()).join();
+      }
+      finish(measured, context, ErrorMapper.code(failure.reason()), request.length, 0);
+      throw failure.toException();
+    }
+
+    private Reply acceptAndHandle(byte[] request, CallContext context) throws Exception {
+      context.refuseIfOver();
+      Q parsed = accept(reader, request, false, context, null);
+      context.accepted();
+      return handle(parsed, context);
+    }
+
+    private void finish(
+        RpcMetrics.Call measured,
+        CallContext context,
+        Status.Code code,
+        int requestSize,
+        int replySize) {
+      Trace trace = context.trace();
+      if (trace != null) {
+        TracedCalls.ended(trace, method, code);
+      }
+      measured.finish(code.name(), requestSize, replySize);
+    }
+
+    Reply handle(Q parsed, CallContext context) throws Exception {
+      return isRepeatable
+          ? Handler.repeat(handler, parsed, context)
+          : handler.handle(parsed, context);
+    }
+
+    /** Tells the slow log and the audit log. */
+    void ended(CallContext context, Status.Code code, int requestSize, int replySize) {
+      logIfSlow(method, kind, context, code, requestSize, replySize);
+      context.permit().answered(code.name(), replySize);
+    }
+
+    /** Ends a call that has thrown; returns what its caller is told. */
+    Failure failed(Exception thrown, CallContext context, int requestSize) {
+      Failure failure =
+          UserErrors.told(context.withWhatWasSeen(CallErrors.toFailure(thrown)), context.permit());
+      ended(context, ErrorMapper.code(failure.reason()), requestSize, 0);
+      return failure;
+    }
+  }
 
   /** One call; gRPC calls back one method at a time. */
   private final class UnaryListener<Q> extends ServerCall.Listener<InputStream> {
@@ -357,7 +435,7 @@ public final class CallRunner {
         int entryBytesMax) {
       this.served = served;
       this.call = call;
-      this.measured = metrics.start(served.method(), forwarded);
+      this.measured = metrics.start(served.method, forwarded);
       this.context =
           new CallContext(
               Context.current().getDeadline(),
@@ -366,7 +444,7 @@ public final class CallRunner {
               permit,
               forwarded,
               entryBytesMax);
-      context.timeBy(slowLog.watch(served.kind()));
+      context.timeBy(slowLog.watch(served.kind));
     }
 
     @Override
@@ -398,7 +476,7 @@ public final class CallRunner {
     private void answerAtOnce(CallThreads threads) {
       long start = monotonic.nanos();
       boolean isAnswered = answer(this::runAtOnce);
-      served.odds().note(isAnswered, monotonic.nanos() - start);
+      served.odds.note(isAnswered, monotonic.nanos() - start);
       if (isAnswered) {
         answeredAtOnce.increment();
       } else {
@@ -414,8 +492,7 @@ public final class CallRunner {
       context.claim(rightOfWay);
       try {
         Reply reply = context.watch().call(run::call);
-        ended(Status.Code.OK, reply.size());
-        context.permit().answered(Status.Code.OK.name(), reply.size());
+        served.ended(context, Status.Code.OK, requestSize, reply.size());
         call.sendHeaders(new Metadata());
         call.sendMessage(reply.toStream());
         // Before the caller can know of the answer: his next call must not be refused for this one.
@@ -425,11 +502,8 @@ public final class CallRunner {
       } catch (MemoryOnly.Miss wouldWait) {
         return false;
       } catch (Exception e) {
-        Failure failure =
-            UserErrors.told(context.withWhatWasSeen(CallErrors.toFailure(e)), context.permit());
-        context.permit().answered(ErrorMapper.code(failure.reason()).name(), 0);
-        ended(ErrorMapper.code(failure.reason()), 0);
-        RefusalDelay delay = served.refusalDelay();
+        Failure failure = served.failed(e, context, requestSize);
+        RefusalDelay delay = served.refusalDelay;
         if (delay == null) {
           fail(failure, requestSize);
         } else {
@@ -441,10 +515,6 @@ public final class CallRunner {
       }
       accepted = null;
       return true;
-    }
-
-    private void ended(Status.Code code, int replySize) {
-      logIfSlow(served.method(), served.kind(), context, code, requestSize, replySize);
     }
 
     private void failAfter(RefusalDelay delay, Failure failure, int requestSize) {
@@ -475,11 +545,11 @@ public final class CallRunner {
 
     private Reply runAtOnce() throws Exception {
       Q parsed = accepted();
-      return new MemoryOnly().call(() -> handle(parsed));
+      return new MemoryOnly().call(() -> served.handle(parsed, context));
     }
 
     private Reply run() throws Exception {
-      return handle(accepted());
+      return served.handle(accepted(), context);
     }
 
     private Q accepted() throws InterruptedException {
@@ -487,16 +557,10 @@ public final class CallRunner {
         byte[] bytes = request;
         // Nobody but the parser needs them any more.
         request = null;
-        accepted = accept(served.reader(), bytes, tooManyRequests, context, arriving);
+        accepted = accept(served.reader, bytes, tooManyRequests, context, arriving);
         context.accepted();
       }
       return accepted;
-    }
-
-    private Reply handle(Q parsed) throws Exception {
-      return served.isRepeatable()
-          ? Handler.repeat(served.handler(), parsed, context)
-          : served.handler().handle(parsed, context);
     }
 
     @Override

@@ -71,7 +71,7 @@ final class ArchitectureTest {
           .layer("search")
           .layer("tail", "delivery")
           .layer("records", "conversation")
-          .layer("multiplex")
+          .layer("multiplex", "local")
           .layer("write")
           .layer("read")
           .layer("routing")

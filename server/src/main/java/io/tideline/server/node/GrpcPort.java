@@ -22,6 +22,7 @@ import io.tideline.server.host.ReplicaHost;
 import io.tideline.server.http.HttpPort;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.service.GrpcServices;
+import io.tideline.server.service.local.LocalDoor;
 import io.tideline.server.service.admin.JavaCallers;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.monitor.ForwardedWrites;
@@ -90,6 +91,7 @@ final class GrpcPort {
       new ScheduledThreadPoolExecutor(
           1, Thread.ofPlatform().daemon().name("tail-heartbeats").factory());
   private final GrpcServices services;
+  private final LocalDoor localDoor;
   private final Server server;
 
   /**
@@ -191,6 +193,7 @@ final class GrpcPort {
             monotonic);
     services.definitions().stream().map(EagerRequests::of).forEach(builder::addService);
     services.bindTo(metrics);
+    this.localDoor = new LocalDoor(services.definitions(), runner, door, host.catalog());
     this.server = builder.build();
     setHealth(ServingStatus.NOT_SERVING);
     try {
@@ -230,6 +233,11 @@ final class GrpcPort {
   /** The port that was bound. */
   int port() {
     return server.getPort();
+  }
+
+  /** The same services, for adapters inside the node. */
+  LocalDoor localDoor() {
+    return localDoor;
   }
 
   /** Has the health service report SERVING for all services. */

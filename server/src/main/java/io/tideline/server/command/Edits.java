@@ -163,7 +163,7 @@ final class Edits {
     return announcement == null || !isManual(context);
   }
 
-  private static boolean isManual(ApplyContext context) {
+  static boolean isManual(ApplyContext context) {
     return context.state().options().sequenceMode() == SequenceMode.SEQUENCE_MODE_MANUAL;
   }
 

@@ -11,8 +11,10 @@ import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.Message;
+import io.tideline.proto.v1.UpdateMode;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.fields.FieldOperations;
+import io.tideline.server.fields.UpdateModes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -26,6 +28,8 @@ public final class FieldUpdates {
 
   private static final FieldUpdateOutcome CONFLICT =
       FieldUpdateOutcome.newBuilder().setConflict(true).build();
+
+  private static final Message NO_FIELDS = Message.getDefaultInstance();
 
   private final ApplyContext context;
   private final Command.UpdateFields command;
@@ -68,28 +72,50 @@ public final class FieldUpdates {
     RememberedUpdate first =
         update.getRequestId().isEmpty() ? null : context.rememberedUpdate(key());
     if (first != null) {
-      return repeated(first, present == null ? Message.getDefaultInstance() : present.getMessage());
+      return repeated(first, present == null ? NO_FIELDS : present.getMessage());
     }
     if (present == null || !isAsExpected()) {
       return CONFLICT;
     }
+    UpdateMode mode = update.getMode();
+    boolean exists = row == null ? meta != null : hasFields(present);
+    if (exists && UpdateModes.needsAbsent(mode)) {
+      return refused(
+          row == null
+              ? ErrorReason.ERROR_REASON_META_ALREADY_EXISTS
+              : ErrorReason.ERROR_REASON_SEQUENCE_ID_EXISTS,
+          "");
+    }
+    if (!exists && !UpdateModes.allowsAbsent(mode) && !update.getCreateIfAbsent()) {
+      return CONFLICT;
+    }
+    if (!exists && update.hasMode() && onlyRemoves()) {
+      return finish(RememberedUpdate.newBuilder(), NO_FIELDS, false);
+    }
+    if (UpdateModes.deletes(mode)) {
+      return delete();
+    }
+    boolean startsAnew = !exists || UpdateModes.replaces(mode);
     try {
-      return write(
-          present,
+      Message fields =
           FieldOperations.apply(
-              present.getMessage(), update.getOperationsMap(), update.getBytesMax()));
+              startsAnew ? NO_FIELDS : present.getMessage(),
+              update.getOperationsMap(),
+              update.getBytesMax());
+      if (startsAnew && command.sequenceId().isPresent() && Edits.isManual(context)) {
+        return put(fields);
+      }
+      return exists || command.sequenceId().isEmpty() ? write(present, fields) : CONFLICT;
     } catch (FieldOperations.Refused refused) {
       return FieldUpdateOutcome.newBuilder().setRefusal(refused.refusal()).build();
     }
   }
 
-  /** What is updated, meta as the message of an entry; null if there is nothing to update. */
+  /** What is stored, meta as the message of an entry; empty if nothing is, null if damaged. */
   private @Nullable Entry present() {
     try {
       if (row != null) {
-        Entry entry = Entry.parseFrom(row.value());
-        boolean hasFields = entry.getKind() == EntryKind.ENTRY_KIND_MESSAGE && !entry.getRecalled();
-        return hasFields ? entry : null;
+        return Entry.parseFrom(row.value());
       }
       if (meta != null) {
         return Entry.newBuilder().setMessage(Message.parseFrom(meta.value())).build();
@@ -98,7 +124,16 @@ public final class FieldUpdates {
       // It must not stop every replica. The caller reads it after the conflict, and reports it.
       return null;
     }
-    return update.getCreateIfAbsent() ? Entry.getDefaultInstance() : null;
+    return Entry.getDefaultInstance();
+  }
+
+  private static boolean hasFields(Entry entry) {
+    return entry.getKind() == EntryKind.ENTRY_KIND_MESSAGE && !entry.getRecalled();
+  }
+
+  private boolean onlyRemoves() {
+    return update.getOperationsMap().values().stream()
+        .allMatch(operation -> operation.hasRemove() || operation.hasRemoveFromSet());
   }
 
   private boolean isAsExpected() {
@@ -118,8 +153,7 @@ public final class FieldUpdates {
             row == null
                 ? fields
                 : present.toBuilder().setMessage(fields).setRevision(entryRevision).build());
-    RememberedUpdate.Builder result =
-        RememberedUpdate.newBuilder().putAllSums(named(fields, FieldOperation::hasIncrement));
+    RememberedUpdate.Builder result = sums(fields);
     int writtenBytes = value.length + result.build().getSerializedSize();
     if (writtenBytes > command.roomBytes()) {
       return needsRoom(writtenBytes);
@@ -132,6 +166,9 @@ public final class FieldUpdates {
       context.out.put(timeline, id, row.timestampMillis(), row.kind(), value);
       result.setRevision(Integer.toUnsignedLong(entryRevision));
     }
+    if (update.hasMode()) {
+      result.setTimeMs(row == null ? context.stamp : row.timestampMillis());
+    }
     if (!update.getAnnouncement().isEmpty()) {
       result.setChangeSequenceId(
           context.append(
@@ -139,16 +176,71 @@ public final class FieldUpdates {
               EntryKind.ENTRY_KIND_CHANGE_VALUE,
               update.getAnnouncement().toByteArray()));
     }
+    return finish(result, fields, false);
+  }
+
+  /** It fits its room, because all its fields come from the command. */
+  private FieldUpdateOutcome put(Message fields) throws IOException {
+    long id = command.sequenceId().orElseThrow();
+    byte[] value =
+        ProtoFormat.encode(
+            Entry.newBuilder().setKind(EntryKind.ENTRY_KIND_MESSAGE).setMessage(fields).build());
+    PutResult put =
+        TimelineStateMachine.put(
+            context,
+            new Command.Put(
+                command.timeline(), id, true, EntryKind.ENTRY_KIND_MESSAGE_VALUE, value));
+    if (put instanceof PutResult.Trimmed trimmed) {
+      return refused(
+          ErrorReason.ERROR_REASON_NOT_RETAINED, "above " + trimmed.trimmedThroughSequenceId());
+    }
+    ApplyContext.Row written = context.row(command.timeline(), id);
+    int revision = written == null ? 0 : Revision.of(written.value());
+    return finish(
+        sums(fields).setRevision(Integer.toUnsignedLong(revision)).setTimeMs(context.stamp),
+        fields,
+        true);
+  }
+
+  private FieldUpdateOutcome delete() throws IOException {
+    RememberedUpdate.Builder result = RememberedUpdate.newBuilder();
+    if (meta != null) {
+      context.deleteMeta(command.timeline(), meta);
+      return finish(result, NO_FIELDS, false);
+    }
+    Command.Announcement announcement =
+        update.getAnnouncement().isEmpty()
+            ? null
+            : new Command.Announcement(
+                EntryKind.ENTRY_KIND_CHANGE_VALUE, update.getAnnouncement().toByteArray());
+    Command.DeleteEntry delete =
+        new Command.DeleteEntry(
+            command.timeline(), command.sequenceId().orElseThrow(), announcement, new byte[0]);
+    return Edits.delete(context, delete) instanceof EditResult.Done(long changeSequenceId)
+        ? finish(result.setChangeSequenceId(changeSequenceId), NO_FIELDS, false)
+        : CONFLICT;
+  }
+
+  private RememberedUpdate.Builder sums(Message fields) {
+    return RememberedUpdate.newBuilder().putAllSums(named(fields, FieldOperation::hasIncrement));
+  }
+
+  private FieldUpdateOutcome finish(
+      RememberedUpdate.Builder result, Message fields, boolean isPut) {
     if (!update.getRequestId().isEmpty()) {
       result.setFingerprint(fingerprint()).setExpiresAtMs(Edits.forgottenAtMillis(context));
       context.putRememberedUpdate(key(), result.build());
     }
-    return done(result.build(), fields, false);
+    return FieldUpdateOutcome.newBuilder()
+        .setDone(done(result.build(), fields).setIsPut(isPut))
+        .build();
   }
 
   private FieldUpdateOutcome repeated(RememberedUpdate first, Message present) {
     if (first.getFingerprint() == fingerprint()) {
-      return done(first, present, true);
+      return FieldUpdateOutcome.newBuilder()
+          .setDone(done(first, present).setDuplicate(true))
+          .build();
     }
     return FieldUpdateOutcome.newBuilder()
         .setRefusal(
@@ -158,12 +250,20 @@ public final class FieldUpdates {
         .build();
   }
 
-  private FieldUpdateOutcome done(RememberedUpdate result, Message fields, boolean duplicate) {
+  /** Of the entry or meta as a whole. */
+  private FieldUpdateOutcome refused(ErrorReason reason, String limit) {
+    FieldUpdateOutcome.Refusal.Builder refusal =
+        FieldUpdateOutcome.Refusal.newBuilder().setReason(reason).setLimit(limit);
+    command.sequenceId().ifPresent(id -> refusal.setValue(Long.toString(id)));
+    return FieldUpdateOutcome.newBuilder().setRefusal(refusal).build();
+  }
+
+  private FieldUpdateOutcome.Done.Builder done(RememberedUpdate result, Message fields) {
     FieldUpdateOutcome.Done.Builder done =
         FieldUpdateOutcome.Done.newBuilder()
             .setRevision(result.getRevision())
             .setChangeSequenceId(result.getChangeSequenceId())
-            .setDuplicate(duplicate);
+            .setTimeMs(result.getTimeMs());
     if (!update.getOmitValues()) {
       Message values =
           Message.newBuilder()
@@ -172,7 +272,7 @@ public final class FieldUpdates {
               .build();
       done.setValues(UnsafeByteOperations.unsafeWrap(ProtoFormat.encode(values)));
     }
-    return FieldUpdateOutcome.newBuilder().setDone(done).build();
+    return done;
   }
 
   /** Those of the fields that have an operation of some kind. */
@@ -194,9 +294,12 @@ public final class FieldUpdates {
   }
 
   private long fingerprint() {
-    FieldUpdate operations =
-        FieldUpdate.newBuilder().putAllOperations(update.getOperationsMap()).build();
-    return DedupRecord.fingerprint(0, ProtoFormat.encode(operations));
+    FieldUpdate.Builder change =
+        FieldUpdate.newBuilder().putAllOperations(update.getOperationsMap());
+    if (UpdateModes.replaces(update.getMode()) || UpdateModes.deletes(update.getMode())) {
+      change.getModeBuilder().setEffect(update.getMode().getEffect());
+    }
+    return DedupRecord.fingerprint(0, ProtoFormat.encode(change.build()));
   }
 
   private byte[] key() {

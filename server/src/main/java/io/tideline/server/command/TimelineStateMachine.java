@@ -283,7 +283,7 @@ public final class TimelineStateMachine implements StateMachine {
     };
   }
 
-  private static PutResult put(ApplyContext context, Command.Put put) throws IOException {
+  static PutResult put(ApplyContext context, Command.Put put) throws IOException {
     if (context.state().options().sequenceMode() != SequenceMode.SEQUENCE_MODE_MANUAL) {
       return new PutResult.NotManual();
     }

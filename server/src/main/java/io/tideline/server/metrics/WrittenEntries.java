@@ -34,6 +34,8 @@ public final class WrittenEntries {
         entries += count(fanOut.results());
       } else if (result instanceof PutResult.Done) {
         entries++;
+      } else if (result instanceof CommandResult.FieldsUpdated updated) {
+        entries += updated.outcome().getDone().getIsPut() ? 1 : 0;
       } else if (result instanceof LoadResult load) {
         entries += load.written();
       }

@@ -135,8 +135,17 @@ public final class MetaCalls {
   public Reply update(UpdateMetaRequest sent, CallContext context) throws Exception {
     validator.validate(sent);
     UpdateMetaRequest request = sent;
-    if (sent.getOperationsCount() > 0) {
+    boolean isAppliedInLog = sent.getOperationsCount() > 0 || sent.hasMode();
+    if (isAppliedInLog) {
       operations.requireActive();
+      if (sent.hasMode()) {
+        OperationWrites.requireRights(
+            sent.getStore(),
+            sent.getMode(),
+            sent.getOperationsMap(),
+            sent.getOmitValues(),
+            context);
+      }
       if (!OperationWrites.maySeeValues(sent.getStore(), context)) {
         request = sent.toBuilder().setOmitValues(true).build();
       }
@@ -152,7 +161,7 @@ public final class MetaCalls {
     if (elsewhere.isPresent()) {
       return elsewhere.get();
     }
-    if (request.getOperationsCount() > 0) {
+    if (isAppliedInLog) {
       return operate(request, store, partition, key, context);
     }
     Lock lock = updating.of(partition.partitionId(), key);
@@ -177,6 +186,9 @@ public final class MetaCalls {
             .setRequestId(request.getRequestId())
             .setCreateIfAbsent(request.getCreateIfAbsent())
             .setOmitValues(request.getOmitValues());
+    if (request.hasMode()) {
+      update.setMode(request.getMode());
+    }
     OperationWrites.Subject subject =
         new OperationWrites.Subject(
             store.name(),
@@ -196,6 +208,7 @@ public final class MetaCalls {
         UpdateMetaResponse.newBuilder()
             .setRevision(updated.done().getRevision())
             .setDuplicate(updated.done().getDuplicate())
+            .setUpdateTimeMs(updated.done().getTimeMs())
             .setSessionToken(updated.sessionToken())
             .build(),
         UpdateMetaResponse.VALUES_FIELD_NUMBER);

@@ -5,8 +5,11 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
 
 import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.UpdateMetaRequest;
+import io.tideline.proto.v1.UpdateMode;
+import io.tideline.proto.v1.UpdateRequest;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.fields.FieldOperations;
+import io.tideline.server.fields.UpdateModes;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
@@ -20,15 +23,46 @@ final class OperationValidator {
 
   private OperationValidator() {}
 
+  static void validate(MessageValidator messages, UpdateRequest request) {
+    if (request.hasMode()) {
+      validateMode(
+          request.getMode(),
+          request.getOperationsCount(),
+          request.hasCondition() || request.hasExpectedRevision());
+    }
+    validate(
+        messages,
+        request.hasMode(),
+        request.getOperationsMap(),
+        request.getSetFieldsMap(),
+        request.getRemoveFieldsList());
+  }
+
   static void validate(MessageValidator messages, UpdateMetaRequest request) {
+    if (request.hasMode()) {
+      validateMode(
+          request.getMode(),
+          request.getOperationsCount(),
+          request.hasCondition() || request.hasExpectedRevision());
+      if (request.getCreateIfAbsent()) {
+        throw Check.refuse(
+            ERROR_REASON_OUT_OF_RANGE,
+            FieldPath.of("create_if_absent"),
+            true,
+            "false beside mode",
+            "is set beside mode; use mode.existence");
+      }
+    }
     // An older node would ignore these two beside set_fields.
     Check.required(
         request.getOperationsCount() > 0
+            || request.hasMode()
             || (!request.getCreateIfAbsent() && request.getRequestId().isEmpty()),
         OPERATIONS,
         "with create_if_absent or request_id, give the changes as operations");
     validate(
         messages,
+        request.hasMode(),
         request.getOperationsMap(),
         request.getSetFieldsMap(),
         request.getRemoveFieldsList());
@@ -43,13 +77,47 @@ final class OperationValidator {
     }
   }
 
+  private static void validateMode(UpdateMode mode, int operations, boolean isConditional) {
+    FieldPath existence = FieldPath.of("mode").field("existence");
+    Check.known(
+        FieldPath.of("mode").field("effect"),
+        mode.getEffect(),
+        mode.getEffectValue(),
+        UpdateMode.Effect.EFFECT_DELETE_VALUE);
+    Check.known(
+        existence,
+        mode.getExistence(),
+        mode.getExistenceValue(),
+        UpdateMode.Existence.EXISTENCE_FORBIDDEN_VALUE);
+    if (!UpdateModes.deletes(mode)) {
+      Check.required(operations > 0, OPERATIONS, "with a mode, give the changes as operations");
+    } else if (operations > 0) {
+      throw Check.refuse(
+          ERROR_REASON_OUT_OF_RANGE,
+          OPERATIONS,
+          operations,
+          "0 in a deletion",
+          "has %d elements, but must have 0 in a deletion; leave them out".formatted(operations));
+    }
+    if (isConditional && UpdateModes.allowsAbsent(mode)) {
+      throw Check.refuse(
+          ERROR_REASON_OUT_OF_RANGE,
+          existence,
+          mode.getExistence(),
+          "EXISTENCE_REQUIRED in a conditional update",
+          "is %s beside condition or expected_revision, which need EXISTENCE_REQUIRED; leave one out"
+              .formatted(mode.getExistence()));
+    }
+  }
+
   /** Either operations, or fields to set and to remove. */
-  static void validate(
+  private static void validate(
       MessageValidator messages,
+      boolean hasMode,
       Map<String, FieldOperation> operations,
       Map<String, Value> setFields,
       List<String> removeFields) {
-    if (operations.isEmpty()) {
+    if (operations.isEmpty() && !hasMode) {
       messages.validateChange(setFields, removeFields);
       return;
     }

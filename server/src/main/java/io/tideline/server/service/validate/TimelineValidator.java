@@ -142,11 +142,7 @@ public final class TimelineValidator {
 
   public void validate(UpdateRequest request) {
     validateNotExtreme(SEQUENCE_ID, request.getSequenceId());
-    OperationValidator.validate(
-        messages,
-        request.getOperationsMap(),
-        request.getSetFieldsMap(),
-        request.getRemoveFieldsList());
+    OperationValidator.validate(messages, request);
     FilterValidator.validate(
         FieldPath.of("condition"), request.hasCondition(), request.getCondition());
     StoreValidator.validateRequestId(request.getRequestId());

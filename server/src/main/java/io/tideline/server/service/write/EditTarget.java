@@ -1,6 +1,7 @@
 package io.tideline.server.service.write;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SEQUENCE_MODE;
 
 import com.google.protobuf.ByteString;
 import io.tideline.manager.StoreDescriptor;
@@ -8,8 +9,11 @@ import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.Message;
+import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineId;
+import io.tideline.proto.v1.UpdateMode;
 import io.tideline.proto.v1.UpdateRequest;
+import io.tideline.server.fields.UpdateModes;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Pace;
@@ -27,6 +31,23 @@ record EditTarget(
 
   ByteString token(long position) {
     return SessionToken.of(partition.partitionId(), position);
+  }
+
+  /** Throws if the mode may create the entry, but the store gives the ids. */
+  void requireAllows(UpdateMode mode) {
+    if (UpdateModes.allowsAbsent(mode)
+        && !UpdateModes.deletes(mode)
+        && store.options().getSequenceMode() != SequenceMode.SEQUENCE_MODE_MANUAL) {
+      throw about(
+              Failure.of(
+                      ERROR_REASON_SEQUENCE_MODE,
+                      "mode.existence is %s, which may create entry %d, but store %s gives the ids; use Append, or a MANUAL store"
+                          .formatted(mode.getExistence(), id, store.name()))
+                  .withField("mode.existence")
+                  .withValue(mode.getExistence().name())
+                  .withLimit("MANUAL stores"))
+          .toException();
+    }
   }
 
   /** Throws unless the entry has fields, and meets the conditions of the request. */

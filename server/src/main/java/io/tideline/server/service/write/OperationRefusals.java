@@ -27,6 +27,13 @@ final class OperationRefusals {
     if (refusal.getReason() == ErrorReason.ERROR_REASON_MESSAGE_KEY_REUSED) {
       return FieldPath.of("request_id");
     }
+    if (refusal.getReason() == ErrorReason.ERROR_REASON_SEQUENCE_ID_EXISTS
+        || refusal.getReason() == ErrorReason.ERROR_REASON_NOT_RETAINED) {
+      return FieldPath.of("sequence_id");
+    }
+    if (refusal.getReason() == ErrorReason.ERROR_REASON_META_ALREADY_EXISTS) {
+      return FieldPath.of("timeline");
+    }
     FieldPath all = FieldPath.of("operations");
     String name = refusal.getFieldName();
     if (name.isEmpty()) {
@@ -55,6 +62,11 @@ final class OperationRefusals {
       case ERROR_REASON_REQUIRED -> "would leave no field; keep one, or delete the entry or meta";
       case ERROR_REASON_MESSAGE_KEY_REUSED ->
           "was used for other operations; give each update an id of its own";
+      case ERROR_REASON_SEQUENCE_ID_EXISTS ->
+          "is %s, which has an entry, but the mode forbids one; use another id".formatted(value);
+      case ERROR_REASON_META_ALREADY_EXISTS -> "has meta, but the mode forbids that; update it";
+      case ERROR_REASON_NOT_RETAINED ->
+          "is %s, which was trimmed and could not be read; use an id %s".formatted(value, limit);
       default -> throw new IllegalArgumentException("a refusal as " + refusal.getReason());
     };
   }

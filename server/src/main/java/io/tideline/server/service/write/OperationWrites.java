@@ -14,10 +14,12 @@ import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.TimelineId;
+import io.tideline.proto.v1.UpdateMode;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandResult;
 import io.tideline.server.command.FieldUpdates;
 import io.tideline.server.command.ProtoFormat;
+import io.tideline.server.fields.UpdateModes;
 import io.tideline.server.json.JsonValues;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.WriteOutcome;
@@ -119,6 +121,22 @@ public final class OperationWrites {
   /** Only the node that the client called can tell, so ask before the call is passed on. */
   public static boolean maySeeValues(String store, CallContext context) {
     return context.permit().allows(Need.NEED_READ, store);
+  }
+
+  /** The rights that a mode needs beside the method's own; likewise asked before that. */
+  public static void requireRights(
+      String store,
+      UpdateMode mode,
+      Map<String, FieldOperation> operations,
+      boolean omitsValues,
+      CallContext context) {
+    if (UpdateModes.deletes(mode)) {
+      context.permit().requireAlso(Need.NEED_EDIT, store);
+    }
+    if (!omitsValues
+        && operations.values().stream().anyMatch(one -> !one.hasSet() && !one.hasRemove())) {
+      context.permit().requireAlso(Need.NEED_READ, store);
+    }
   }
 
   /**

@@ -32,6 +32,7 @@ import io.tideline.server.command.Command;
 import io.tideline.server.command.DeleteTimelineResult;
 import io.tideline.server.command.EditResult;
 import io.tideline.server.command.RememberedEdit;
+import io.tideline.server.fields.UpdateModes;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.service.call.CallContext;
@@ -158,8 +159,16 @@ public final class TimelineEdits {
 
   public Reply update(UpdateRequest request, CallContext context) throws Exception {
     validator.validate(request);
-    if (request.getOperationsCount() > 0) {
+    if (request.getOperationsCount() > 0 || request.hasMode()) {
       operations.requireActive();
+      if (request.hasMode()) {
+        OperationWrites.requireRights(
+            request.getStore(),
+            request.getMode(),
+            request.getOperationsMap(),
+            request.getOmitValues(),
+            context);
+      }
       UpdateRequest allowed =
           OperationWrites.maySeeValues(request.getStore(), context)
               ? request
@@ -204,9 +213,16 @@ public final class TimelineEdits {
             .putAllOperations(request.getOperationsMap())
             .setRequestId(request.getRequestId())
             .setOmitValues(request.getOmitValues());
+    if (request.hasMode()) {
+      target.requireAllows(request.getMode());
+      update.setMode(request.getMode());
+    }
     if (request.getAnnounce()) {
-      update.setAnnouncement(
-          ByteString.copyFrom(StoredEntry.ofChange(target.id(), ChangeType.CHANGE_TYPE_UPDATED)));
+      ChangeType type =
+          UpdateModes.deletes(request.getMode())
+              ? ChangeType.CHANGE_TYPE_DELETED
+              : ChangeType.CHANGE_TYPE_UPDATED;
+      update.setAnnouncement(ByteString.copyFrom(StoredEntry.ofChange(target.id(), type)));
     }
     OperationWrites.Subject subject =
         new OperationWrites.Subject(
@@ -227,6 +243,7 @@ public final class TimelineEdits {
             .setRevision((int) updated.done().getRevision())
             .setChangeSequenceId(updated.done().getChangeSequenceId())
             .setDuplicate(updated.done().getDuplicate())
+            .setAppendTimeMs(updated.done().getTimeMs())
             .setSessionToken(updated.sessionToken())
             .build(),
         UpdateResponse.VALUES_FIELD_NUMBER);

@@ -22,7 +22,9 @@ import io.tideline.proto.v1.StoreServiceGrpc;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -74,15 +76,31 @@ public final class StoreClient {
   /** A store and its partitions. Errors: STORE_NOT_FOUND. */
   public StoreDescription describe(String store) {
     DescribeStoreResponse response =
-        Caller.await(
-            caller.call(
-                StoreServiceGrpc.getDescribeStoreMethod(),
-                DescribeStoreRequest.newBuilder().setName(store).build(),
-                WriteKind.READ,
-                store,
-                settings),
-            false);
+        describe(DescribeStoreRequest.newBuilder().setName(store).build());
     return WireStores.description(response.getStore(), response.getPartitionsList());
+  }
+
+  /** What programs note about a store, sorted by name. Errors: STORE_NOT_FOUND. */
+  public Map<String, byte[]> annotations(String store) {
+    Map<String, byte[]> annotations = new TreeMap<>();
+    describe(DescribeStoreRequest.newBuilder().setName(store).setWithoutPartitions(true).build())
+        .getStore()
+        .getOptions()
+        .getAnnotations()
+        .getValuesMap()
+        .forEach((name, value) -> annotations.put(name, value.toByteArray()));
+    return annotations;
+  }
+
+  private DescribeStoreResponse describe(DescribeStoreRequest request) {
+    return Caller.await(
+        caller.call(
+            StoreServiceGrpc.getDescribeStoreMethod(),
+            request,
+            WriteKind.READ,
+            request.getName(),
+            settings),
+        false);
   }
 
   /** All live stores, by name. */

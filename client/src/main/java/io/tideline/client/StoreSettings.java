@@ -1,9 +1,12 @@
 package io.tideline.client;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.tideline.client.search.IndexKind;
 import io.tideline.client.search.IndexSchema;
+import io.tideline.proto.v1.Annotations;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -60,6 +63,17 @@ public abstract sealed class StoreSettings<B extends StoreSettings<B>>
    */
   public B loading(String note) {
     return set("loading", note);
+  }
+
+  /**
+   * Replaces what programs note about the store; {@link StoreClient#annotations} reads it.
+   *
+   * @param annotations at most 16, of 32 KiB together with their names
+   */
+  public B annotations(Map<String, byte[]> annotations) {
+    Annotations.Builder wire = Annotations.newBuilder();
+    annotations.forEach((name, value) -> wire.putValues(name, ByteString.copyFrom(value)));
+    return set("annotations", wire.build());
   }
 
   /** Copies of each partition: 1, 3 or 5. */

@@ -126,6 +126,7 @@ final class StoreChanges {
 
   CatalogOutcome alter(AlterStore alter) {
     return live(alter.getName())
+        .filter(store -> alter.getStoreId() == 0 || alter.getStoreId() == store.storeId())
         .map(store -> alter(store, alter))
         .orElseGet(() -> Outcomes.storeNotFound(alter.getName()));
   }
@@ -142,6 +143,10 @@ final class StoreChanges {
       if (alter.hasExpectedMetaIndex()
           && !alter.getExpectedMetaIndex().equals(present.getMetaIndex())) {
         return CatalogOutcome.newBuilder().setUnexpectedIndex("meta_index").build();
+      }
+      if (alter.hasExpectedAnnotations()
+          && !alter.getExpectedAnnotations().equals(present.getAnnotations())) {
+        return CatalogOutcome.newBuilder().setUnexpectedIndex("annotations").build();
       }
     }
     return Outcomes.done(

@@ -13,9 +13,11 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_UNKNOWN_ENUM_VALUE;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.tideline.it.harness.Wire;
 import io.tideline.proto.v1.AlterStoreRequest;
+import io.tideline.proto.v1.Annotations;
 import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.DropStoreRequest;
@@ -28,8 +30,10 @@ import io.tideline.proto.v1.RecoverStoreRequest;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StorageType;
 import io.tideline.proto.v1.StoreOptions;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Wrong requests to {@code StoreService}. */
@@ -82,6 +86,27 @@ final class BadStoreRequests {
             "options.loading",
             "257 bytes",
             "256 bytes"),
+        invalid(
+            "annotation of 32 KiB and its name",
+            annotate(List.of("a"), 32 << 10),
+            ERROR_REASON_TOO_LARGE,
+            "options.annotations",
+            "32769 bytes",
+            "32768 bytes"),
+        invalid(
+            "17 annotations",
+            annotate(IntStream.range(0, 17).mapToObj(i -> "a" + i).toList(), 1),
+            ERROR_REASON_TOO_MANY,
+            "options.annotations",
+            "17",
+            "16"),
+        invalid(
+            "annotation with a capital",
+            annotate(List.of("Owner"), 1),
+            ERROR_REASON_INVALID_NAME,
+            "options.annotations.values[\"Owner\"]",
+            "Owner",
+            "[a-z][a-z0-9_.-]{0,62}"),
         missing(
             "describe without a name",
             w -> w.stores().describeStore(DescribeStoreRequest.getDefaultInstance()),
@@ -245,7 +270,7 @@ final class BadStoreRequests {
             ERROR_REASON_INVALID_NAME,
             "update_fields[0]",
             "sequence_mode",
-            "audit_all, dedup_window_ms, loading, message_index, meta_index, replicas, retention_max_bytes, retention_max_entries, storage_type,"
+            "annotations, audit_all, dedup_window_ms, loading, message_index, meta_index, replicas, retention_max_bytes, retention_max_entries, storage_type,"
                 + " ttl_ms"));
   }
 
@@ -353,6 +378,12 @@ final class BadStoreRequests {
     CreateStoreRequest.Builder request =
         CreateStoreRequest.newBuilder().setName("spoilt").addIdentifierSchema(string("name"));
     return wire -> wire.stores().createStore(spoil.apply(request.clone()).build());
+  }
+
+  private static Consumer<Wire> annotate(List<String> names, int valueBytes) {
+    Annotations.Builder annotations = Annotations.newBuilder();
+    names.forEach(name -> annotations.putValues(name, ByteString.copyFrom(new byte[valueBytes])));
+    return options(o -> o.setAnnotations(annotations));
   }
 
   static Consumer<Wire> options(UnaryOperator<StoreOptions.Builder> spoil) {

@@ -4,6 +4,7 @@ import io.tideline.manager.CatalogImage;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.StoreState;
+import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.command.PartitionOptions;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.RaftGroup.FirstElection;
@@ -284,8 +285,13 @@ public final class CatalogFollower {
     }
   }
 
+  /** Without the annotations, which no partition needs. */
   public static PartitionOptions optionsOf(StoreDescriptor store) {
-    return new PartitionOptions(store.options(), store.optionsRevision(), store.clusterVersion());
+    StoreOptions options =
+        store.options().hasAnnotations()
+            ? store.options().toBuilder().clearAnnotations().build()
+            : store.options();
+    return new PartitionOptions(options, store.optionsRevision(), store.clusterVersion());
   }
 
   /** Stops this node's partitions of a dropped store, all at once, unless they are renewed. */

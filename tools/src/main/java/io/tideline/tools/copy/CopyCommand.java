@@ -20,6 +20,7 @@ import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.data.ConnectionOptions;
 import io.tideline.tools.data.IdentifierText;
 import io.tideline.tools.data.Login;
+import io.tideline.tools.dump.StoreAnnotations;
 import io.tideline.tools.dump.StoreCreation;
 import java.io.IOException;
 import java.util.List;
@@ -99,7 +100,8 @@ public final class CopyCommand implements Callable<Integer> {
         TidelineClient client = connection.connect()) {
       requireComplete(source.store());
       List<Value> leading = prefix(source.store());
-      StoreInfo target = findOrCreate(client, source.store());
+      StoreAnnotations annotations = source.annotations();
+      StoreInfo target = findOrCreate(client, source.store(), annotations);
       requireUsable(source.store(), target);
       Ancestry ancestry = new Ancestry(target, delete, context.wallClock());
       ancestry.checkOptions(source.store());
@@ -115,6 +117,11 @@ public final class CopyCommand implements Callable<Integer> {
       if (!keepAlike(source.store().options(), target.options())) {
         output.warn(
             "The TTL, caps or indexes of store %s differ from the source's; a copy changes no option."
+                .formatted(target.name()));
+      }
+      if (!annotations.areIn(client, target.name())) {
+        output.warn(
+            "The annotations of store %s differ from the source's; a copy changes no option."
                 .formatted(target.name()));
       }
       report(output, login, target, counts);
@@ -149,7 +156,8 @@ public final class CopyCommand implements Callable<Integer> {
     }
   }
 
-  private StoreInfo findOrCreate(TidelineClient client, StoreInfo model) {
+  private StoreInfo findOrCreate(
+      TidelineClient client, StoreInfo model, StoreAnnotations annotations) {
     String targetName = as == null ? name : as;
     try {
       return client.stores().describe(targetName).store();
@@ -159,7 +167,8 @@ public final class CopyCommand implements Callable<Integer> {
       }
     }
     StoreSpec.Builder store =
-        StoreCreation.builder(model, targetName).loading(prefix == null ? WHOLE : PART);
+        StoreCreation.builder(model, annotations, targetName)
+            .loading(prefix == null ? WHOLE : PART);
     if (replicas != null) {
       store.replicas(replicas);
     }

@@ -12,6 +12,7 @@ import io.tideline.tools.data.ConnectionOptions;
 import io.tideline.tools.data.Login;
 import io.tideline.tools.data.Reachability;
 import io.tideline.tools.dump.ClusterSource;
+import io.tideline.tools.dump.StoreAnnotations;
 import io.tideline.tools.dump.StoreItem;
 import io.tideline.tools.dump.StoreSource;
 import java.io.IOException;
@@ -69,6 +70,14 @@ final class Source implements AutoCloseable {
 
   StoreInfo store() {
     return store;
+  }
+
+  StoreAnnotations annotations() {
+    try {
+      return old == null ? StoreAnnotations.of(client, store.name()) : StoreAnnotations.NONE;
+    } catch (TidelineException refused) {
+      throw failed(endpoint, refused);
+    }
   }
 
   private static Duration lifetime(StoreInfo store) {

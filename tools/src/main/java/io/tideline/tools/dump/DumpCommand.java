@@ -137,7 +137,8 @@ public final class DumpCommand implements Callable<Integer> {
     try {
       List<Value> leading =
           prefix == null ? List.of() : IdentifierText.parsePrefix(prefix, info.identifierSchema());
-      return new DumpHeader(info, leading, context.wallClock().instant());
+      return new DumpHeader(
+          info, StoreAnnotations.of(client, store), leading, context.wallClock().instant());
     } catch (IllegalArgumentException wrong) {
       throw new ParameterException(spec.commandLine(), "--prefix: " + wrong.getMessage(), wrong);
     }
@@ -148,7 +149,9 @@ public final class DumpCommand implements Callable<Integer> {
     requireFree(target);
     PartialDump earlier = earlierAttempt(DumpFile.partial(target), now);
     DumpHeader header =
-        earlier == null ? now : new DumpHeader(now.store(), now.prefix(), earlier.header().time());
+        earlier == null
+            ? now
+            : new DumpHeader(now.store(), now.annotations(), now.prefix(), earlier.header().time());
     try (DumpFile dump = DumpFile.create(target)) {
       DumpWriter writer = new DumpWriter(dump.out(), header);
       if (earlier != null) {

@@ -11,7 +11,7 @@ import java.util.List;
  * @param prefix the leading identifier fields of the timelines that it has; empty for all
  * @param time when the dump began
  */
-record DumpHeader(StoreInfo store, List<Value> prefix, Instant time) {
+record DumpHeader(StoreInfo store, StoreAnnotations annotations, List<Value> prefix, Instant time) {
   DumpHeader {
     prefix = List.copyOf(prefix);
   }

@@ -65,7 +65,9 @@ final class DumpReader implements StoreSource {
       }
       DumpHeader header = HeaderLine.read(json);
       // Refuses options that no store can have.
-      var _ = StoreCreation.builder(header.store(), header.store().name()).build();
+      var _ =
+          StoreCreation.builder(header.store(), header.annotations(), header.store().name())
+              .build();
       return header;
     } catch (IllegalArgumentException wrong) {
       throw malformed(1, wrong);

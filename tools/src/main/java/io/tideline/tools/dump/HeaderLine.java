@@ -42,7 +42,11 @@ final class HeaderLine {
     if (!header.prefix().isEmpty()) {
       json.set("prefix", DumpValues.write(header.prefix()));
     }
-    json.set("options", write(store.options()));
+    ObjectNode options = write(store.options());
+    if (!header.annotations().equals(StoreAnnotations.NONE)) {
+      options.set("annotations", header.annotations().toJson());
+    }
+    json.set("options", options);
     return json;
   }
 
@@ -87,14 +91,18 @@ final class HeaderLine {
             .map(
                 f -> new IdentifierField(f.text("name"), f.choice("type", IdentifierType.values())))
             .toList();
+    JsonFields options = json.object("options");
     return new DumpHeader(
         new StoreInfo(
             json.text("name"),
             json.digits("store_id"),
             schema,
-            readOptions(json.object("options")),
+            readOptions(options),
             json.time("create_time_ms"),
             Optional.empty()),
+        options.has("annotations")
+            ? StoreAnnotations.read(options.object("annotations"))
+            : StoreAnnotations.NONE,
         json.has("prefix") ? DumpValues.readArray(json, "prefix") : List.of(),
         json.time("dump_time_ms"));
   }

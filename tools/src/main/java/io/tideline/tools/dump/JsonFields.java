@@ -2,9 +2,11 @@ package io.tideline.tools.dump;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.protobuf.ByteString;
 import io.tideline.tools.cli.TextWidth;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
@@ -46,6 +48,15 @@ record JsonFields(ObjectNode json) {
       return Long.parseLong(get(name, JsonNode::isTextual, expected).textValue());
     } catch (NumberFormatException notDigits) {
       throw wrong(name, expected);
+    }
+  }
+
+  ByteString base64(String name) {
+    String text = text(name);
+    try {
+      return ByteString.copyFrom(Base64.getDecoder().decode(text));
+    } catch (IllegalArgumentException notBase64) {
+      throw wrong(name, "base64");
     }
   }
 

@@ -80,7 +80,8 @@ public final class LoadCommand implements Callable<Integer> {
   private @Nullable StorageType storageType;
 
   /** What a reading of the whole file has found. */
-  private record Checked(StoreInfo store, ItemCounts counts, String checksum) {}
+  private record Checked(
+      StoreInfo store, StoreAnnotations annotations, ItemCounts counts, String checksum) {}
 
   public LoadCommand(ToolContext context) {
     this.context = context;
@@ -121,6 +122,10 @@ public final class LoadCommand implements Callable<Integer> {
       long done =
           LoadJob.timelinesDone(store, dump.checksum()).orElseThrow(() -> notOfThisDump(store));
       requireGivenTtl(store);
+      if (!dump.annotations().areIn(client, name)) {
+        output.warn(
+            "Store " + name + " lacks annotations of the dump; they need cluster version 0.4.");
+      }
       if (done > 0) {
         output.note("Resuming after " + ItemCounts.counted(done, "timeline", "timelines") + ".");
       }
@@ -187,7 +192,7 @@ public final class LoadCommand implements Callable<Integer> {
         counts.add(item);
         progress.update(counts.entries(), -1);
       }
-      return new Checked(reader.store(), counts, reader.checksum());
+      return new Checked(reader.store(), reader.header().annotations(), counts, reader.checksum());
     } catch (BadDumpException bad) {
       throw new ToolException(
           ExitCode.DATA,
@@ -209,7 +214,7 @@ public final class LoadCommand implements Callable<Integer> {
         throw absent;
       }
     }
-    StoreSpec.Builder spec = StoreCreation.builder(dump.store(), name);
+    StoreSpec.Builder spec = StoreCreation.builder(dump.store(), dump.annotations(), name);
     if (ttl != null) {
       spec.ttl(ttl);
     }

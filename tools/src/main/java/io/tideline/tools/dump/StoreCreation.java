@@ -9,7 +9,8 @@ public final class StoreCreation {
   private StoreCreation() {}
 
   /** With the identifier schema, the options and the index schemas of {@code model}. */
-  public static StoreSpec.Builder builder(StoreInfo model, String name) {
+  public static StoreSpec.Builder builder(
+      StoreInfo model, StoreAnnotations annotations, String name) {
     StoreOptions options = model.options();
     StoreSpec.Builder store =
         StoreSpec.builder(name)
@@ -24,6 +25,7 @@ public final class StoreCreation {
     options.retentionMaxBytes().ifPresent(store::retentionMaxBytes);
     options.messageIndex().ifPresent(store::messageIndex);
     options.metaIndex().ifPresent(store::metaIndex);
+    annotations.addTo(store);
     return store;
   }
 }

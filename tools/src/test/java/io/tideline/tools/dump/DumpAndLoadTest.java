@@ -391,7 +391,9 @@ class DumpAndLoadTest {
             Optional.empty(),
             List.of());
     ByteArrayOutputStream dump = new ByteArrayOutputStream();
-    DumpWriter writer = new DumpWriter(dump, new DumpHeader(store, List.of(), Instant.EPOCH));
+    DumpWriter writer =
+        new DumpWriter(
+            dump, new DumpHeader(store, StoreAnnotations.NONE, List.of(), Instant.EPOCH));
     writer.accept(new StoreItem.Head(head));
     writer.accept(new StoreItem.Entries(timeline.identifier(), kept));
     writer.finish();
@@ -409,7 +411,9 @@ class DumpAndLoadTest {
     TimelineKey timeline = TimelineKey.of("pairs", "ana", 7);
     StoreInfo store = source.client.stores().describe("pairs").store();
     ByteArrayOutputStream dump = new ByteArrayOutputStream();
-    DumpWriter writer = new DumpWriter(dump, new DumpHeader(store, List.of(), Instant.EPOCH));
+    DumpWriter writer =
+        new DumpWriter(
+            dump, new DumpHeader(store, StoreAnnotations.NONE, List.of(), Instant.EPOCH));
     writer.accept(new StoreItem.Metadata(new Meta(timeline, Message.empty(), 1, Instant.EPOCH)));
     writer.finish();
     in = new ByteArrayInputStream(dump.toByteArray());

@@ -21,6 +21,7 @@ import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.proto.internal.v1.TooManyPartitions;
 import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.AlterStoreResponse;
+import io.tideline.proto.v1.Annotations;
 import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.CreateStoreResponse;
 import io.tideline.proto.v1.DescribeStoreRequest;
@@ -33,6 +34,7 @@ import io.tideline.proto.v1.ListStoresResponse;
 import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StorageType;
+import io.tideline.proto.v1.Store;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.Changed;
@@ -50,6 +52,7 @@ import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.StoreValidator;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /** StoreService. */
@@ -106,6 +109,9 @@ public final class StoreCalls {
     StoreValidator.validate(request);
     if (!request.getOptions().getLoading().isEmpty()) {
       gate.require(ClusterVersion.V0_3, "loading a store");
+    }
+    if (request.getOptions().getAnnotations().getValuesCount() > 0) {
+      gate.require(ClusterVersion.V0_4, "annotating a store");
     }
     StoreOptions options =
         schemas.of(settled(request.getOptions()), StoreOptions.getDefaultInstance());
@@ -166,7 +172,9 @@ public final class StoreCalls {
     ListStoresResponse.Builder reply = ListStoresResponse.newBuilder();
     for (StoreDescriptor store : catalog.list(request.getIncludeDropped())) {
       if (context.permit().allows(Need.NEED_ANY_RIGHT, store.name())) {
-        reply.addStores(OptionsLayout.ofCaller().write(StoreProtos.store(store)));
+        Store.Builder listed = StoreProtos.store(store).toBuilder();
+        listed.getOptionsBuilder().clearAnnotations(); // Those of all stores fit no reply.
+        reply.addStores(OptionsLayout.ofCaller().write(listed.build()));
       }
     }
     return Reply.of(reply.build());
@@ -178,6 +186,12 @@ public final class StoreCalls {
     StoreValidator.validate(request);
     if (request.getUpdateFieldsList().contains("loading")) {
       gate.require(ClusterVersion.V0_3, "loading a store");
+    }
+    if (request.getUpdateFieldsList().contains("annotations") || request.hasExpectedAnnotations()) {
+      gate.require(ClusterVersion.V0_4, "annotating a store");
+    }
+    if (request.getStoreId() != 0) {
+      gate.require(ClusterVersion.V0_4, "altering a store by its id");
     }
     StoreOptions indexes = presentIndexes(request);
     StoreOptions options = schemas.of(settled(named(request)), indexes);
@@ -200,8 +214,12 @@ public final class StoreCalls {
     AlterStore.Builder alter =
         AlterStore.newBuilder()
             .setName(request.getName())
+            .setStoreId(request.getStoreId())
             .setOptions(options)
             .addAllUpdateFields(request.getUpdateFieldsList());
+    if (request.hasExpectedAnnotations()) {
+      alter.setExpectedAnnotations(settled(request.getExpectedAnnotations()));
+    }
     if (request.hasExpectedMessageIndex()) {
       alter.setExpectedMessageIndex(
           schemas.of(request.getExpectedMessageIndex(), indexes.getMessageIndex()));
@@ -279,7 +297,15 @@ public final class StoreCalls {
     if (asked.getDedupWindowMs() == 0) {
       options.setDedupWindowMs(DEFAULT_DEDUP_WINDOW_MILLIS);
     }
+    options.clearAnnotations();
+    if (asked.getAnnotations().getValuesCount() > 0) {
+      options.setAnnotations(settled(asked.getAnnotations()));
+    }
     return options.build();
+  }
+
+  private static Annotations settled(Annotations asked) {
+    return Annotations.newBuilder().putAllValues(new TreeMap<>(asked.getValuesMap())).build();
   }
 
   /** The store after a change, or the failure that the change ended with. */
@@ -330,6 +356,7 @@ public final class StoreCalls {
           throw Failure.of(
                   ERROR_REASON_CONDITION_FAILED,
                   "the store's "
+                      + (outcome.getUnexpectedIndex().equals("annotations") ? "set of " : "")
                       + outcome.getUnexpectedIndex()
                       + " is not the expected one: somebody else has changed it; this attempt did nothing."
                       + " Describe the store, and make the change again")

@@ -85,6 +85,15 @@ public final class Limits {
   /** Bytes of a store's option {@code loading}: room for a checksum and a position. */
   public static final int LOADING_BYTES_MAX = 256;
 
+  /** Form of the name of a store's annotation: it can be a domain name. */
+  public static final String ANNOTATION_NAME_FORM = "[a-z][a-z0-9_.-]{0,62}";
+
+  /** Annotations of a store: one for each program that notes something. */
+  public static final int ANNOTATIONS_MAX = 16;
+
+  /** Bytes of a store's annotations and their names. Every node keeps those of all in memory. */
+  public static final int ANNOTATIONS_BYTES_MAX = 32 << 10;
+
   /** Bytes of the id of a request about a store: room for any random id in text. */
   public static final int REQUEST_ID_BYTES_MAX = 128;
 

@@ -5,9 +5,11 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVERTED_RANGE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
 
 import com.google.common.base.Utf8;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.tideline.manager.Media;
 import io.tideline.proto.v1.AlterStoreRequest;
+import io.tideline.proto.v1.Annotations;
 import io.tideline.proto.v1.CreateStoreRequest;
 import io.tideline.proto.v1.DropStoreRequest;
 import io.tideline.proto.v1.EstimateRemovalRequest;
@@ -26,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -43,6 +46,8 @@ public final class StoreValidator {
   private static final Pattern STORE_NAME = Pattern.compile(Limits.STORE_NAME_FORM);
   private static final Pattern IDENTIFIER_FIELD_NAME =
       Pattern.compile(Limits.IDENTIFIER_FIELD_NAME_FORM);
+
+  private static final Pattern ANNOTATION_NAME = Pattern.compile(Limits.ANNOTATION_NAME_FORM);
 
   private StoreValidator() {}
 
@@ -145,12 +150,33 @@ public final class StoreValidator {
     validateOptions(FieldPath.of("options"), request.getOptions(), named);
     validateExpected(FieldPath.of("expected_message_index"), request.getExpectedMessageIndex());
     validateExpected(FieldPath.of("expected_meta_index"), request.getExpectedMetaIndex());
+    validateAnnotations(FieldPath.of("expected_annotations"), request.getExpectedAnnotations());
   }
 
   private static void validateExpected(FieldPath path, IndexSchema schema) {
     if (schema.getFieldsCount() > 0) {
       IndexSchemas.validate(path, schema);
     }
+  }
+
+  private static void validateAnnotations(FieldPath path, Annotations annotations) {
+    Check.countAtMost(
+        path, annotations.getValuesCount(), Limits.ANNOTATIONS_MAX, "use fewer annotations");
+    long bytes = 0;
+    for (Map.Entry<String, ByteString> annotation : annotations.getValuesMap().entrySet()) {
+      String name = annotation.getKey();
+      if (!ANNOTATION_NAME.matcher(name).matches()) {
+        throw Check.refuse(
+            ERROR_REASON_INVALID_NAME,
+            path.field("values").key(name),
+            name,
+            Limits.ANNOTATION_NAME_FORM,
+            "is not an annotation's name; use lower-case letters, digits, '_', '.' and '-',"
+                + " beginning with a letter, at most 63 characters");
+      }
+      bytes += name.length() + annotation.getValue().size();
+    }
+    Check.bytes(path, bytes, Limits.ANNOTATIONS_BYTES_MAX, "note less about the store");
   }
 
   static void validateRequestId(String id) {
@@ -247,6 +273,9 @@ public final class StoreValidator {
           Utf8.encodedLength(options.getLoading()),
           Limits.LOADING_BYTES_MAX,
           "use a shorter note");
+    }
+    if (named.contains("annotations")) {
+      validateAnnotations(path.field("annotations"), options.getAnnotations());
     }
     if (named.contains("replicas")) {
       validateReplicas(path.field("replicas"), options.getReplicas());

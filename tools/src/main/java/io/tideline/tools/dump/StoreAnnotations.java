@@ -1,0 +1,56 @@
+package io.tideline.tools.dump;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.protobuf.ByteString;
+import io.tideline.client.StoreSpec;
+import io.tideline.client.TidelineClient;
+import io.tideline.tools.cli.Json;
+import java.util.Base64;
+import java.util.Collections;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** The annotations of a store, on their way to another. */
+public record StoreAnnotations(Map<String, ByteString> values) {
+
+  public static final StoreAnnotations NONE = new StoreAnnotations(Map.of());
+
+  public StoreAnnotations {
+    values = Collections.unmodifiableMap(new TreeMap<>(values));
+  }
+
+  public static StoreAnnotations of(TidelineClient client, String store) {
+    Map<String, ByteString> values = new TreeMap<>();
+    client
+        .stores()
+        .annotations(store)
+        .forEach((name, v) -> values.put(name, ByteString.copyFrom(v)));
+    return new StoreAnnotations(values);
+  }
+
+  static StoreAnnotations read(JsonFields json) {
+    Map<String, ByteString> values = new TreeMap<>();
+    json.json().fieldNames().forEachRemaining(name -> values.put(name, json.base64(name)));
+    return new StoreAnnotations(values);
+  }
+
+  ObjectNode toJson() {
+    ObjectNode json = Json.object();
+    values.forEach(
+        (name, value) -> json.put(name, Base64.getEncoder().encodeToString(value.toByteArray())));
+    return json;
+  }
+
+  void addTo(StoreSpec.Builder store) {
+    if (!values.isEmpty()) {
+      Map<String, byte[]> bytes = new TreeMap<>();
+      values.forEach((name, value) -> bytes.put(name, value.toByteArray()));
+      store.annotations(bytes);
+    }
+  }
+
+  /** Whether a store has them all. A node before 0.4 creates a store without them. */
+  public boolean areIn(TidelineClient client, String store) {
+    return values.isEmpty() || of(client, store).values.entrySet().containsAll(values.entrySet());
+  }
+}

@@ -10,7 +10,9 @@ import io.tideline.server.tablestore.proto.SingleFilter;
 import io.tideline.server.tablestore.wire.OtsException;
 import io.tideline.server.tablestore.wire.Row;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /** Reads one filter, within the limits of its size. */
@@ -25,13 +27,20 @@ final class FilterParser {
   /** Each level of a filter is a copy of the bytes below it, so this bounds memory. */
   private static final int NESTED_BYTES_MAX = 16 << 20;
 
+  private static final int COMPARISON_HEAP_BYTES = 256;
+
+  /** The largest program, with its matcher. */
+  private static final int REGEX_HEAP_BYTES = 128 << 10;
+
+  private final Set<String> columns = new HashSet<>();
+  private long heapBytes;
   private int comparisons;
   private long nestedBytes;
 
   RowFilter filter(ByteString bytes) {
     ColumnFilter filter = decode(ColumnFilter.parser(), bytes);
     if (filter.getType() != ColumnFilter.Type.PAGINATION) {
-      return new RowFilter(predicate(filter, 1), 0, Integer.MAX_VALUE);
+      return ofRows(filter);
     }
     PaginationFilter page = decode(PaginationFilter.parser(), filter.getBody());
     if (page.getOffset() < 0 || page.getLimit() <= 0) {
@@ -39,11 +48,16 @@ final class FilterParser {
           "A column pagination needs an offset of 0 or more and a limit of 1 or more, not %d and %d."
               .formatted(page.getOffset(), page.getLimit()));
     }
-    return new RowFilter(row -> true, page.getOffset(), page.getLimit());
+    return new RowFilter(row -> true, page.getOffset(), page.getLimit(), Set.of(), 0);
   }
 
   RowFilter condition(ByteString bytes) {
-    return new RowFilter(predicate(decode(ColumnFilter.parser(), bytes), 1), 0, Integer.MAX_VALUE);
+    return ofRows(decode(ColumnFilter.parser(), bytes));
+  }
+
+  private RowFilter ofRows(ColumnFilter filter) {
+    Predicate<Row> predicate = predicate(filter, 1);
+    return new RowFilter(predicate, 0, Integer.MAX_VALUE, columns, heapBytes);
   }
 
   private Predicate<Row> predicate(ColumnFilter filter, int depth) {
@@ -56,7 +70,10 @@ final class FilterParser {
           throw OtsException.invalid(
               "The filter has more than " + COMPARISONS_MAX + " conditions.");
         }
-        yield new Comparison(decode(SingleFilter.parser(), filter.getBody()));
+        SingleFilter single = decode(SingleFilter.parser(), filter.getBody());
+        columns.add(single.getColumn());
+        heapBytes += COMPARISON_HEAP_BYTES + (single.hasExtraction() ? REGEX_HEAP_BYTES : 0);
+        yield new Comparison(single);
       }
       case COMPOSITE -> composite(decode(CompositeFilter.parser(), filter.getBody()), depth);
       case PAGINATION ->

@@ -5,19 +5,30 @@ import io.tideline.server.tablestore.wire.Cell;
 import io.tideline.server.tablestore.wire.OtsException;
 import io.tideline.server.tablestore.wire.Row;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /** Says which rows pass, or which of their columns. It is immutable. */
 public final class RowFilter {
 
   /** Lets everything pass. */
-  public static final RowFilter NONE = new RowFilter(row -> true, 0, Integer.MAX_VALUE);
+  public static final RowFilter NONE =
+      new RowFilter(row -> true, 0, Integer.MAX_VALUE, Set.of(), 0);
 
   private final Predicate<Row> predicate;
   private final int columnOffset;
   private final int columnLimit;
+  private final Set<String> columns;
+  private final long heapBytes;
 
-  RowFilter(Predicate<Row> predicate, int columnOffset, int columnLimit) {
+  RowFilter(
+      Predicate<Row> predicate,
+      int columnOffset,
+      int columnLimit,
+      Set<String> columns,
+      long heapBytes) {
+    this.columns = Set.copyOf(columns);
+    this.heapBytes = heapBytes;
     this.predicate = predicate;
     this.columnOffset = columnOffset;
     this.columnLimit = columnLimit;
@@ -48,6 +59,16 @@ public final class RowFilter {
    */
   public boolean matches(Row row) {
     return predicate.test(row);
+  }
+
+  /** The names of those that it compares. */
+  public Set<String> columns() {
+    return columns;
+  }
+
+  /** About the memory that it takes beside its constants. */
+  public long heapBytes() {
+    return heapBytes;
   }
 
   /** What a column pagination leaves of columns that are in the order of their names. */

@@ -65,6 +65,15 @@ public final class Definitions {
             .build());
   }
 
+  /** Also if the definition is unusable, which every other use of the table tells. */
+  static String name(String instance, Store store) {
+    try {
+      return read(instance, store).name();
+    } catch (OtsException unusable) {
+      return StoreNames.tableOf(instance, store.getName()).orElseThrow();
+    }
+  }
+
   private static TableDefinition parse(Store store, ByteString bytes) {
     TableDefinition definition;
     try {

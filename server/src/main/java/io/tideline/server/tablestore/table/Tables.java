@@ -14,7 +14,6 @@ import io.tideline.server.service.error.FailureException;
 import io.tideline.server.tablestore.call.Call;
 import io.tideline.server.tablestore.wire.OtsCode;
 import io.tideline.server.tablestore.wire.OtsException;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -74,18 +73,32 @@ public final class Tables {
 
   /** Those that the caller has any right on, by name. */
   public List<Table> list(Call call) {
+    return stores(call).stream()
+        .map(store -> cached(call, store))
+        .sorted(Comparator.comparing(Table::name))
+        .toList();
+  }
+
+  /** Of those that {@link #list} has, and of those whose definition is unusable. */
+  public List<String> names(Call call) {
+    return stores(call).stream()
+        .map(store -> Definitions.name(call.instance(), store))
+        .sorted()
+        .toList();
+  }
+
+  /** With their annotations, which ListStores leaves out. */
+  private static List<Store> stores(Call call) {
     StoreNames.requireInstance(call.instance());
-    List<Table> tables = new ArrayList<>();
-    for (Store listed :
-        call.node()
-            .call(StoreServiceGrpc.getListStoresMethod(), ListStoresRequest.getDefaultInstance())
-            .getStoresList()) {
-      if (StoreNames.tableOf(call.instance(), listed.getName()).isPresent()) {
-        inStore(call, () -> call.node().store(listed.getName())).ifPresent(tables::add);
-      }
-    }
-    tables.sort(Comparator.comparing(Table::name));
-    return tables;
+    return call
+        .node()
+        .call(StoreServiceGrpc.getListStoresMethod(), ListStoresRequest.getDefaultInstance())
+        .getStoresList()
+        .stream()
+        .map(Store::getName)
+        .filter(name -> StoreNames.tableOf(call.instance(), name).isPresent())
+        .flatMap(name -> ifThere(() -> call.node().store(name)).stream())
+        .toList();
   }
 
   /**
@@ -142,8 +155,12 @@ public final class Tables {
   }
 
   private Optional<Table> inStore(Call call, Supplier<Store> lookUp) {
+    return ifThere(lookUp).map(store -> cached(call, store));
+  }
+
+  private static Optional<Store> ifThere(Supplier<Store> lookUp) {
     try {
-      return Optional.of(cached(call, lookUp.get()));
+      return Optional.of(lookUp.get());
     } catch (FailureException e) {
       if (e.failure().reason() != ERROR_REASON_STORE_NOT_FOUND) {
         throw e;

@@ -1,0 +1,98 @@
+package io.tideline.server.tablestore.admin;
+
+import io.tideline.server.tablestore.proto.Stream;
+import io.tideline.server.tablestore.proto.TableDefinition;
+import io.tideline.server.tablestore.proto.TableOptions;
+import io.tideline.server.tablestore.table.Table;
+import io.tideline.server.tablestore.wire.OtsException;
+
+/** A table's options. The store has the time to live, and the definition has the others. */
+final class Options {
+
+  /** 100 years. Only the Timeline library sets it, and only for its tables of messages. */
+  static final long QUEUE_DEVIATION_SECONDS = 3_153_600_000L;
+
+  private static final int NEVER = -1;
+
+  private static final TableOptions DEFAULTS =
+      TableOptions.newBuilder()
+          .setMaxVersions(1)
+          .setVersionDeviationSeconds(86_400)
+          .setAllowUpdate(true)
+          .build();
+
+  private Options() {}
+
+  /** All of them. */
+  static TableOptions of(Table table) {
+    long millis = table.store().getOptions().getTtlMs();
+    return DEFAULTS.toBuilder()
+        .mergeFrom(table.definition().getOptions())
+        .setTimeToLive(
+            millis == 0 ? NEVER : Math.clamp(Math.ceilDiv(millis, 1_000), 1, Integer.MAX_VALUE))
+        .build();
+  }
+
+  /**
+   * @param asked only what changes
+   */
+  static Table changed(Table table, TableOptions asked) {
+    TableDefinition definition = table.definition();
+    Table changed =
+        table.with(definition.toBuilder().setOptions(kept(definition.getOptions(), asked)).build());
+    return asked.hasTimeToLive()
+        ? changed.with(
+            table.store().getOptions().toBuilder()
+                .setTtlMs(ttlMillis(asked.getTimeToLive(), definition.getKind()))
+                .build())
+        : changed;
+  }
+
+  /** What the definition keeps after a change. */
+  static TableOptions kept(TableOptions present, TableOptions asked) {
+    if (asked.hasMaxVersions() && asked.getMaxVersions() != 1) {
+      throw OtsException.unsupported(
+          "max_versions " + asked.getMaxVersions() + ": a column has 1 version");
+    }
+    if (asked.getUpdateFullRow()) {
+      throw OtsException.unsupported("update_full_row");
+    }
+    TableOptions.Builder kept = present.toBuilder();
+    if (asked.hasVersionDeviationSeconds()) {
+      if (asked.getVersionDeviationSeconds() <= 0) {
+        throw OtsException.invalid(
+            "The max time deviation is %d; it must be at least 1."
+                .formatted(asked.getVersionDeviationSeconds()));
+      }
+      kept.setVersionDeviationSeconds(asked.getVersionDeviationSeconds());
+    }
+    if (asked.hasAllowUpdate()) {
+      kept.setAllowUpdate(asked.getAllowUpdate());
+    }
+    return kept.build();
+  }
+
+  static long ttlMillis(int seconds, TableDefinition.Kind kind) {
+    boolean isRows = kind == TableDefinition.Kind.ROWS;
+    // Applications say "never" in both ways.
+    if (seconds == NEVER || (isRows && seconds == Integer.MAX_VALUE)) {
+      return 0;
+    }
+    if (seconds <= 0) {
+      throw OtsException.invalid(
+          "The time to live is " + seconds + "; it must be at least 1 second, or -1 for never.");
+    }
+    if (isRows) {
+      throw OtsException.unsupported(
+          "a time to live for this table. Only tables of a TimelineStore and tables with an"
+              + " AUTO_INCREMENT column expire; give -1");
+    }
+    return seconds * 1_000L;
+  }
+
+  static void refuseEnabled(Stream stream) {
+    if (stream.getEnable()) {
+      throw OtsException.unsupported("streams");
+    }
+  }
+}

@@ -1,0 +1,116 @@
+package io.tideline.server.tablestore.admin;
+
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
+
+import io.tideline.proto.v1.DropStoreRequest;
+import io.tideline.proto.v1.StoreServiceGrpc;
+import io.tideline.server.service.error.FailureException;
+import io.tideline.server.tablestore.call.Action;
+import io.tideline.server.tablestore.call.Call;
+import io.tideline.server.tablestore.proto.Capacity;
+import io.tideline.server.tablestore.proto.CreateTableRequest;
+import io.tideline.server.tablestore.proto.DescribeTableReply;
+import io.tideline.server.tablestore.proto.Empty;
+import io.tideline.server.tablestore.proto.ListTableReply;
+import io.tideline.server.tablestore.proto.SplitPointsReply;
+import io.tideline.server.tablestore.proto.SplitPointsRequest;
+import io.tideline.server.tablestore.proto.Stream;
+import io.tideline.server.tablestore.proto.TableRequest;
+import io.tideline.server.tablestore.proto.ThroughputDetails;
+import io.tideline.server.tablestore.proto.UpdateTableReply;
+import io.tideline.server.tablestore.proto.UpdateTableRequest;
+import io.tideline.server.tablestore.table.CatalogCalls;
+import io.tideline.server.tablestore.table.Table;
+import io.tideline.server.tablestore.table.Tables;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** The actions about tables. */
+public final class TableActions {
+
+  private static final Capacity NO_CAPACITY = Capacity.newBuilder().setRead(0).setWrite(0).build();
+  private static final Stream NO_STREAM = Stream.newBuilder().setEnable(false).build();
+
+  private final Tables tables;
+
+  private TableActions(Tables tables) {
+    this.tables = tables;
+  }
+
+  public static List<Action<?>> actions(Tables tables) {
+    TableActions actions = new TableActions(tables);
+    return List.of(
+        new Action<>("CreateTable", CreateTableRequest.getDefaultInstance(), actions::create),
+        new Action<>("DescribeTable", TableRequest.getDefaultInstance(), actions::describe),
+        new Action<>("ListTable", Empty.getDefaultInstance(), (_, call) -> actions.list(call)),
+        new Action<>("UpdateTable", UpdateTableRequest.getDefaultInstance(), actions::update),
+        new Action<>("DeleteTable", TableRequest.getDefaultInstance(), actions::delete),
+        new Action<>(
+            "ComputeSplitPointsBySize", SplitPointsRequest.getDefaultInstance(), actions::split));
+  }
+
+  private Empty create(CreateTableRequest request, Call call) {
+    new TableCreation(tables, call, request.getMeta().getTable())
+        .create(NewTable.store(request, call));
+    return Empty.getDefaultInstance();
+  }
+
+  private DescribeTableReply describe(TableRequest request, Call call) {
+    Table table = tables.current(call, request.getTable());
+    return DescribeTableReply.newBuilder()
+        .setMeta(table.definition().getMeta())
+        .setThroughput(throughput(table))
+        .setOptions(Options.of(table))
+        .setStream(NO_STREAM)
+        .addAllSplits(Splits.of(table, call).points())
+        .setCreationTime(TimeUnit.MILLISECONDS.toMicros(table.store().getCreateTimeMs()))
+        .build();
+  }
+
+  private ListTableReply list(Call call) {
+    return ListTableReply.newBuilder().addAllTables(tables.names(call)).build();
+  }
+
+  private UpdateTableReply update(UpdateTableRequest request, Call call) {
+    Options.refuseEnabled(request.getStream());
+    Table table =
+        request.hasOptions()
+            ? tables.alter(call, request.getTable(), t -> Options.changed(t, request.getOptions()))
+            : tables.current(call, request.getTable());
+    return UpdateTableReply.newBuilder()
+        .setThroughput(throughput(table))
+        .setOptions(Options.of(table))
+        .setStream(NO_STREAM)
+        .build();
+  }
+
+  private Empty delete(TableRequest request, Call call) {
+    DropStoreRequest drop =
+        DropStoreRequest.newBuilder()
+            .setName(tables.current(call, request.getTable()).storeName())
+            .setRequestId(call.idempotencyKey())
+            .build();
+    try {
+      var _ = CatalogCalls.untilKnown(call, StoreServiceGrpc.getDropStoreMethod(), drop);
+    } catch (FailureException e) {
+      throw e.failure().reason() == ERROR_REASON_STORE_NOT_FOUND
+          ? Tables.notFound(request.getTable())
+          : e;
+    }
+    return Empty.getDefaultInstance();
+  }
+
+  private SplitPointsReply split(SplitPointsRequest request, Call call) {
+    Table table = tables.current(call, request.getTable());
+    SplitPointsReply.Builder reply = Splits.of(table, call).asAskedBy(request).toReply();
+    reply.getConsumedBuilder().setCapacity(NO_CAPACITY);
+    return reply.addAllPrimaryKey(table.primaryKey()).build();
+  }
+
+  private static ThroughputDetails throughput(Table table) {
+    return ThroughputDetails.newBuilder()
+        .setCapacity(NO_CAPACITY)
+        .setLastIncreaseTime(TimeUnit.MILLISECONDS.toSeconds(table.store().getCreateTimeMs()))
+        .build();
+  }
+}

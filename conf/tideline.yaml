@@ -138,6 +138,11 @@ http:
   # http://localhost:3000"; "*" for all. Requests from the pages of all others are refused.
   origins: "" # live
 
+tablestore:
+  # Port for programs that use a Tablestore SDK (docs/start/tablestore.md), usually 7423. Empty for none; 0 takes a
+  # free one. It has the address and the TLS of http.port, and shares memory.http_bytes with it.
+  port: ""
+
 limits:
   # Largest encoded message, 1KiB to 3MiB. Large messages make large pages, batches and log entries.
   message_bytes_max: 1MiB

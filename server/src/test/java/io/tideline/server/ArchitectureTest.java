@@ -1,6 +1,8 @@
 package io.tideline.server;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static io.tideline.server.ArchitecturePredicates.areClocks;
@@ -40,6 +42,7 @@ final class ArchitectureTest {
       new PackageOrder(SERVER)
           .layer(PARENT)
           .layer("node")
+          .layer("tablestore")
           .layer("http", "host", "config")
           .layer("console")
           .layer("service")
@@ -104,6 +107,17 @@ final class ArchitectureTest {
           .layer("text")
           .layer(PARENT);
 
+  private static final PackageOrder TABLESTORE =
+      new PackageOrder(SERVER + ".tablestore")
+          .layer(PARENT)
+          .layer("http")
+          .layer("admin", "write", "read", "search")
+          .layer("filter")
+          .layer("table")
+          .layer("call")
+          .layer("wire")
+          .layer("proto");
+
   /** A package with more source files than this is to be divided. */
   private static final int PACKAGE_FILES_MAX = 50;
 
@@ -140,9 +154,50 @@ final class ArchitectureTest {
   }
 
   @Test
+  void tablestorePackagesKeepTheirOrder() {
+    TABLESTORE.rule().check(MAIN);
+  }
+
+  @Test
+  void theGatewayUsesOnlyThePublicApi() {
+    noClasses()
+        .that()
+        .resideInAPackage(SERVER + ".tablestore..")
+        .should()
+        .dependOnClassesThat(
+            resideInAPackage(SERVER + "..")
+                .and(
+                    resideOutsideOfPackages(
+                        SERVER + ".tablestore..",
+                        SERVER + ".service.local",
+                        SERVER + ".service.error",
+                        // For its port.
+                        SERVER + ".http",
+                        SERVER + ".access",
+                        SERVER + ".metrics",
+                        // Helpers without state.
+                        SERVER + ".clock",
+                        SERVER + ".json",
+                        SERVER + ".text")))
+        .because("its requests must pass the checks of every other call")
+        .check(MAIN);
+  }
+
+  @Test
+  void onlyTheNodeUsesTheGateway() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackages(SERVER + ".tablestore..", SERVER + ".node")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage(SERVER + ".tablestore..")
+        .check(MAIN);
+  }
+
+  @Test
   void everyPackageHasAPlaceInAnOrder() {
     Set<String> placed =
-        Stream.of(LAYERS, SERVICE, BACKUP, RAFT, SEARCH)
+        Stream.of(LAYERS, SERVICE, BACKUP, RAFT, SEARCH, TABLESTORE)
             .flatMap(PackageOrder::packages)
             .collect(toSet());
 

@@ -67,6 +67,8 @@ public enum ConfigKey {
   HTTP_PORT("http.port", ConfigType.NUMBER, 7422, 0, 65_535),
   HTTP_ORIGINS("http.origins", "", TextForm.ORIGINS),
 
+  TABLESTORE_PORT("tablestore.port", "", TextForm.PORT.orEmpty()),
+
   MESSAGE_BYTES_MAX("limits.message_bytes_max", ConfigType.BYTES, 1 << 20, 1 << 10, 3 << 20),
 
   OFF_HEAP_BYTES("memory.off_heap_bytes", ConfigType.AUTO_BYTES, 0, 64L << 20, 1L << 40),

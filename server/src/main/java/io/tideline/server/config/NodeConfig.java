@@ -309,6 +309,12 @@ public final class NodeConfig {
     return TextForm.items(text(ConfigKey.HTTP_ORIGINS));
   }
 
+  /** Empty if the gateway is off; 0 for a free port. */
+  public Optional<Integer> tablestorePort() {
+    String port = text(ConfigKey.TABLESTORE_PORT);
+    return port.isEmpty() ? Optional.empty() : Optional.of(Integer.valueOf(port));
+  }
+
   /** Where the others of the cluster that it joins reach this node. */
   private ClusterMember joining() throws ConfigException {
     String host = advertisedAddress();

@@ -43,6 +43,7 @@ record TextForm(boolean isList, Reader reader) {
   static final TextForm TIME_OF_DAY =
       matching("([01][0-9]|2[0-3]):[0-5][0-9]", "a time of day in UTC, for example 02:30");
   static final TextForm BOOLEAN = new TextForm(false, (text, _) -> bool(text.strip()));
+  static final TextForm PORT = new TextForm(false, (text, _) -> port(text.strip()));
   static final TextForm PATH = new TextForm(false, TypedPaths::read);
   static final TextForm TARGET = new TextForm(false, TextForm::target);
   static final TextForm ENDPOINT = new TextForm(false, (text, _) -> endpoint(text.strip()));
@@ -116,6 +117,13 @@ record TextForm(boolean isList, Reader reader) {
       case "false", "no", "off" -> "false";
       default -> throw mustBe(text, "true or false");
     };
+  }
+
+  private static String port(String text) {
+    if (!text.matches("[0-9]{1,5}") || Integer.parseInt(text) > 65_535) {
+      throw mustBe(text, "a port up to 65535, 0 for a free one, or empty for none");
+    }
+    return Integer.toString(Integer.parseInt(text));
   }
 
   private static String target(String text, Map<String, String> environment) {

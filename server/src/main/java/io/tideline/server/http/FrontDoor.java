@@ -245,19 +245,22 @@ final class FrontDoor extends Handler.Abstract {
 
   /** Answers what Jetty itself refuses: requests that are not HTTP, headers that are too large. */
   boolean handleError(Request request, Response response, Callback done) throws IOException {
-    int status = response.getStatus();
-    boolean isOurs = status == HttpStatus.INTERNAL_SERVER_ERROR_500;
-    Failure why =
-        isOurs
-            ? Failure.of(ERROR_REASON_INTERNAL, "the request has failed; see the node's log")
-            : Failure.of(
-                ERROR_REASON_MALFORMED_REQUEST,
-                "the request is not HTTP/1.1 or HTTP/2 with at most "
-                    + HttpPort.HEADER_BYTES_MAX
-                    + " bytes of headers: "
-                    + shown(String.valueOf(request.getAttribute(ErrorHandler.ERROR_MESSAGE))));
-    refuse(status, why, response, done);
+    refuse(response.getStatus(), errorOf(request, response, "HTTP/1.1 or HTTP/2"), response, done);
     return true;
+  }
+
+  /** Why Jetty has refused a request. */
+  static Failure errorOf(Request request, Response response, String protocols) {
+    return response.getStatus() == HttpStatus.INTERNAL_SERVER_ERROR_500
+        ? Failure.of(ERROR_REASON_INTERNAL, "the request has failed; see the node's log")
+        : Failure.of(
+            ERROR_REASON_MALFORMED_REQUEST,
+            "the request is not "
+                + protocols
+                + " with at most "
+                + HttpPort.HEADER_BYTES_MAX
+                + " bytes of headers: "
+                + shown(String.valueOf(request.getAttribute(ErrorHandler.ERROR_MESSAGE))));
   }
 
   private void refuseMethod(String allowed, Request request, Response response, Callback done)

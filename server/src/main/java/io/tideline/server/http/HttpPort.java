@@ -11,22 +11,13 @@ import io.tideline.server.tls.NodeTls;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.InetSocketAddress;
-import java.net.StandardSocketOptions;
-import java.nio.channels.SelectionKey;
-import java.nio.channels.Selector;
-import java.nio.channels.ServerSocketChannel;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The node's HTTP port.
- *
- * <p>The socket listens from the start, but Jetty starts with the first connection, which waits for
- * it. That would be a quarter of a node's start, and nodes of tests and laptops often get none.
  *
  * <p>Lifetime: {@link #open} answers for health and the console's files, and refuses all else;
  * {@link #serve} adds calls and metrics; {@link #stopCalls} ends calls, before what they use is
@@ -38,8 +29,6 @@ import org.slf4j.LoggerFactory;
  * <p>Threading: safe for many threads.
  */
 public final class HttpPort implements AutoCloseable {
-
-  private static final Logger log = LoggerFactory.getLogger(HttpPort.class);
 
   /**
    * A caller who neither sends nor takes anything for so long is let go of, as on a tail of gRPC.
@@ -61,9 +50,6 @@ public final class HttpPort implements AutoCloseable {
   /** Free buffers that Jetty keeps for the next read or write: some dozens are in use at once. */
   static final long POOL_BYTES = 1 << 20;
 
-  /** Connections that the system keeps waiting: those of devices that come back at once. */
-  private static final int BACKLOG = 1_024;
-
   /**
    * What the port is to be like.
    *
@@ -72,6 +58,7 @@ public final class HttpPort implements AutoCloseable {
    * @param advertisedHost as the node tells it to clients
    * @param origins sites whose pages may call
    * @param memoryBytes heap for connections and calls
+   * @param hasAdapter whether an {@link AdapterPort} gets half of the connections
    */
   public record Settings(
       InetSocketAddress address,
@@ -79,37 +66,39 @@ public final class HttpPort implements AutoCloseable {
       boolean takesPlainText,
       String advertisedHost,
       Supplier<List<String>> origins,
-      long memoryBytes) {}
+      long memoryBytes,
+      boolean hasAdapter) {}
 
-  private final ServerSocketChannel listening;
+  private final Settings settings;
+  private final ListeningPort listening;
 
-  /** Tells of the first connection; closed then, or with the port. */
-  private final Selector doorbell;
-
+  /** Of each port. */
   private final int connectionsMax;
+
   private final HttpMemory memory;
   private volatile @Nullable Api api;
+  private volatile @Nullable AdapterPort adapterPort;
 
-  /** Null until the first connection. Written under the lock of this. */
-  private volatile @Nullable JettyServer jetty;
-
-  private HttpPort(Settings settings, ServerSocketChannel listening) throws IOException {
-    this.listening = listening;
-    this.doorbell = Selector.open();
+  private HttpPort(Settings settings) throws IOException {
+    this.settings = settings;
     this.connectionsMax = connectionsMax(settings);
     this.memory = new HttpMemory(settings.memoryBytes() / 2);
-    listening.configureBlocking(false).register(doorbell, SelectionKey.OP_ACCEPT);
+    this.listening = new ListeningPort(settings.address());
+  }
+
+  private static int portCount(Settings settings) {
+    return settings.hasAdapter() ? 2 : 1;
   }
 
   /** As many as fit, but half of the files that the process may open stay for tables and gRPC. */
   private static int connectionsMax(Settings settings) {
     long each = settings.tls() == null ? CONNECTION_BYTES : TLS_CONNECTION_BYTES;
-    long fit = (settings.memoryBytes() / 2 - POOL_BYTES) / each;
+    long fit = (settings.memoryBytes() / 2 - portCount(settings) * POOL_BYTES) / each;
     long files =
         ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
             ? unix.getMaxFileDescriptorCount()
             : Long.MAX_VALUE;
-    return Math.clamp(Math.min(fit, files / 2), 1, Integer.MAX_VALUE);
+    return Math.clamp(Math.min(fit, files / 2) / portCount(settings), 1, Integer.MAX_VALUE);
   }
 
   /**
@@ -122,56 +111,47 @@ public final class HttpPort implements AutoCloseable {
   public static HttpPort open(
       Settings settings, NodeMetrics metrics, BooleanSupplier ready, MonotonicClock monotonic)
       throws IOException {
-    ServerSocketChannel listening = ServerSocketChannel.open();
-    HttpPort port;
-    try {
-      listening.setOption(StandardSocketOptions.SO_REUSEADDR, true);
-      listening.bind(settings.address(), BACKLOG);
-      port = new HttpPort(settings, listening);
-    } catch (IOException e) {
-      listening.close();
-      throw e;
-    }
+    HttpPort port = new HttpPort(settings);
     port.bindTo(metrics);
-    Thread.ofPlatform()
-        .daemon()
-        .name("http-start")
-        .start(() -> port.startWhenCalled(settings, metrics, ready, monotonic));
+    port.listening.startWhenCalled(
+        () ->
+            JettyServer.ofApi(
+                new FrontDoor(
+                    new Origins(settings.origins(), settings.address(), settings.advertisedHost()),
+                    () -> port.api,
+                    metrics::scrape,
+                    ready,
+                    monotonic),
+                settings,
+                port.connectionsMax));
     return port;
   }
 
-  private void startWhenCalled(
-      Settings settings, NodeMetrics metrics, BooleanSupplier ready, MonotonicClock monotonic) {
-    try {
-      doorbell.select();
-      synchronized (this) {
-        if (listening.isOpen()) {
-          doorbell.close();
-          listening.configureBlocking(true);
-          JettyServer server =
-              new JettyServer(
-                  settings, connectionsMax, () -> api, metrics::scrape, ready, monotonic);
-          jetty = server;
-          server.start(listening);
-        }
-      }
-    } catch (Exception e) {
-      // Else the port was closed before anybody called.
-      if (listening.isOpen()) {
-        log.error("the HTTP port does not answer; restart the node", e);
-      }
-    }
+  /**
+   * Opens the port that {@link Settings#hasAdapter} announced; the caller stops and closes it.
+   *
+   * @throws IOException if the port cannot be had
+   */
+  public AdapterPort openAdapter(
+      InetSocketAddress address, Adapter adapter, MonotonicClock monotonic) throws IOException {
+    AdapterPort port = new AdapterPort(address);
+    port.startWhenCalled(adapter, settings, connectionsMax, memory, monotonic);
+    adapterPort = port;
+    return port;
   }
 
   private int connectionCount() {
-    JettyServer server = jetty;
-    return server == null ? 0 : server.connectionCount();
+    AdapterPort second = adapterPort;
+    return listening.connectionCount() + (second == null ? 0 : second.connectionCount());
   }
 
   private void bindTo(NodeMetrics metrics) {
     metrics.gauge("tideline.http.connections", "Open connections", "", this::connectionCount);
     metrics.gauge(
-        "tideline.http.connections.limit", "No more are accepted", "", () -> connectionsMax);
+        "tideline.http.connections.limit",
+        "No more are accepted",
+        "",
+        () -> (long) portCount(settings) * connectionsMax);
     metrics.gauge(
         "tideline.http.calls", "Heap of calls and tails by HTTP", "bytes", memory::usedBytes);
     metrics.gauge("tideline.http.calls.limit", "Byte limit", "bytes", memory::limitBytes);
@@ -179,7 +159,7 @@ public final class HttpPort implements AutoCloseable {
 
   /** The port chosen, if 0 was asked for. */
   public int port() {
-    return listening.socket().getLocalPort();
+    return listening.port();
   }
 
   /**
@@ -204,16 +184,7 @@ public final class HttpPort implements AutoCloseable {
   }
 
   @Override
-  public synchronized void close() throws IOException {
-    JettyServer server = jetty;
-    // The socket is given up only when no selector has it any more.
-    try (doorbell;
-        listening) {
-      if (server != null) {
-        server.stop();
-      }
-    } catch (Exception e) {
-      throw new IOException("the HTTP port does not close", e);
-    }
+  public void close() throws IOException {
+    listening.close();
   }
 }

@@ -1,10 +1,9 @@
 package io.tideline.server.http;
 
-import io.tideline.server.clock.MonotonicClock;
 import java.nio.channels.ServerSocketChannel;
-import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
+import java.util.concurrent.Executor;
 import org.eclipse.jetty.io.ArrayByteBufferPool;
+import org.eclipse.jetty.server.ConnectionFactory;
 import org.eclipse.jetty.server.NetworkConnectionLimit;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
@@ -12,7 +11,9 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 import org.jspecify.annotations.Nullable;
 
-/** Jetty behind an {@link HttpPort}: its threads, its buffers and how many connections it takes. */
+/**
+ * Jetty behind a {@link ListeningPort}: its threads, its buffers and how many connections it takes.
+ */
 final class JettyServer {
 
   /** A record of TLS fits; larger buffers are not kept. */
@@ -25,14 +26,36 @@ final class JettyServer {
   private final ServerConnector connector;
   private final NetworkConnectionLimit connections;
 
-  /** The last three as {@link FrontDoor} has them. */
-  JettyServer(
+  /** For the node's own API and pages. */
+  static JettyServer ofApi(FrontDoor door, HttpPort.Settings settings, int connectionsMax) {
+    JettyServer server =
+        new JettyServer(Protocols.of(settings), connectionsMax, HttpPort.IDLE_MILLIS, null);
+    server.jetty.setHandler(door);
+    server.jetty.setErrorHandler(door::handleError);
+    return server;
+  }
+
+  /**
+   * @param virtualThreads read and serve requests, so that each changes its thread only once
+   */
+  static JettyServer ofAdapter(
+      AdapterDoor door,
       HttpPort.Settings settings,
       int connectionsMax,
-      Supplier<@Nullable Api> served,
-      Supplier<String> metrics,
-      BooleanSupplier ready,
-      MonotonicClock monotonic) {
+      long idleMillis,
+      Executor virtualThreads) {
+    JettyServer server =
+        new JettyServer(Protocols.firstOnly(settings), connectionsMax, idleMillis, virtualThreads);
+    server.jetty.setHandler(door);
+    server.jetty.setErrorHandler(door::handleError);
+    return server;
+  }
+
+  private JettyServer(
+      ConnectionFactory[] protocols,
+      int connectionsMax,
+      long idleMillis,
+      @Nullable Executor virtualThreads) {
     int processors = Runtime.getRuntime().availableProcessors();
     int acceptors = 1;
     int selectors = Math.ceilDiv(processors, PROCESSORS_PER_SELECTOR);
@@ -42,26 +65,20 @@ final class JettyServer {
     threads.setName("http");
     threads.setDaemon(true);
     threads.setReservedThreads(0);
+    if (virtualThreads != null) {
+      threads.setVirtualThreadsExecutor(virtualThreads);
+    }
     long pooled = HttpPort.POOL_BYTES;
     jetty =
         new Server(
             threads,
             new ScheduledExecutorScheduler("http-timer", true),
             new ArrayByteBufferPool(0, -1, POOLED_BUFFER_BYTES_MAX, -1, pooled, pooled));
-    connector = new ServerConnector(jetty, acceptors, selectors, Protocols.of(settings));
-    connector.setIdleTimeout(HttpPort.IDLE_MILLIS);
+    connector = new ServerConnector(jetty, acceptors, selectors, protocols);
+    connector.setIdleTimeout(idleMillis);
     connections = new NetworkConnectionLimit(connectionsMax, connector);
     jetty.addConnector(connector);
     jetty.addBean(connections);
-    FrontDoor door =
-        new FrontDoor(
-            new Origins(settings.origins(), settings.address(), settings.advertisedHost()),
-            served,
-            metrics,
-            ready,
-            monotonic);
-    jetty.setHandler(door);
-    jetty.setErrorHandler(door::handleError);
   }
 
   /**

@@ -25,14 +25,7 @@ final class Protocols {
   /** The first is what a connection begins with. */
   static ConnectionFactory[] of(HttpPort.Settings settings) {
     NodeTls tls = settings.tls();
-    HttpConfiguration http = new HttpConfiguration();
-    http.setSendServerVersion(false);
-    http.setRequestHeaderSize(HttpPort.HEADER_BYTES_MAX);
-    // A cache of headers would be most of a connection's memory.
-    http.setHeaderCacheSize(0);
-    // Direct buffers are Netty's: it counts on having all that the JVM allows.
-    http.setUseInputDirectByteBuffers(false);
-    http.setUseOutputDirectByteBuffers(false);
+    HttpConfiguration http = configuration();
     HttpConnectionFactory first = new FewHeaders(http);
     if (tls == null) {
       return new ConnectionFactory[] {first, bounded(new HTTP2CServerConnectionFactory(http))};
@@ -45,6 +38,31 @@ final class Protocols {
     return settings.takesPlainText()
         ? new ConnectionFactory[] {new DetectorConnectionFactory(secure), first, choice, second}
         : new ConnectionFactory[] {secure, choice, second, first};
+  }
+
+  /** As {@link #of}, without HTTP/2. */
+  static ConnectionFactory[] firstOnly(HttpPort.Settings settings) {
+    NodeTls tls = settings.tls();
+    HttpConnectionFactory first = new FewHeaders(configuration());
+    if (tls == null) {
+      return new ConnectionFactory[] {first};
+    }
+    SslConnectionFactory secure = new TlsConnections(tls, first.getProtocol());
+    return new ConnectionFactory[] {
+      settings.takesPlainText() ? new DetectorConnectionFactory(secure) : secure, first
+    };
+  }
+
+  private static HttpConfiguration configuration() {
+    HttpConfiguration http = new HttpConfiguration();
+    http.setSendServerVersion(false);
+    http.setRequestHeaderSize(HttpPort.HEADER_BYTES_MAX);
+    // A cache of headers would be most of a connection's memory.
+    http.setHeaderCacheSize(0);
+    // Direct buffers are Netty's: it counts on having all that the JVM allows.
+    http.setUseInputDirectByteBuffers(false);
+    http.setUseOutputDirectByteBuffers(false);
+    return http;
   }
 
   private static ConnectionFactory bounded(AbstractHTTP2ServerConnectionFactory second) {

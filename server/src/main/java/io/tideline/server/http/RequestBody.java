@@ -71,11 +71,16 @@ final class RequestBody {
    * @throws IOException if the caller has gone
    */
   byte[] read() throws IOException {
+    byte[] body = readAsSent();
+    return Gzip.isNamed(request.getHeaders().get(Headers.ENCODING)) ? inflate(body) : body;
+  }
+
+  /** As {@link #read}, whatever its encoding. */
+  byte[] readAsSent() throws IOException {
     if (request.getLength() > bytesMax) {
       throw tooLarge("");
     }
-    byte[] body = receive();
-    return Gzip.isNamed(request.getHeaders().get(Headers.ENCODING)) ? inflate(body) : body;
+    return receive();
   }
 
   private byte[] receive() throws IOException {

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.Optional;
 
 /**
  * The file {@code tideline.ready} in the data directory: there while the node serves, so that
@@ -15,7 +16,9 @@ import java.nio.file.StandardCopyOption;
  *    "http":"127.0.0.1:7422"}
  * </pre>
  *
- * A killed node leaves it behind: check that the process lives, too. The next start deletes it
+ * A node with a {@code tablestore.port} adds {@code "tablestore":"127.0.0.1:7423"}.
+ *
+ * <p>A killed node leaves it behind: check that the process lives, too. The next start deletes it
  * first. A node that cannot write it, as on a full disk, serves without it.
  */
 final class ReadyFile {
@@ -35,16 +38,17 @@ final class ReadyFile {
   /**
    * Appears whole. Not synced: it tells of a process, which does not outlive the machine either.
    */
-  void write(NodeAddress address, String version) throws IOException {
+  void write(NodeAddress address, String version, Optional<String> tablestore) throws IOException {
     String json =
-        "{\"pid\":%d,\"version\":\"%s\",\"node\":\"%s\",\"grpc\":\"%s\",\"raft\":\"%s\",\"http\":\"%s\"}\n"
+        "{\"pid\":%d,\"version\":\"%s\",\"node\":\"%s\",\"grpc\":\"%s\",\"raft\":\"%s\",\"http\":\"%s\"%s}\n"
             .formatted(
                 ProcessHandle.current().pid(),
                 version,
                 address.nodeId(),
                 address.grpcAddress(),
                 address.raftAddress(),
-                address.httpAddress());
+                address.httpAddress(),
+                tablestore.map(",\"tablestore\":\"%s\""::formatted).orElse(""));
     Path temporary = file.resolveSibling(NAME + ".new");
     Files.writeString(temporary, json);
     Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);

@@ -90,6 +90,7 @@ public final class TidelineServer implements AutoCloseable {
   private final CompletableFuture<Throwable> fatal = new CompletableFuture<>();
 
   private volatile boolean serving;
+  private volatile Optional<String> tablestoreAddress = Optional.empty();
 
   /** Whether this start was refused on a new disk; of the thread that starts the node. */
   private boolean isDiskRefused;
@@ -204,6 +205,7 @@ public final class TidelineServer implements AutoCloseable {
     tls.ifPresent(it -> it.bindTo(metrics));
     metrics.tellVersion(Machine.version());
     HttpPort http = openHttp(tls, memory, metrics);
+    Optional<TablestorePort> tablestore = openTablestore(http, metrics);
     InetSocketAddress grpcAddress = bindAddress(ConfigKey.GRPC_PORT);
     if (grpcAddress.getPort() != 0) {
       Ports.requireFree(grpcAddress, ConfigKey.GRPC_PORT);
@@ -303,9 +305,14 @@ public final class TidelineServer implements AutoCloseable {
     runner.bindTo(metrics);
     door.bindTo(metrics);
     NodeInfo node = describe(host.members(), grpc.port(), http.port(), memory);
+    if (tablestore.isPresent()) {
+      TablestorePort port = tablestore.get();
+      opened("Tablestore requests", () -> port.stopCalls(config.number(ConfigKey.GRPC_STOP_GRACE)));
+      tablestoreAddress = Optional.of(Ports.join(advertisedHost(), port.port()));
+    }
     info.complete(node);
     try {
-      ready.write(node.address(), node.version());
+      ready.write(node.address(), node.version(), tablestoreAddress);
     } catch (IOException e) {
       // On a full disk a node still serves reads, and the deletions that make room.
       log.warn(
@@ -320,6 +327,7 @@ public final class TidelineServer implements AutoCloseable {
     backups.start(metrics);
     serving = true;
     runner.started();
+    tablestore.ifPresent(it -> it.serve(grpc.localDoor(), door.accessKeys(), grpc.versions()));
     grpc.markServing();
     log.info(
         "ready: gRPC {}, Raft {}, HTTP {}; {} partitions, {} log entries applied again, {} ms",
@@ -330,6 +338,8 @@ public final class TidelineServer implements AutoCloseable {
         host.replayedEntries(),
         node.startupMillis());
     log.info("console: {}", ConsoleAddress.of(node.address().httpAddress(), tls.isPresent()));
+    tablestoreAddress.ifPresent(
+        it -> log.info("Tablestore endpoint: {}://{}", tls.isPresent() ? "https" : "http", it));
     List<PartitionFailure> failures = host.localReplicas().failures();
     if (!failures.isEmpty()) {
       log.error(
@@ -384,12 +394,24 @@ public final class TidelineServer implements AutoCloseable {
             config.securityMode() != SecurityMode.ENFORCE,
             advertisedHost(),
             live.derived(NodeConfig::httpOrigins),
-            memory.httpBytes());
+            memory.httpBytes(),
+            config.tablestorePort().isPresent());
     try {
       return opened("HTTP port", HttpPort.open(settings, metrics, () -> serving, monotonic));
     } catch (IOException e) {
       throw Ports.inUse(address, ConfigKey.HTTP_PORT, e);
     }
+  }
+
+  private Optional<TablestorePort> openTablestore(HttpPort http, NodeMetrics metrics)
+      throws StartException {
+    Optional<Integer> port = config.tablestorePort();
+    if (port.isEmpty()) {
+      return Optional.empty();
+    }
+    InetSocketAddress address = Ports.address(config.text(ConfigKey.BIND_ADDRESS), port.get());
+    return Optional.of(
+        opened("Tablestore port", new TablestorePort(address, http, metrics, clock, monotonic)));
   }
 
   private DataDirectory openDirectory(PeerTransport transport)
@@ -503,6 +525,11 @@ public final class TidelineServer implements AutoCloseable {
   /** Addresses with the ports that were chosen, and what else the node tells of itself. */
   public NodeInfo info() {
     return info.join();
+  }
+
+  /** The {@code host:port} of the Tablestore gateway; empty if it is off. */
+  public Optional<String> tablestoreAddress() {
+    return tablestoreAddress;
   }
 
   /** Reads the configuration again, as for a signal: only the log tells the result. */

@@ -144,6 +144,7 @@ public final class GrpcServices {
   private final BatchReads batchReads;
   private final Multiplexer multiplexer;
   private final RestoreCalls restoreCalls;
+  private final VersionGate versions;
   private final List<ServerServiceDefinition> definitions;
 
   private GrpcServices(
@@ -156,6 +157,7 @@ public final class GrpcServices {
       BatchReads batchReads,
       Multiplexer multiplexer,
       RestoreCalls restoreCalls,
+      VersionGate versions,
       List<ServerServiceDefinition> definitions) {
     this.tails = tails;
     this.newsElsewhere = newsElsewhere;
@@ -166,7 +168,12 @@ public final class GrpcServices {
     this.batchReads = batchReads;
     this.multiplexer = multiplexer;
     this.restoreCalls = restoreCalls;
+    this.versions = versions;
     this.definitions = definitions;
+  }
+
+  public VersionGate versions() {
+    return versions;
   }
 
   /** What gRPC serves. */
@@ -351,6 +358,7 @@ public final class GrpcServices {
         batchReads,
         multiplexer,
         restoreCalls,
+        new VersionGate(catalog, stores),
         List.of(
             newsCalls.bindService(),
             new ServiceTable(ErasureServiceGrpc.getServiceDescriptor(), runner, false)

@@ -1,0 +1,41 @@
+package io.tideline.server.tablestore;
+
+import io.tideline.server.access.AccessKeys;
+import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.http.Adapter;
+import io.tideline.server.metrics.NodeMetrics;
+import io.tideline.server.service.local.LocalDoor;
+import io.tideline.server.tablestore.call.Action;
+import io.tideline.server.tablestore.http.Backend;
+import io.tideline.server.tablestore.http.OtsAdapter;
+import io.tideline.server.tablestore.table.Tables;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The actions that a node serves, behind Tablestore's HTTP. */
+public final class Gateway {
+
+  private final OtsAdapter adapter;
+
+  public Gateway(NodeMetrics metrics, InstantSource clock, MonotonicClock monotonic) {
+    this.adapter = new OtsAdapter(actions(new Tables()), metrics, clock, monotonic);
+  }
+
+  private static List<Action<?>> actions(Tables tables) {
+    List<Action<?>> all = new ArrayList<>();
+    return all;
+  }
+
+  /** For the port. It refuses every request until {@link #serve}. */
+  public Adapter adapter() {
+    return adapter;
+  }
+
+  /**
+   * @param requireActive throws a FailureException unless the cluster's version allows the gateway
+   */
+  public void serve(LocalDoor door, AccessKeys keys, Runnable requireActive) {
+    adapter.serve(new Backend(door, keys, requireActive));
+  }
+}

@@ -5,6 +5,8 @@ import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.http.Adapter;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.service.local.LocalDoor;
+import io.tideline.server.tablestore.admin.TableActions;
+import io.tideline.server.tablestore.write.WriteActions;
 import io.tideline.server.tablestore.call.Action;
 import io.tideline.server.tablestore.http.Backend;
 import io.tideline.server.tablestore.http.OtsAdapter;
@@ -24,6 +26,8 @@ public final class Gateway {
 
   private static List<Action<?>> actions(Tables tables) {
     List<Action<?>> all = new ArrayList<>();
+    all.addAll(TableActions.actions(tables));
+    all.addAll(WriteActions.actions(tables));
     return all;
   }
 

@@ -33,6 +33,7 @@ import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.partition.PartitionFailure;
 import io.tideline.server.service.call.CallMemory;
+import io.tideline.server.service.local.LocalDoor;
 import io.tideline.server.service.routing.NodeAddress;
 import io.tideline.server.service.routing.NodeInfo;
 import io.tideline.server.service.rpc.CallRunner;
@@ -85,6 +86,7 @@ public final class TidelineServer implements AutoCloseable {
   private final CompletableFuture<NodeInfo> info = new CompletableFuture<>();
 
   private final CompletableFuture<Reloads> reloader = new CompletableFuture<>();
+  private final CompletableFuture<LocalDoor> localDoor = new CompletableFuture<>();
 
   /** Completes with the error that ends this node, if one does. */
   private final CompletableFuture<Throwable> fatal = new CompletableFuture<>();
@@ -281,6 +283,7 @@ public final class TidelineServer implements AutoCloseable {
             monotonic,
             info::join);
     opened("gRPC port", grpc::close);
+    localDoor.complete(grpc.localDoor());
     try {
       recovery.serve(host);
     } catch (OnlyCopiesException e) {
@@ -530,6 +533,11 @@ public final class TidelineServer implements AutoCloseable {
   /** The {@code host:port} of the Tablestore gateway; empty if it is off. */
   public Optional<String> tablestoreAddress() {
     return tablestoreAddress;
+  }
+
+  /** The node's services, for callers in this process. */
+  public LocalDoor localDoor() {
+    return localDoor.join();
   }
 
   /** Reads the configuration again, as for a signal: only the log tells the result. */

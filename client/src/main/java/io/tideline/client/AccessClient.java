@@ -1,6 +1,7 @@
 package io.tideline.client;
 
 import io.grpc.MethodDescriptor;
+import io.tideline.client.access.AccessKeyInfo;
 import io.tideline.client.access.AccessReport;
 import io.tideline.client.access.Account;
 import io.tideline.client.access.AccountChange;
@@ -10,6 +11,7 @@ import io.tideline.client.access.CallerInfo;
 import io.tideline.client.access.Grant;
 import io.tideline.client.access.Issuer;
 import io.tideline.client.access.IssuerChange;
+import io.tideline.client.access.NewAccessKey;
 import io.tideline.client.access.NewToken;
 import io.tideline.client.access.UserRevocation;
 import io.tideline.client.access.UserTokenSigner;
@@ -17,6 +19,8 @@ import io.tideline.proto.v1.AccessServiceGrpc;
 import io.tideline.proto.v1.AlterAccountRequest;
 import io.tideline.proto.v1.AlterIssuerRequest;
 import io.tideline.proto.v1.CheckAccessRequest;
+import io.tideline.proto.v1.CreateAccessKeyRequest;
+import io.tideline.proto.v1.CreateAccessKeyResponse;
 import io.tideline.proto.v1.CreateAccountRequest;
 import io.tideline.proto.v1.CreateTokenRequest;
 import io.tideline.proto.v1.CreateTokenResponse;
@@ -28,6 +32,7 @@ import io.tideline.proto.v1.EnforceAccessRequest;
 import io.tideline.proto.v1.ListAccountsRequest;
 import io.tideline.proto.v1.ListIssuersRequest;
 import io.tideline.proto.v1.ListIssuersResponse;
+import io.tideline.proto.v1.RevokeAccessKeyRequest;
 import io.tideline.proto.v1.RevokeTokenRequest;
 import io.tideline.proto.v1.RevokeUserRequest;
 import io.tideline.proto.v1.RevokeUserResponse;
@@ -36,8 +41,8 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * Manages accounts, their rights and their tokens, and the issuers of end users' tokens. Get it
- * from {@link TidelineClient#access()}. All methods but {@link #caller} need the right SECURE.
+ * Manages accounts, their rights, tokens and access keys, and the issuers of end users' tokens. Get
+ * it from {@link TidelineClient#access()}. All methods but {@link #caller} need the right SECURE.
  *
  * <p>Thread-safe. Every method blocks and throws {@link TidelineException}.
  */
@@ -97,21 +102,26 @@ public final class AccessClient {
    * @throws IllegalArgumentException if the name is empty
    */
   public Account account(String name) {
-    if (name.isEmpty()) {
+    return list(named(name)).get(0);
+  }
+
+  private static String named(String account) {
+    if (account.isEmpty()) {
       throw new IllegalArgumentException("the name of the account is empty");
     }
-    return list(name).get(0);
+    return account;
   }
 
   private List<Account> list(String name) {
+    return listOnWire(name).stream().map(WireAccess::fromWire).toList();
+  }
+
+  private List<io.tideline.proto.v1.Account> listOnWire(String name) {
     return call(
             AccessServiceGrpc.getListAccountsMethod(),
             ListAccountsRequest.newBuilder().setName(name).build(),
             WriteKind.READ)
-        .getAccountsList()
-        .stream()
-        .map(WireAccess::fromWire)
-        .toList();
+        .getAccountsList();
   }
 
   /** Gives rights. Errors: ACCOUNT_NOT_FOUND, QUOTA_EXCEEDED beyond 32 grants. */
@@ -147,7 +157,7 @@ public final class AccessClient {
         call(AccessServiceGrpc.getAlterAccountMethod(), request.build(), WriteKind.REPEATABLE));
   }
 
-  /** Deletes an account with its tokens. Errors: ACCOUNT_NOT_FOUND. */
+  /** Deletes an account with its tokens and access keys. Errors: ACCOUNT_NOT_FOUND. */
   public AccountChange dropAccount(String name) {
     return WireAccess.fromWire(
         call(
@@ -170,11 +180,15 @@ public final class AccessClient {
             CreateTokenRequest.newBuilder()
                 .setAccount(account)
                 .setNote(note)
-                .setTtlMs(ttl.isZero() ? 0 : Math.max(1, Limits.positive("ttl", ttl).toMillis()))
+                .setTtlMs(millis(ttl))
                 .build(),
             WriteKind.SINGLE);
     return new NewToken(
         reply.getToken(), WireAccess.fromWire(reply.getInfo()), reply.getSilentNodeIdsList());
+  }
+
+  private static long millis(Duration ttl) {
+    return ttl.isZero() ? 0 : Math.max(1, Limits.positive("ttl", ttl).toMillis());
   }
 
   /** Deletes a token; tails that were opened with it end. Errors: TOKEN_NOT_FOUND. */
@@ -183,6 +197,58 @@ public final class AccessClient {
         call(
             AccessServiceGrpc.getRevokeTokenMethod(),
             RevokeTokenRequest.newBuilder().setTokenId(tokenId).build(),
+            WriteKind.SINGLE));
+  }
+
+  /**
+   * Makes an access key, for applications that sign their requests. Parameters and errors are those
+   * of {@link #createToken}; also FEATURE_NOT_ACTIVE unless all nodes have the same master key.
+   */
+  public NewAccessKey createAccessKey(String account, String note, Duration ttl) {
+    CreateAccessKeyResponse reply =
+        call(
+            AccessServiceGrpc.getCreateAccessKeyMethod(),
+            CreateAccessKeyRequest.newBuilder()
+                .setAccount(account)
+                .setNote(note)
+                .setTtlMs(millis(ttl))
+                .build(),
+            WriteKind.SINGLE);
+    return new NewAccessKey(
+        reply.getSecret(),
+        WireAccess.fromWire(account, reply.getInfo()),
+        reply.getSilentNodeIdsList());
+  }
+
+  /** All access keys, by account and then the oldest first. */
+  public List<AccessKeyInfo> accessKeys() {
+    return listAccessKeys("");
+  }
+
+  /**
+   * The access keys of one account, the oldest first. Errors: ACCOUNT_NOT_FOUND.
+   *
+   * @throws IllegalArgumentException if the name is empty
+   */
+  public List<AccessKeyInfo> accessKeys(String account) {
+    return listAccessKeys(named(account));
+  }
+
+  private List<AccessKeyInfo> listAccessKeys(String account) {
+    return listOnWire(account).stream()
+        .flatMap(
+            one ->
+                one.getAccessKeysList().stream()
+                    .map(key -> WireAccess.fromWire(one.getName(), key)))
+        .toList();
+  }
+
+  /** Deletes an access key. Errors: TOKEN_NOT_FOUND. */
+  public AccountChange revokeAccessKey(String keyId) {
+    return WireAccess.fromWire(
+        call(
+            AccessServiceGrpc.getRevokeAccessKeyMethod(),
+            RevokeAccessKeyRequest.newBuilder().setAccessKeyId(keyId).build(),
             WriteKind.SINGLE));
   }
 

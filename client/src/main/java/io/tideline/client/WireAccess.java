@@ -1,5 +1,6 @@
 package io.tideline.client;
 
+import io.tideline.client.access.AccessKeyInfo;
 import io.tideline.client.access.AccessMode;
 import io.tideline.client.access.AccessReport;
 import io.tideline.client.access.Account;
@@ -91,6 +92,17 @@ final class WireAccess {
         Instant.ofEpochMilli(token.getCreateTimeMs()),
         time(token.getEndTimeMs()),
         time(token.getLastUseTimeMs()));
+  }
+
+  static AccessKeyInfo fromWire(String account, io.tideline.proto.v1.AccessKeyInfo key) {
+    return new AccessKeyInfo(
+        key.getAccessKeyId(),
+        account,
+        key.getNote(),
+        Instant.ofEpochMilli(key.getCreateTimeMs()),
+        time(key.getEndTimeMs()),
+        time(key.getLastUseTimeMs()),
+        key.getMasterKeyFingerprint());
   }
 
   private static Optional<Instant> time(long millis) {

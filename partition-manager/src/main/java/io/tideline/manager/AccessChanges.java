@@ -4,9 +4,11 @@ import io.tideline.proto.internal.v1.AccessChange;
 import io.tideline.proto.internal.v1.AccessOutcome;
 import io.tideline.proto.internal.v1.AccessRecord;
 import io.tideline.proto.internal.v1.AccountRecord;
+import io.tideline.proto.internal.v1.AddAccessKey;
 import io.tideline.proto.internal.v1.AddToken;
 import io.tideline.proto.internal.v1.AlterAccount;
 import io.tideline.proto.internal.v1.CatalogOutcome;
+import io.tideline.proto.v1.AccessKeyInfo;
 import io.tideline.proto.v1.Account;
 import io.tideline.proto.v1.Grant;
 import io.tideline.proto.v1.Right;
@@ -15,8 +17,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.ObjIntConsumer;
 
-/** Changes of accounts, their grants and their tokens. */
+/** Changes of accounts, their grants, tokens and access keys. */
 final class AccessChanges {
   private final CatalogEdit edit;
   private final long timeMillis;
@@ -44,6 +47,17 @@ final class AccessChanges {
               ofToken(change.getRevokeToken(), record -> revoke(record, change.getRevokeToken()));
           case TOKEN_USED ->
               ofToken(change.getTokenUsed(), record -> used(record, change.getTokenUsed()));
+          case ADD_ACCESS_KEY ->
+              ofAccount(
+                  change.getAddAccessKey().getAccount(),
+                  record -> add(record, change.getAddAccessKey()));
+          case REVOKE_ACCESS_KEY ->
+              changeAccessKey(change.getRevokeAccessKey(), Account.Builder::removeAccessKeys);
+          case ACCESS_KEY_USED ->
+              changeAccessKey(
+                  change.getAccessKeyUsed(),
+                  (account, index) ->
+                      account.getAccessKeysBuilder(index).setLastUseTimeMs(timeMillis));
           case ENFORCE -> enforce(change.getEnforce());
           case CREATE_ISSUER -> issuers.create(change.getCreateIssuer());
           case ALTER_ISSUER -> issuers.alter(change.getAlterIssuer());
@@ -88,6 +102,11 @@ final class AccessChanges {
     for (TokenInfo token : record.getAccount().getTokensList()) {
       if (edit.access().ownerOf(token.getTokenId()).isPresent()) {
         return outcome().setTokenIdTaken(token.getTokenId());
+      }
+    }
+    for (AccessKeyInfo key : record.getAccount().getAccessKeysList()) {
+      if (edit.access().ownerOfAccessKey(key.getAccessKeyId()).isPresent()) {
+        return outcome().setAccessKeyIdTaken(key.getAccessKeyId());
       }
     }
     return put(record.toBuilder());
@@ -149,6 +168,39 @@ final class AccessChanges {
                 .setNote(token.getNote())
                 .setCreateTimeMs(timeMillis)
                 .setEndTimeMs(token.getTtlMs() == 0 ? 0 : timeMillis + token.getTtlMs()));
+    return put(changed);
+  }
+
+  private AccessOutcome.Builder add(AccountRecord record, AddAccessKey key) {
+    if (edit.access().ownerOfAccessKey(key.getAccessKeyId()).isPresent()) {
+      return outcome().setAccessKeyIdTaken(key.getAccessKeyId());
+    }
+    if (record.getAccount().getAccessKeysCount() >= AccessImage.ACCESS_KEYS_MAX) {
+      return outcome().setTooManyAccessKeys(AccessImage.ACCESS_KEYS_MAX);
+    }
+    AccountRecord.Builder changed = record.toBuilder();
+    changed
+        .getAccountBuilder()
+        .addAccessKeys(
+            AccessKeyInfo.newBuilder()
+                .setAccessKeyId(key.getAccessKeyId())
+                .setMasterKeyFingerprint(key.getMasterKeyFingerprint())
+                .setNote(key.getNote())
+                .setCreateTimeMs(timeMillis)
+                .setEndTimeMs(key.getTtlMs() == 0 ? 0 : timeMillis + key.getTtlMs()));
+    return put(changed);
+  }
+
+  /**
+   * @param change is given the key's account, and the key's index in it
+   */
+  private AccessOutcome.Builder changeAccessKey(String id, ObjIntConsumer<Account.Builder> change) {
+    AccountRecord record = edit.access().ownerOfAccessKey(id).orElse(null);
+    if (record == null) {
+      return outcome().setAccessKeyNotFound(id);
+    }
+    AccountRecord.Builder changed = record.toBuilder();
+    change.accept(changed.getAccountBuilder(), AccessImage.indexOfAccessKey(record, id));
     return put(changed);
   }
 

@@ -4,19 +4,22 @@ import io.tideline.proto.internal.v1.AccessRecord;
 import io.tideline.proto.internal.v1.AccountRecord;
 import io.tideline.proto.internal.v1.IssuerRecord;
 import io.tideline.proto.internal.v1.RevocationRecord;
+import io.tideline.proto.v1.AccessKeyInfo;
 import io.tideline.proto.v1.TokenInfo;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.pcollections.TreePMap;
 
 /**
  * All accounts and issuers of a cluster at one moment. Immutable; a change of the catalog that is
  * about something else keeps the same object.
  *
- * <p>Invariant: no two tokens have one id.
+ * <p>Invariant: no two tokens or access keys have one id.
  */
 public final class AccessImage {
-  /** Most accounts: they are listed in one reply, and each may have 3 KiB. */
+  /** Most accounts: they are listed in one reply, and each may have 4 KiB. */
   public static final int ACCOUNTS_MAX = 1024;
 
   /** Most grants of an account: each call looks through them. A prefix covers many stores. */
@@ -25,6 +28,9 @@ public final class AccessImage {
   /** Most tokens of an account: enough to replace them, too few to lose track of. */
   public static final int TOKENS_MAX = 5;
 
+  /** Most access keys of an account, for the same reason. */
+  public static final int ACCESS_KEYS_MAX = 5;
+
   /** A cluster without an account. */
   public static final AccessImage EMPTY =
       new AccessImage(
@@ -32,7 +38,7 @@ public final class AccessImage {
 
   private final TreePMap<String, AccountRecord> byName;
 
-  /** Names of accounts by the ids of their tokens. */
+  /** Names of accounts by the ids of their tokens and access keys. */
   private final TreePMap<String, String> owners;
 
   private final AccessRecord settings;
@@ -69,7 +75,26 @@ public final class AccessImage {
 
   /** The account that has a token. */
   public Optional<AccountRecord> ownerOf(String tokenId) {
-    return Optional.ofNullable(owners.get(tokenId)).map(byName::get);
+    return owner(tokenId).filter(record -> indexOfToken(record, tokenId) >= 0);
+  }
+
+  /** The account that has an access key. */
+  public Optional<AccountRecord> ownerOfAccessKey(String keyId) {
+    return owner(keyId).filter(record -> indexOfAccessKey(record, keyId) >= 0);
+  }
+
+  private Optional<AccountRecord> owner(String id) {
+    return Optional.ofNullable(owners.get(id)).map(byName::get);
+  }
+
+  /** Where an access key is among those of an account; -1 if it is not. */
+  public static int indexOfAccessKey(AccountRecord record, String keyId) {
+    for (int i = 0; i < record.getAccount().getAccessKeysCount(); i++) {
+      if (record.getAccount().getAccessKeys(i).getAccessKeyId().equals(keyId)) {
+        return i;
+      }
+    }
+    return -1;
   }
 
   /** Where a token is among those of an account; -1 if it is not. */
@@ -119,11 +144,11 @@ public final class AccessImage {
 
   AccessImage with(AccountRecord record) {
     String name = record.getAccount().getName();
-    TreePMap<String, String> tokens = without(name).owners;
-    for (TokenInfo token : record.getAccount().getTokensList()) {
-      tokens = tokens.plus(token.getTokenId(), name);
+    TreePMap<String, String> owned = without(name).owners;
+    for (String id : idsOf(record)) {
+      owned = owned.plus(id, name);
     }
-    return new AccessImage(byName.plus(name, record), tokens, settings, issuers);
+    return new AccessImage(byName.plus(name, record), owned, settings, issuers);
   }
 
   AccessImage without(String name) {
@@ -131,11 +156,13 @@ public final class AccessImage {
     if (record == null) {
       return this;
     }
-    return new AccessImage(
-        byName.minus(name),
-        owners.minusAll(
-            record.getAccount().getTokensList().stream().map(TokenInfo::getTokenId).toList()),
-        settings,
-        issuers);
+    return new AccessImage(byName.minus(name), owners.minusAll(idsOf(record)), settings, issuers);
+  }
+
+  private static List<String> idsOf(AccountRecord record) {
+    return Stream.concat(
+            record.getAccount().getTokensList().stream().map(TokenInfo::getTokenId),
+            record.getAccount().getAccessKeysList().stream().map(AccessKeyInfo::getAccessKeyId))
+        .toList();
   }
 }

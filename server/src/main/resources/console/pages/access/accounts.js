@@ -6,7 +6,7 @@ import { badge, notice, table } from "../../core/widgets.js";
 import { grantLines } from "./grants.js";
 import { createToken, revokeToken } from "./tokens.js";
 
-/** @import { AccountJson, TokenInfoJson } from "#proto/access_pb.js" */
+/** @import { AccessKeyInfoJson, AccountJson, TokenInfoJson } from "#proto/access_pb.js" */
 
 const DAY_MS = 86_400_000;
 
@@ -48,9 +48,33 @@ export function accountsView(all, only, changed) {
     ${
       accounts.length
         ? html`<h3>Tokens</h3>
-            ${tokensTable(accounts, changed)}`
+            ${tokensTable(accounts, changed)}
+            <h3>Access keys</h3>
+            ${accessKeysTable(accounts)}
+            <p class="muted">
+              They sign requests to the Tablestore gateway. Manage them with <code>tideline access-key create</code> and
+              <code>revoke</code>.
+            </p>`
         : undefined
     }`;
+}
+
+/** @param {AccountJson[]} accounts */
+function accessKeysTable(accounts) {
+  return table({
+    label: "Access keys",
+    rows: accounts.flatMap(({ name = "", accessKeys = [] }) => accessKeys.map((key) => ({ account: name, ...key }))),
+    key: (key) => key.accessKeyId,
+    columns: [
+      { title: "Account", cell: (key) => userText(key.account) },
+      { title: "Id", cell: (key) => html`<code>${key.accessKeyId}</code>` },
+      { title: "Note", kind: "wide", cell: (key) => userText(key.note) },
+      { title: "Created", cell: (key) => relative(key.createTimeMs) },
+      { title: "Ends", cell: end },
+      { title: "Last use", cell: lastUse },
+    ],
+    empty: "There are no access keys.",
+  });
 }
 
 /**
@@ -88,7 +112,7 @@ function button(text, label, act) {
   return html`<button type="button" class="small" aria-label=${plain(label)} @click=${act}>${text}</button>`;
 }
 
-/** @param {TokenInfoJson} token */
+/** @param {TokenInfoJson | AccessKeyInfoJson} credential */
 function end({ endTimeMs }) {
   if (!endTimeMs) return "never";
   const left = Number(endTimeMs) - Date.now();
@@ -97,9 +121,9 @@ function end({ endTimeMs }) {
 }
 
 /**
- * The cluster notes a token's use once a day.
+ * The cluster notes the use of a token or an access key once a day.
  *
- * @param {TokenInfoJson} token
+ * @param {TokenInfoJson | AccessKeyInfoJson} credential
  */
 function lastUse({ lastUseTimeMs }) {
   if (!lastUseTimeMs) return "never";

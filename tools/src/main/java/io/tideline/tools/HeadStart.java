@@ -25,6 +25,7 @@ final class HeadStart {
           "operator",
           "account",
           "token",
+          "access-key",
           "issuer",
           "access");
 

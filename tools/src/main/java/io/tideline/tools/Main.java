@@ -2,6 +2,7 @@ package io.tideline.tools;
 
 import io.tideline.server.config.TypedPaths;
 import io.tideline.tools.access.AccessCommands;
+import io.tideline.tools.access.AccessKeyCommands;
 import io.tideline.tools.access.AccountCommands;
 import io.tideline.tools.access.IssuerCommands;
 import io.tideline.tools.access.IssuerKeyCommands;
@@ -355,6 +356,11 @@ public final class Main implements Runnable {
             new TokenCommands.ListTokens(context),
             new TokenCommands.Sign(context),
             new TokenCommands.Revoke(context)),
+        CommandTree.of(
+            new AccessKeyCommands.Group(),
+            new AccessKeyCommands.Create(context),
+            new AccessKeyCommands.ListKeys(context),
+            new AccessKeyCommands.Revoke(context)),
         CommandTree.of(
             new IssuerCommands.Group(),
             new IssuerCommands.Create(context),

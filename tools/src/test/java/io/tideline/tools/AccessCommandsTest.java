@@ -129,6 +129,27 @@ class AccessCommandsTest {
   }
 
   @Test
+  void anAccessKeyIsShownOnceListedAndRevoked() {
+    admin(ExitCode.OK, "account create signer reader:im_* --service");
+    String line =
+        admin(ExitCode.OK, "access-key create signer --ttl 1d --note staging")
+            .lines()
+            .findFirst()
+            .orElseThrow();
+    assertThat(line).matches("tlk[0-9a-f]{16} tlsk_[0-9a-f]{64}");
+    String id = line.substring(0, line.indexOf(' '));
+
+    assertThat(admin(ExitCode.OK, "access-key list signer -o json"))
+        .contains(id, "staging", "end_time_ms", "master_key_fingerprint")
+        .doesNotContain("tlsk_");
+    assertThat(admin(ExitCode.OK, "access-key revoke " + id)).contains(id + " of signer");
+    assertThat(admin(ExitCode.FAILED, "access-key revoke " + id))
+        .contains("'tideline access-key list'");
+    assertThat(admin(ExitCode.OK, "access-key list")).contains("There are no access keys");
+    admin(ExitCode.OK, "account drop signer");
+  }
+
+  @Test
   void storesSayWhoIsAudited() {
     admin(ExitCode.OK, "store create watched --id user --audit all");
     assertThat(admin(ExitCode.OK, "store describe watched -o json")).contains("\"audit\":\"all\"");

@@ -23,6 +23,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -84,6 +85,49 @@ class CertsCommandsTest {
             first -> assertThat(first).contains("\"all.test\"," + loopback + ",\"10.0.0.9\"]"),
             account -> assertThat(account).contains("account admin", "\"hosts\":[]"),
             account -> assertThat(account).contains("account billing", "\"hosts\":[]"));
+  }
+
+  @Test
+  void allNodesAndNoAccountGetOneMasterKeyWhichIsKept() throws Exception {
+    certs(ExitCode.OK, "create a=h");
+    String key = Files.readString(certs.resolve("master.key"));
+    Files.delete(certs.resolve("master.key"));
+    certs(ExitCode.OK, "add node b --host h");
+    certs(ExitCode.OK, "renew --new-ca");
+    certs(ExitCode.OK, "renew");
+
+    for (Path file : masterKeys()) {
+      assertThat(file).hasContent(key);
+      assertThat(Files.getPosixFilePermissions(file))
+          .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+    }
+    assertThat(admin.resolve("master.key")).doesNotExist();
+  }
+
+  @Test
+  void aFolderOfAnEarlierReleaseGetsAMasterKey() throws Exception {
+    certs(ExitCode.OK, "create a=h b=h");
+    List<Runnable> ways =
+        List.of(
+            () -> certs(ExitCode.OK, "renew"),
+            () -> Issuing.forLoopback(List.of("a", "b"), certs, context(new StringWriter())));
+    for (Runnable way : ways) {
+      for (Path file : masterKeys()) {
+        Files.delete(file);
+      }
+
+      way.run();
+
+      String key = Files.readString(certs.resolve("master.key"));
+      assertThat(masterKeys()).allSatisfy(file -> assertThat(file).hasContent(key));
+    }
+  }
+
+  private List<Path> masterKeys() {
+    return List.of(
+        certs.resolve("master.key"),
+        certs.resolve("nodes/a/master.key"),
+        certs.resolve("nodes/b/master.key"));
   }
 
   @Test

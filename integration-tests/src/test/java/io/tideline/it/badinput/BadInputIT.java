@@ -99,6 +99,7 @@ class BadInputIT {
             BadQueries.all(),
             BadSearches.all(),
             BadIssuers.all(),
+            BadAccessKeys.all(),
             BadBytes.all())
         .flatMap(rows -> rows);
   }

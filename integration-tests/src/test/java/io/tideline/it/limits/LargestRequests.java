@@ -18,6 +18,7 @@ import io.tideline.proto.v1.CommitCursorsRequest;
 import io.tideline.proto.v1.Comparison;
 import io.tideline.proto.v1.ComparisonOperator;
 import io.tideline.proto.v1.CountUnreadRequest;
+import io.tideline.proto.v1.CreateAccessKeyRequest;
 import io.tideline.proto.v1.CreateAccountRequest;
 import io.tideline.proto.v1.CreateIssuerRequest;
 import io.tideline.proto.v1.CreateStoreRequest;
@@ -57,6 +58,7 @@ import io.tideline.proto.v1.PutRequest;
 import io.tideline.proto.v1.Read;
 import io.tideline.proto.v1.RecallRequest;
 import io.tideline.proto.v1.RestoreRequest;
+import io.tideline.proto.v1.RevokeAccessKeyRequest;
 import io.tideline.proto.v1.RevokeTokenRequest;
 import io.tideline.proto.v1.RevokeUserRequest;
 import io.tideline.proto.v1.Right;
@@ -437,6 +439,15 @@ final class LargestRequests {
             entry(
                 "AccessService/RevokeToken",
                 RevokeTokenRequest.newBuilder().setTokenId("0".repeat(12)).build()),
+            entry(
+                "AccessService/CreateAccessKey",
+                CreateAccessKeyRequest.newBuilder()
+                    .setAccount("none")
+                    .setNote("n".repeat(100))
+                    .build()),
+            entry(
+                "AccessService/RevokeAccessKey",
+                RevokeAccessKeyRequest.newBuilder().setAccessKeyId("tlk" + "0".repeat(16)).build()),
             entry(
                 "AccessService/CreateIssuer",
                 CreateIssuerRequest.newBuilder().setName(ISSUER).setPolicy(policy()).build()),

@@ -9,6 +9,7 @@ import io.tideline.client.RestoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TlsOptions;
+import io.tideline.client.access.AccessKeyInfo;
 import io.tideline.client.access.AccountKind;
 import io.tideline.client.access.Grant;
 import io.tideline.client.access.Issuer;
@@ -39,6 +40,7 @@ final class RestoredAccountsTest {
     NewToken valid;
     NewToken revoked;
     NewToken ofOldOperator;
+    AccessKeyInfo key;
     Issuer issuer;
     Instant first;
     try (ClosedNode old = node("old");
@@ -46,6 +48,7 @@ final class RestoredAccountsTest {
       var _ = admin.stores().create(Chats.store("chat").build());
       valid = account(admin, "app", Grant.on("chat", Role.READER));
       revoked = admin.access().createToken("app", "leaked", Duration.ZERO);
+      key = admin.access().createAccessKey("app", "", Duration.ZERO).info();
       ofOldOperator = account(admin, "ops", Grant.onCluster(Role.VIEWER));
       old.tideline("issuer create phones --dir ./ chat:own");
       first = admin.backups().create(target).time();
@@ -84,6 +87,10 @@ final class RestoredAccountsTest {
           .ignoringFields("clusterId")
           .isEqualTo(issuer);
       assertThat(issuer.revokedUsers()).isEqualTo(1);
+      assertThat(operator.access().accessKeys()).containsExactly(key);
+      assertThat(admin.admin().nodes().get(0).warnings())
+          .anyMatch(
+              warning -> warning.contains("made with master key " + key.masterKeyFingerprint()));
       assertThat(as(anybody, valid).stores().list()).hasSize(1);
       for (NewToken dead : List.of(revoked, ofOldOperator)) {
         assertRefused(() -> as(anybody, dead).stores().list(), ErrorCode.UNAUTHENTICATED);

@@ -32,6 +32,9 @@ public sealed interface Caller {
   /** Has a token of an account. */
   record Bearer(String name, String tokenId) implements Caller {}
 
+  /** Has signed a request with an access key of an account. */
+  record Signer(String name, String keyId) implements Caller {}
+
   /** Has shown a token to the console, and has a session in its place. */
   record SignedIn(Session session) implements Caller {
     @Override

@@ -55,7 +55,7 @@ final class CheckedPermit implements Permit {
       return;
     }
     require(standing, rule.isAboutAStore() ? Need.NEED_IDENTITY : rule.need(), "");
-    door.noteUse(standing.token());
+    door.noteUse(standing);
     door.usage().takeCall(standing.account());
   }
 
@@ -203,6 +203,8 @@ final class CheckedPermit implements Permit {
       begun.put("token_id", bearer.tokenId());
     } else if (caller instanceof Caller.SignedIn(Session session)) {
       begun.put("token_id", session.bearer().tokenId());
+    } else if (caller instanceof Caller.Signer signer) {
+      begun.put("access_key_id", signer.keyId());
     }
     if (rule.isAboutAStore()) {
       begun.addStore(shorten(store));

@@ -8,7 +8,9 @@ import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.tideline.manager.AccessImage;
+import io.tideline.proto.internal.v1.AccessChange;
 import io.tideline.proto.internal.v1.AccountRecord;
+import io.tideline.proto.v1.AccessKeyInfo;
 import io.tideline.proto.v1.AccessMode;
 import io.tideline.proto.v1.Account;
 import io.tideline.proto.v1.ErrorReason;
@@ -16,6 +18,7 @@ import io.tideline.proto.v1.Offence;
 import io.tideline.proto.v1.TokenInfo;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.metrics.NodeMetrics;
+import io.tideline.server.tls.MasterKey;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -23,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
@@ -51,14 +55,16 @@ public final class Doorkeeper {
    * What it needs of the cluster.
    *
    * @param accounts as this node knows them at the moment
-   * @param tokenUsed has the catalog note the use of a token, by its id; returns at once
+   * @param used has the catalog note the use of a token or an access key; returns at once
    * @param auditsAll whether the store of a name has the calls of all callers audited
+   * @param masterKey as this node has it at the moment
    */
   public record Cluster(
       String id,
       Supplier<AccessImage> accounts,
-      Consumer<String> tokenUsed,
-      Predicate<String> auditsAll) {}
+      Consumer<AccessChange> used,
+      Predicate<String> auditsAll,
+      Supplier<Optional<MasterKey>> masterKey) {}
 
   private final AccessMode configured;
   private final Cluster cluster;
@@ -70,9 +76,9 @@ public final class Doorkeeper {
   private final LongAdder limitedUsers = new LongAdder();
   private final Offences offences = new Offences();
   private final Sessions sessions = new Sessions(this);
-  private final AccessKeys accessKeys = new AccessKeys(this);
+  private final AccessKeys accessKeys;
 
-  /** When the catalog was told last that a token is in use, by its id. */
+  /** When the catalog was told last that a token or an access key is in use, by its id. */
   private final Map<String, Long> toldUses = new ConcurrentHashMap<>();
 
   private final LongAdder unauthenticated = new LongAdder();
@@ -98,6 +104,7 @@ public final class Doorkeeper {
     this.clock = clock;
     this.audit = audit;
     this.usage = new Usage(monotonic);
+    this.accessKeys = new AccessKeys(this, cluster.masterKey());
     this.userBytes = userBytes;
     this.users = new KnownUsers(cluster.id(), monotonic, limitedUsers, userBytes / 2);
   }
@@ -106,7 +113,7 @@ public final class Doorkeeper {
   public static Doorkeeper open() {
     return new Doorkeeper(
         ACCESS_MODE_OPEN,
-        new Cluster("", () -> AccessImage.EMPTY, tokenId -> {}, store -> false),
+        new Cluster("", () -> AccessImage.EMPTY, use -> {}, store -> false, Optional::empty),
         InstantSource.system(),
         () -> 0,
         null,
@@ -238,6 +245,7 @@ public final class Doorkeeper {
     if (audit != null) {
       audit.problem().ifPresent(warnings::add);
     }
+    accessKeys.warning().ifPresent(warnings::add);
     return warnings;
   }
 
@@ -297,17 +305,25 @@ public final class Doorkeeper {
     return Objects.requireNonNull(audit);
   }
 
-  void noteUse(@Nullable TokenInfo token) {
-    if (token == null) {
-      return;
+  void noteUse(Standing standing) {
+    TokenInfo token = standing.token();
+    AccessKeyInfo key = standing.accessKey();
+    if (token != null && isToBeNoted(token.getTokenId(), token.getLastUseTimeMs())) {
+      cluster.used().accept(AccessChange.newBuilder().setTokenUsed(token.getTokenId()).build());
+    } else if (key != null && isToBeNoted(key.getAccessKeyId(), key.getLastUseTimeMs())) {
+      cluster
+          .used()
+          .accept(AccessChange.newBuilder().setAccessKeyUsed(key.getAccessKeyId()).build());
     }
+  }
+
+  private boolean isToBeNoted(String id, long lastUseMillis) {
     long now = clock.millis();
-    if (now - token.getLastUseTimeMs() >= USE_MILLIS) {
-      toldUses.values().removeIf(told -> now - told >= USE_RETRY_MILLIS);
-      if (toldUses.putIfAbsent(token.getTokenId(), now) == null) {
-        cluster.tokenUsed().accept(token.getTokenId());
-      }
+    if (now - lastUseMillis < USE_MILLIS) {
+      return false;
     }
+    toldUses.values().removeIf(told -> now - told >= USE_RETRY_MILLIS);
+    return toldUses.putIfAbsent(id, now) == null;
   }
 
   void refused(Offences.Kind kind, String method, AccessRefusal refusal) {

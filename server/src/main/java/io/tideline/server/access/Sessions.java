@@ -68,7 +68,7 @@ public final class Sessions {
     }
     Caller.Bearer bearer = (Caller.Bearer) caller;
     door.usage().takeCall(standing.account());
-    door.noteUse(standing.token());
+    door.noteUse(standing);
     audit(SIGN_IN, bearer, connection);
     SecureRandom random = new SecureRandom();
     Session session =

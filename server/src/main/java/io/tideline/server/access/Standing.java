@@ -13,6 +13,7 @@ import static io.tideline.proto.v1.Right.RIGHT_SECURE;
 import io.tideline.manager.AccessImage;
 import io.tideline.manager.Grants;
 import io.tideline.proto.internal.v1.AccountRecord;
+import io.tideline.proto.v1.AccessKeyInfo;
 import io.tideline.proto.v1.Account;
 import io.tideline.proto.v1.AccountKind;
 import io.tideline.proto.v1.ErrorReason;
@@ -30,9 +31,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param account without grants if the credentials do not count
  * @param token the one that he has shown, if he has
+ * @param accessKey the one that they have signed with, if they have
  * @param invalid why the credentials do not count; null if they do
  */
-record Standing(Account account, @Nullable TokenInfo token, @Nullable AccessRefusal invalid) {
+record Standing(
+    Account account,
+    @Nullable TokenInfo token,
+    @Nullable AccessKeyInfo accessKey,
+    @Nullable AccessRefusal invalid) {
   private static final Standing ADMIN =
       builtIn(
           AccountKind.ACCOUNT_KIND_PERSON,
@@ -54,6 +60,7 @@ record Standing(Account account, @Nullable TokenInfo token, @Nullable AccessRefu
             .addGrants(Grant.newBuilder().setStores(Grants.ANY).addAllRights(onStores))
             .build(),
         null,
+        null,
         null);
   }
 
@@ -65,6 +72,7 @@ record Standing(Account account, @Nullable TokenInfo token, @Nullable AccessRefu
       case Caller.Node _ -> NODE;
       case Caller.Certified certified -> of(certified, accounts, clock);
       case Caller.Bearer bearer -> of(bearer, accounts, clock);
+      case Caller.Signer signer -> of(signer, accounts, clock);
       case Caller.SignedIn(Session session) ->
           session.isOverAt(clock.millis())
               ? none(ERROR_REASON_UNAUTHENTICATED, Sessions.ENDED)
@@ -83,7 +91,7 @@ record Standing(Account account, @Nullable TokenInfo token, @Nullable AccessRefu
     }
     return accounts
         .find(caller.name())
-        .map(record -> new Standing(record.getAccount(), null, null))
+        .map(record -> new Standing(record.getAccount(), null, null, null))
         .orElseGet(
             () ->
                 none(
@@ -104,7 +112,21 @@ record Standing(Account account, @Nullable TokenInfo token, @Nullable AccessRefu
     TokenInfo token = owner.getAccount().getTokens(index);
     return token.getEndTimeMs() != 0 && clock.millis() >= token.getEndTimeMs()
         ? ended("token " + caller.tokenId(), token.getEndTimeMs())
-        : new Standing(owner.getAccount(), token, null);
+        : new Standing(owner.getAccount(), token, null, null);
+  }
+
+  private static Standing of(Caller.Signer caller, AccessImage accounts, InstantSource clock) {
+    AccountRecord owner = accounts.find(caller.name()).orElse(null);
+    int index = owner == null ? -1 : AccessImage.indexOfAccessKey(owner, caller.keyId());
+    if (owner == null || index < 0) {
+      return none(
+          ERROR_REASON_UNAUTHENTICATED,
+          "access key " + caller.keyId() + " was revoked; ask for a new one");
+    }
+    AccessKeyInfo key = owner.getAccount().getAccessKeys(index);
+    return key.getEndTimeMs() != 0 && clock.millis() >= key.getEndTimeMs()
+        ? ended("access key " + caller.keyId(), key.getEndTimeMs())
+        : new Standing(owner.getAccount(), null, key, null);
   }
 
   private static Standing ended(String what, long endMillis) {
@@ -119,7 +141,7 @@ record Standing(Account account, @Nullable TokenInfo token, @Nullable AccessRefu
 
   private static Standing none(ErrorReason reason, String problem, String lacks) {
     return new Standing(
-        Account.getDefaultInstance(), null, new AccessRefusal(reason, problem, "", lacks, 0));
+        Account.getDefaultInstance(), null, null, new AccessRefusal(reason, problem, "", lacks, 0));
   }
 
   /**

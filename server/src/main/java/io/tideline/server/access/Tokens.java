@@ -27,9 +27,17 @@ public final class Tokens {
   private static final int CHARS = PREFIX.length() + 2 * (ID_BYTES + SECRET_BYTES) + CHECKSUM_CHARS;
   private static final Pattern FORM = Pattern.compile(PREFIX + "[0-9a-f]+");
 
-  /** Also the beginning of a token, if that has much of the secret. */
+  /** A token or the secret of an access key, or so much of its beginning that it tells. */
   private static final Pattern WITH_SECRET =
-      Pattern.compile("(" + PREFIX + ID_FORM + ")[0-9a-f]{" + SECRET_BYTES + ",}");
+      Pattern.compile(
+          "("
+              + PREFIX
+              + ID_FORM
+              + "|"
+              + AccessKeys.SECRET_PREFIX
+              + ")[0-9a-f]{"
+              + SECRET_BYTES
+              + ",}");
 
   /** How a JWT begins: the first two characters of a JSON object, in base64. */
   private static final String JWT_START = "eyJ";
@@ -75,11 +83,14 @@ public final class Tokens {
   }
 
   /**
-   * A text in which somebody may have put a token or a private key by mistake, without their
-   * secrets.
+   * A text in which somebody may have put a token, an access key or a private key by mistake,
+   * without their secrets.
    */
   public static String withoutSecrets(String text) {
-    String rest = text.contains(PREFIX) ? WITH_SECRET.matcher(text).replaceAll("$1...") : text;
+    String rest =
+        text.contains(PREFIX) || text.contains(AccessKeys.SECRET_PREFIX)
+            ? WITH_SECRET.matcher(text).replaceAll("$1...")
+            : text;
     rest = rest.contains(PRIVATE_KEY) ? KEY_BODY.matcher(rest).replaceAll("$1...") : rest;
     return rest.contains(JWT_START) ? SIGNED.matcher(rest).replaceAll("$1...") : rest;
   }

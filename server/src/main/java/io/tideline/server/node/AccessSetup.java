@@ -1,6 +1,5 @@
 package io.tideline.server.node;
 
-import io.tideline.proto.internal.v1.AccessChange;
 import io.tideline.proto.v1.AccessMode;
 import io.tideline.server.access.AuditLog;
 import io.tideline.server.access.Doorkeeper;
@@ -14,6 +13,7 @@ import io.tideline.server.config.MemoryPlan;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.config.SecurityMode;
 import io.tideline.server.controller.Controller;
+import io.tideline.server.tls.NodeTls;
 import java.time.Duration;
 import java.util.function.UnaryOperator;
 
@@ -53,12 +53,12 @@ final class AccessSetup {
         new Doorkeeper.Cluster(
             members.clusterId(),
             () -> catalog.image().access(),
-            tokenId -> {
-              // If this fails, a later use of the token does it again.
-              var _ =
-                  controller.changeAccess(AccessChange.newBuilder().setTokenUsed(tokenId).build());
+            use -> {
+              // If this fails, a later use does it again.
+              var _ = controller.changeAccess(use);
             },
-            name -> catalog.find(name).filter(store -> store.options().getAuditAll()).isPresent()),
+            name -> catalog.find(name).filter(store -> store.options().getAuditAll()).isPresent(),
+            () -> members.transport().tls().flatMap(NodeTls::masterKey)),
         clock,
         monotonic,
         opened.apply(audit),

@@ -608,6 +608,8 @@ public final class GrpcServices {
         .on(AccessServiceGrpc.getDropAccountMethod(), access::drop)
         .on(AccessServiceGrpc.getCreateTokenMethod(), access::createToken)
         .on(AccessServiceGrpc.getRevokeTokenMethod(), access::revokeToken)
+        .on(AccessServiceGrpc.getCreateAccessKeyMethod(), access::createAccessKey)
+        .on(AccessServiceGrpc.getRevokeAccessKeyMethod(), access::revokeAccessKey)
         .on(AccessServiceGrpc.getCheckAccessMethod(), access::check)
         .on(AccessServiceGrpc.getEnforceAccessMethod(), access::enforce)
         .on(AccessServiceGrpc.getCreateIssuerMethod(), access::createIssuer)

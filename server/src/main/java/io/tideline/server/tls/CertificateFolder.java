@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -17,8 +18,9 @@ import java.util.stream.Stream;
  * <pre>
  * ca.crt              the trusted CAs: one, or two while one replaces the other
  * ca.key              the key of the one that signs
- * nodes/NODE-ID/      ca.crt, tls.crt, tls.key: all that this node needs
- * accounts/NAME/      the same for a client
+ * master.key          what all nodes share; see {@link MasterKey}
+ * nodes/NODE-ID/      ca.crt, tls.crt, tls.key, master.key: all that this node needs
+ * accounts/NAME/      the same for a client, without master.key
  * </pre>
  *
  * <p>Threading: confined, and one process at a time.
@@ -37,18 +39,20 @@ public final class CertificateFolder {
   public record Issued(CertificateIdentity holder, X509Certificate certificate, Path folder) {}
 
   private final Path root;
+  private final MasterKey masterKey;
   private CertificateAuthority signing;
   private List<X509Certificate> trusted;
 
   private CertificateFolder(
-      Path root, CertificateAuthority signing, List<X509Certificate> trusted) {
+      Path root, MasterKey masterKey, CertificateAuthority signing, List<X509Certificate> trusted) {
     this.root = root;
+    this.masterKey = masterKey;
     this.signing = signing;
     this.trusted = trusted;
   }
 
   /**
-   * Makes a CA.
+   * Makes a CA, and a master key unless the folder has one.
    *
    * @throws TlsException if the folder has one
    * @throws IllegalArgumentException if the id is not a UUID in small letters
@@ -61,10 +65,12 @@ public final class CertificateFolder {
           root + " has a CA already; `tideline certs add` and `tideline certs renew` use it");
     }
     CertificateAuthority ca = CertificateAuthority.create(clusterId, now);
+    MasterKey masterKey = masterKeyOf(root);
     Files.createDirectories(root);
+    masterKey.write(root);
     Pem.write(root.resolve(CertifiedKey.CA_FILE), List.of(ca.certificate()));
     Pem.write(root.resolve(CA_KEY_FILE), ca.key());
-    return new CertificateFolder(root, ca, List.of(ca.certificate()));
+    return new CertificateFolder(root, masterKey, ca, List.of(ca.certificate()));
   }
 
   /**
@@ -72,7 +78,7 @@ public final class CertificateFolder {
    *
    * @throws TlsException if it is missing or damaged, or was not made by {@link #create}
    */
-  public static CertificateFolder open(Path root) throws TlsException {
+  public static CertificateFolder open(Path root) throws TlsException, IOException {
     Path file = root.resolve(CertifiedKey.CA_FILE);
     Path keyFile = root.resolve(CA_KEY_FILE);
     List<X509Certificate> trusted = Pem.certificates(file);
@@ -95,7 +101,34 @@ public final class CertificateFolder {
                     new TlsException(
                         file
                             + " was not made by `tideline certs create`; use that CA's own tools"));
-    return new CertificateFolder(root, new CertificateAuthority(clusterId, own, key), trusted);
+    return new CertificateFolder(
+        root, masterKeyOf(root), new CertificateAuthority(clusterId, own, key), trusted);
+  }
+
+  /** A new one only if no node has one either: it would end all access keys. */
+  private static MasterKey masterKeyOf(Path root) throws TlsException, IOException {
+    for (Path folder : Stream.concat(Stream.of(root), holderFolders(root).stream()).toList()) {
+      Optional<MasterKey> found = MasterKey.read(folder);
+      if (found.isPresent()) {
+        return found.get();
+      }
+    }
+    return MasterKey.create();
+  }
+
+  /** Gives a node's folder the master key, if it is there and has none. Needs no CA key. */
+  public static void addMasterKey(Path root, String nodeId) throws TlsException, IOException {
+    Path folder = nodeFolder(root, nodeId);
+    if (Files.isDirectory(folder) && Files.notExists(folder.resolve(MasterKey.FILE))) {
+      hand(masterKeyOf(root), root, folder);
+    }
+  }
+
+  private static void hand(MasterKey masterKey, Path root, Path nodeFolder) throws IOException {
+    if (Files.notExists(root.resolve(MasterKey.FILE))) {
+      masterKey.write(root);
+    }
+    masterKey.write(nodeFolder);
   }
 
   /**
@@ -170,11 +203,17 @@ public final class CertificateFolder {
     }
   }
 
-  /** Makes a new key and certificate, as {@link CertificateAuthority#issue}, in place of any. */
+  /**
+   * Makes a new key and certificate, as {@link CertificateAuthority#issue}, in place of any. A node
+   * also gets the master key.
+   */
   public Issued issue(CertificateIdentity holder, List<String> hosts, Instant now, Duration life)
       throws IOException {
     CertifiedKey made = signing.issue(holder, hosts, now, life);
     made.write(folderOf(holder), trusted);
+    if (holder instanceof CertificateIdentity.Node) {
+      hand(masterKey, root, folderOf(holder));
+    }
     return new Issued(holder, made.certificate(), folderOf(holder));
   }
 

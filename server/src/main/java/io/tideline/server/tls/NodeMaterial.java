@@ -15,12 +15,14 @@ import java.util.Optional;
  * @param trusted the CAs whose certificates it accepts
  * @param own what it shows to nodes, and to clients
  * @param published what it shows instead to clients that ask for one of that certificate's names
+ * @param masterKey empty if the folder has none
  */
 public record NodeMaterial(
     CertificateIdentity.Node identity,
     List<X509Certificate> trusted,
     CertifiedKey own,
-    Optional<CertifiedKey> published) {
+    Optional<CertifiedKey> published,
+    Optional<MasterKey> masterKey) {
 
   /**
    * Reads and checks.
@@ -62,7 +64,7 @@ public record NodeMaterial(
               publicFolder.get(),
               "get a new one from its issuer, or start without tls.public_directory");
     }
-    return new NodeMaterial(node, trusted, own, published);
+    return new NodeMaterial(node, trusted, own, published, MasterKey.read(folder));
   }
 
   /** Of the trusted CA that ends last. One that is being replaced may end before. */

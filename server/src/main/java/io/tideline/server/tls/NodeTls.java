@@ -99,6 +99,11 @@ public final class NodeTls implements AutoCloseable {
     return new FollowingContext(() -> inUse.forClients());
   }
 
+  /** That of the files in use; empty if they have none. */
+  public Optional<MasterKey> masterKey() {
+    return inUse.material().masterKey();
+  }
+
   /** Whether a host name is one of the public certificate. */
   public boolean isPublicName(String host) {
     return inUse.keys().isPublished(host);
@@ -170,7 +175,10 @@ public final class NodeTls implements AutoCloseable {
       NodeMaterial found = readFiles();
       if (!found.equals(inUse.material())) {
         inUse = inUse(found, refusals);
-        LOG.info("new certificates are in use, valid until {}", found.expiry().end());
+        LOG.info(
+            "new certificates are in use, valid until {}, with {}",
+            found.expiry().end(),
+            found.masterKey().map(MasterKey::toString).orElse("no master key"));
       }
       notTaken = null;
     } catch (TlsException | RuntimeException e) {

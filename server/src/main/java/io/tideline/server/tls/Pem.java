@@ -58,7 +58,7 @@ final class Pem {
     }
   }
 
-  private static byte[] read(Path file) throws TlsException {
+  static byte[] read(Path file) throws TlsException {
     try (InputStream in = Files.newInputStream(file)) {
       byte[] bytes = in.readNBytes(FILE_BYTES_MAX + 1);
       if (bytes.length > FILE_BYTES_MAX) {
@@ -95,7 +95,11 @@ final class Pem {
 
   /** Readable by its owner alone, from the first byte on. */
   static void write(Path file, PrivateKey key) throws IOException {
-    replace(file, block("PRIVATE KEY", key.getEncoded()), "rw-------");
+    writeSecret(file, block("PRIVATE KEY", key.getEncoded()));
+  }
+
+  static void writeSecret(Path file, String text) throws IOException {
+    replace(file, text, "rw-------");
   }
 
   private static String block(String label, byte[] bytes) {

@@ -17,6 +17,7 @@ import com.google.protobuf.util.JsonFormat;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.tideline.proto.v1.AccountKind;
+import io.tideline.proto.v1.CreateAccessKeyRequest;
 import io.tideline.proto.v1.CreateIssuerRequest;
 import io.tideline.proto.v1.IssuerKey;
 import io.tideline.proto.v1.Need;
@@ -25,6 +26,7 @@ import io.tideline.server.access.Visitor.Answer;
 import io.tideline.server.access.Visitor.Way;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
+import io.tideline.server.tls.MasterKey;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -120,7 +122,7 @@ final class NoSecretsTest {
   @TempDir private static Path directory;
   private static final Map<String, MethodDescriptor<?, ?>> methods = new LinkedHashMap<>();
 
-  /** The first is of an account, the second of an end user. */
+  /** The first is of an account, the second of an end user, the third an access key's secret. */
   private static final List<String> tokens = new ArrayList<>();
 
   private static final List<String> errors = new ArrayList<>();
@@ -180,7 +182,12 @@ final class NoSecretsTest {
     String forged = app.withNewKey("1").token("c");
     String ended = app.sign(app.header(), app.claims("c", -200, -100, ""));
     String other = app.token("bob");
-    tokens.addAll(List.of(person, owner, service, poor, unknown, forged, ended, other));
+    String signing =
+        Callers.access(node.channel())
+            .createAccessKey(CreateAccessKeyRequest.newBuilder().setAccount("chat").build())
+            .getSecret();
+    tokens.add(Files.readString(callers.certificates().node("n1").resolve(MasterKey.FILE)).strip());
+    tokens.addAll(0, List.of(person, owner, signing, service, poor, unknown, forged, ended, other));
     return List.of(
         callers.visitor(node, owner),
         callers.visitor(cluster.node(1), forged),
@@ -235,7 +242,7 @@ final class NoSecretsTest {
       }
       for (FieldDescriptor field : empty.getDescriptorForType().getFields()) {
         if (field.getJavaType() == FieldDescriptor.JavaType.STRING && !field.isRepeated()) {
-          for (String token : tokens.subList(0, 2)) {
+          for (String token : tokens.subList(0, 3)) {
             Message request = empty.clone().setField(field, token).build();
             keep(errorsOfMistakes, admin.call(Way.GRPC, method, request));
           }
@@ -350,6 +357,7 @@ final class NoSecretsTest {
 
     assertThat(lines)
         .anyMatch(line -> line.contains("SearchMessages"))
+        .anyMatch(line -> line.contains("\"new_access_key_id\":\"tlk"))
         .anyMatch(line -> line.contains("BEGIN PRIVATE KEY-----...-----END"));
     assertNone(lines, secrets(), List.of(STORED, SENT));
   }
@@ -375,7 +383,10 @@ final class NoSecretsTest {
   /** The beginning of each secret, for texts may be cut, and its end. */
   private static List<String> secrets() {
     return tokens.stream()
-        .map(token -> token.substring(token.startsWith("tl_") ? 15 : token.lastIndexOf('.') + 1))
+        .map(
+            token ->
+                token.substring(
+                    token.startsWith("tl") ? token.indexOf('_') + 13 : token.lastIndexOf('.') + 1))
         .flatMap(
             secret ->
                 Stream.of(

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -47,7 +48,8 @@ final class SessionsTest {
             List.of(account("ana", ana, 0), account("bob", bob, BOBS_END_MILLIS)),
             AccessRecord.getDefaultInstance());
     audit = AuditLog.open(directory, Duration.ZERO, clock, clock, () -> 0);
-    var cluster = new Doorkeeper.Cluster("cluster", () -> accounts, _ -> {}, _ -> false);
+    var cluster =
+        new Doorkeeper.Cluster("cluster", () -> accounts, _ -> {}, _ -> false, Optional::empty);
     sessions =
         new Doorkeeper(AccessMode.ACCESS_MODE_OBSERVE, cluster, clock, () -> 0, audit, 0)
             .sessions();

@@ -163,6 +163,7 @@ final class ArchiveMaker {
         "name: '?' kind: ACCOUNT_KIND_SERVICE grants { stores: 'dense' rights: RIGHT_READ }",
         name);
     token = ((CreateTokenResponse) call("CreateToken", "account: '?'", name)).getToken();
+    call("CreateAccessKey", "account: '?' note: 'kept' ttl_ms: 86400000", name);
     KeyPairGenerator keys = KeyPairGenerator.getInstance("EC");
     keys.initialize(256);
     call(

@@ -146,6 +146,8 @@ final class UpgradeTest {
             "cluster.auto_finalize=false")) {
       assertThatThrownBy(() -> node.call(SampleNode.ADMIN, "UpdateMeta", count))
           .hasMessageContaining("needs cluster version 0.4, but 0.3 is active");
+      assertThatThrownBy(() -> node.call(SampleNode.ADMIN, "CreateAccessKey", "account: 'log'"))
+          .hasMessageContaining("needs cluster version 0.4, but 0.3 is active");
       assertThatThrownBy(() -> node.call(SampleNode.ADMIN, "Restore", restore))
           .hasMessageContaining("needs cluster version 0.4, but 0.3 is active");
 

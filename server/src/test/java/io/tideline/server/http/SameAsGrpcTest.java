@@ -141,7 +141,9 @@ final class SameAsGrpcTest {
       CreateAccount {"name":$N,"kind":"ACCOUNT_KIND_PERSON","grants":[{"stores":"im_*","rights":["RIGHT_READ","RIGHT_EDIT"]}],"limits":{"tails":0}}
       AlterAccount {"name":$N,"grant":[{"rights":["RIGHT_MONITOR"]}],"limits":{"bytesPerSecond":1099511627776}}
       CreateToken {"account":$N,"note":"天气"}
+      CreateAccessKey {"account":$N,"note":"天气"}
       ListAccounts {}
+      RevokeAccessKey {"accessKeyId":"<CreateAccessKey.info.access_key_id>"}
       RevokeToken {"tokenId":"<CreateToken.info.token_id>"}
       DropAccount {"name":$N}
       EnforceAccess {"enforce":true}
@@ -184,7 +186,7 @@ final class SameAsGrpcTest {
   /** Fields that differ from way to way, or from moment to moment. */
   private static final Pattern FLEETING =
       Pattern.compile(
-          "(?!ttl_).*(_ms|_micros|token|token_id|store_id|partition_id)"
+          "(?!ttl_).*(_ms|_micros|token|token_id|secret|access_key_id|store_id|partition_id)"
               + "|(disk_|free_|log_|memtable_|table_)?bytes|table_files"
               + "|applied_index|flushed_index|backlog|load|scrub|warnings");
 

@@ -2,6 +2,7 @@ package io.tideline.tools.access;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.access.AccessKeyInfo;
 import io.tideline.client.access.Account;
 import io.tideline.client.access.AccountChange;
 import io.tideline.client.access.CallerInfo;
@@ -59,6 +60,12 @@ final class AccessJson {
     token.endTime().ifPresent(time -> json.put("end_time_ms", time.toEpochMilli()));
     token.lastUseTime().ifPresent(time -> json.put("last_use_time_ms", time.toEpochMilli()));
     return json;
+  }
+
+  static ObjectNode of(AccessKeyInfo key) {
+    TokenInfo common =
+        new TokenInfo(key.id(), key.note(), key.createTime(), key.endTime(), key.lastUseTime());
+    return of(key.account(), common).put("master_key_fingerprint", key.masterKeyFingerprint());
   }
 
   static ObjectNode of(Offence offence) {

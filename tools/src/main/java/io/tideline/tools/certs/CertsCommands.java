@@ -214,6 +214,7 @@ public final class CertsCommands {
         "Copy the folders to their nodes and clients again. Nodes take them within 30 seconds,",
         "without a restart. The CA is replaced in three steps, and after each all folders are",
         "copied: --new-ca, then without an option, then --drop-old-ca.",
+        "The nodes' master.key is kept, or made if there is none.",
         "",
         "Examples:",
         "  tideline certs renew",

@@ -91,6 +91,7 @@ public final class Issuing {
                     "made certificates in %s; call this node with --certs and a copy of %s%n",
                     directory, made.getLast().folder());
           }
+          addMasterKey(directory, config.text(ConfigKey.NODE_ID), context);
           return config.with(
               "tls.directory="
                   + CertificateFolder.nodeFolder(directory, config.text(ConfigKey.NODE_ID)));
@@ -109,6 +110,16 @@ public final class Issuing {
         CertificateFolder folder = told(() -> CertificateFolder.open(directory));
         var _ = told(() -> folder.issue(folder.node(nodeId), hosts(List.of()), now, life));
       }
+      addMasterKey(directory, nodeId, context);
+    }
+  }
+
+  /** For the folder of an earlier release. A node serves without it, so a failure only warns. */
+  private static void addMasterKey(Path directory, String nodeId, ToolContext context) {
+    try {
+      CertificateFolder.addMasterKey(directory, nodeId);
+    } catch (TlsException | IOException failure) {
+      context.err().printf("%s got no master key, which access keys need: %s%n", nodeId, failure);
     }
   }
 

@@ -2,6 +2,7 @@ package io.tideline.tools.data;
 
 import io.tideline.client.ErrorCode;
 import io.tideline.client.TidelineException;
+import io.tideline.server.tls.MasterKey;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolException;
 import java.util.concurrent.CompletionException;
@@ -87,13 +88,18 @@ public final class ClientErrors {
           "See which accounts there are: 'tideline account list'.";
       case ISSUER_NOT_FOUND, ISSUER_ALREADY_EXISTS ->
           "See which issuers there are: 'tideline issuer list'.";
-      case TOKEN_NOT_FOUND -> "See which tokens there are: 'tideline token list'.";
+      case TOKEN_NOT_FOUND ->
+          refused.field().equals("access_key_id")
+              ? "See which access keys there are: 'tideline access-key list'."
+              : "See which tokens there are: 'tideline token list'.";
       case RATE_LIMITED ->
           "Try again, with a longer --timeout; 'tideline account list' shows the limits.";
       case FEATURE_NOT_ACTIVE ->
           refused.field().equals("enforce")
               ? "'tideline access check' shows the mode of each node."
-              : "'tideline cluster status' shows the version of each node.";
+              : refused.limit().equals(MasterKey.FILE)
+                  ? "See \"Access keys\" in docs/operating/security.md."
+                  : "'tideline cluster status' shows the version of each node.";
       case ERASURE_BLOCKED ->
           "'tideline cluster health' warns until it is complete. A node that is gone for good must be removed.";
       case BACKUP_FAILED -> "Earlier backups are untouched; see docs/operating/backups.md.";

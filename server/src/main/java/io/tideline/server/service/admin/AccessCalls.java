@@ -19,6 +19,7 @@ import io.tideline.manager.IssuerImage;
 import io.tideline.proto.internal.v1.AccessChange;
 import io.tideline.proto.internal.v1.AccessOutcome;
 import io.tideline.proto.internal.v1.AccountRecord;
+import io.tideline.proto.internal.v1.AddAccessKey;
 import io.tideline.proto.internal.v1.AddToken;
 import io.tideline.proto.internal.v1.AlterAccount;
 import io.tideline.proto.internal.v1.AlterIssuer;
@@ -34,6 +35,8 @@ import io.tideline.proto.v1.AlterAccountRequest;
 import io.tideline.proto.v1.AlterIssuerRequest;
 import io.tideline.proto.v1.CheckAccessRequest;
 import io.tideline.proto.v1.CheckAccessResponse;
+import io.tideline.proto.v1.CreateAccessKeyRequest;
+import io.tideline.proto.v1.CreateAccessKeyResponse;
 import io.tideline.proto.v1.CreateAccountRequest;
 import io.tideline.proto.v1.CreateIssuerRequest;
 import io.tideline.proto.v1.CreateTokenRequest;
@@ -54,9 +57,11 @@ import io.tideline.proto.v1.ListIssuersResponse;
 import io.tideline.proto.v1.NodeAccess;
 import io.tideline.proto.v1.Policy;
 import io.tideline.proto.v1.PolicyRule;
+import io.tideline.proto.v1.RevokeAccessKeyRequest;
 import io.tideline.proto.v1.RevokeTokenRequest;
 import io.tideline.proto.v1.RevokeUserRequest;
 import io.tideline.proto.v1.RevokeUserResponse;
+import io.tideline.server.access.AccessKeys;
 import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.access.Tokens;
 import io.tideline.server.catalog.Catalog;
@@ -75,6 +80,7 @@ import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.AccessValidator;
 import io.tideline.server.service.validate.IssuerValidator;
+import io.tideline.server.tls.MasterKey;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -201,6 +207,73 @@ public final class AccessCalls {
     return changed(AccessChange.newBuilder().setRevokeToken(request.getTokenId()), context);
   }
 
+  public Reply createAccessKey(CreateAccessKeyRequest request, CallContext context)
+      throws Exception {
+    AccessValidator.validate(request);
+    requireAccessKeys();
+    MasterKey masterKey = sharedMasterKey();
+    String id = AccessKeys.newId(new SecureRandom());
+    context.permit().note("new_access_key_id", id);
+    AddAccessKey.Builder add =
+        AddAccessKey.newBuilder()
+            .setAccount(request.getAccount())
+            .setAccessKeyId(id)
+            .setMasterKeyFingerprint(masterKey.fingerprint())
+            .setNote(Texts.shorten(Tokens.withoutSecrets(request.getNote()), Integer.MAX_VALUE))
+            .setTtlMs(request.getTtlMs());
+    Account account = change(AccessChange.newBuilder().setAddAccessKey(add), context).getDone();
+    return Reply.of(
+        CreateAccessKeyResponse.newBuilder()
+            .setSecret(AccessKeys.secretOf(id, masterKey))
+            .setInfo(account.getAccessKeysList().getLast())
+            .addAllSilentNodeIds(spread())
+            .build());
+  }
+
+  /** That of all nodes that answer: an access key must not work on some of them only. */
+  private MasterKey sharedMasterKey() throws InterruptedException, InvalidProtocolBufferException {
+    if (door.isOpen()) {
+      throw noMasterKey(
+          "this node is open, and takes only the access key whose id and secret are \""
+              + AccessKeys.DEVELOPMENT
+              + "\". Start it with certificates to make others");
+    }
+    MasterKey own = door.accessKeys().masterKey().orElse(null);
+    List<NodeAccess> nodes = ofAllNodes().getNodesList();
+    if (own != null
+        && nodes.stream()
+            .allMatch(one -> one.getMasterKeyFingerprint().equals(own.fingerprint()))) {
+      return own;
+    }
+    throw noMasterKey(
+        "access keys need the same %s in the tls.directory of all nodes, but %s. Run `tideline certs renew`, and copy each node's folder to it"
+            .formatted(
+                MasterKey.FILE,
+                nodes.stream().map(AccessCalls::masterKeyText).collect(Collectors.joining(", "))));
+  }
+
+  private static String masterKeyText(NodeAccess node) {
+    String fingerprint = node.getMasterKeyFingerprint();
+    return node.getNodeId() + " has " + (fingerprint.isEmpty() ? "none" : fingerprint);
+  }
+
+  private static FailureException noMasterKey(String message) {
+    return Failure.of(ERROR_REASON_FEATURE_NOT_ACTIVE, message)
+        .withLimit(MasterKey.FILE)
+        .toException();
+  }
+
+  public Reply revokeAccessKey(RevokeAccessKeyRequest request, CallContext context)
+      throws Exception {
+    AccessValidator.validateAccessKeyId(request.getAccessKeyId());
+    requireAccessKeys();
+    return changed(AccessChange.newBuilder().setRevokeAccessKey(request.getAccessKeyId()), context);
+  }
+
+  private void requireAccessKeys() {
+    new VersionGate(catalog, stores).require(ClusterVersion.V0_4, "an access key");
+  }
+
   public Reply check(CheckAccessRequest request, CallContext context)
       throws InterruptedException, InvalidProtocolBufferException {
     return Reply.of(ofAllNodes(), context);
@@ -236,6 +309,7 @@ public final class AccessCalls {
         .setNodeId(members.self().nodeId())
         .setMode(door.mode())
         .setTakesPlainNodes(door.isOpen() || members.transport().plainNodes().areTaken())
+        .setMasterKeyFingerprint(door.accessKeys().fingerprint())
         .addAllOffences(door.offences())
         .build();
   }
@@ -402,10 +476,19 @@ public final class AccessCalls {
               .withField("token_id")
               .withValue(outcome.getTokenNotFound())
               .toException();
-      case TOKEN_ID_TAKEN ->
+      case ACCESS_KEY_NOT_FOUND ->
+          throw Failure.of(
+                  ERROR_REASON_TOKEN_NOT_FOUND,
+                  "no account has an access key "
+                      + outcome.getAccessKeyNotFound()
+                      + "; it is revoked already, or the id is wrong")
+              .withField("access_key_id")
+              .withValue(outcome.getAccessKeyNotFound())
+              .toException();
+      case TOKEN_ID_TAKEN, ACCESS_KEY_ID_TAKEN ->
           throw Failure.of(
                   ERROR_REASON_CONDITION_FAILED,
-                  "the random id of the new token is taken; nothing was done. Ask again")
+                  "the new random id is taken; nothing was done. Ask again")
               .toException();
       case TOO_MANY_ACCOUNTS ->
           throw tooMany("a cluster", outcome.getTooManyAccounts() + " accounts", "drop one");
@@ -414,6 +497,9 @@ public final class AccessCalls {
               "an account", outcome.getTooManyGrants() + " grants", "name stores by a prefix");
       case TOO_MANY_TOKENS ->
           throw tooMany("an account", outcome.getTooManyTokens() + " tokens", "revoke one");
+      case TOO_MANY_ACCESS_KEYS ->
+          throw tooMany(
+              "an account", outcome.getTooManyAccessKeys() + " access keys", "revoke one");
       case STILL_GRANTED -> throw stillGranted(outcome.getStillGranted()).toException();
       case ISSUER_EXISTS ->
           throw Failure.of(

@@ -9,10 +9,12 @@ import io.tideline.manager.Grants;
 import io.tideline.proto.v1.AccountKind;
 import io.tideline.proto.v1.AccountLimits;
 import io.tideline.proto.v1.AlterAccountRequest;
+import io.tideline.proto.v1.CreateAccessKeyRequest;
 import io.tideline.proto.v1.CreateAccountRequest;
 import io.tideline.proto.v1.CreateTokenRequest;
 import io.tideline.proto.v1.Grant;
 import io.tideline.proto.v1.Right;
+import io.tideline.server.access.AccessKeys;
 import io.tideline.server.access.Caller;
 import io.tideline.server.access.Tokens;
 import io.tideline.server.service.error.Check;
@@ -32,6 +34,7 @@ import java.util.regex.Pattern;
 public final class AccessValidator {
   private static final Pattern ACCOUNT_NAME = Pattern.compile(CertificateIdentity.NAME_FORM);
   private static final Pattern TOKEN_ID = Pattern.compile(Tokens.ID_FORM);
+  private static final Pattern ACCESS_KEY_ID = Pattern.compile(AccessKeys.ID_FORM);
   private static final Pattern STORES = Pattern.compile("(" + Limits.STORE_NAME_FORM + ")?\\*?");
 
   /** A line of a table. */
@@ -66,11 +69,17 @@ public final class AccessValidator {
   }
 
   public static void validate(CreateTokenRequest request) {
-    validateName(FieldPath.of("account"), request.getAccount());
-    Check.bytes(
-        FieldPath.of("note"), Utf8.encodedLength(request.getNote()), NOTE_BYTES_MAX, "shorten it");
-    Check.range(
-        FieldPath.of("ttl_ms"), request.getTtlMs(), 0, TTL_MILLIS_MAX, "0 stands for no end");
+    validateCredential(request.getAccount(), request.getNote(), request.getTtlMs());
+  }
+
+  public static void validate(CreateAccessKeyRequest request) {
+    validateCredential(request.getAccount(), request.getNote(), request.getTtlMs());
+  }
+
+  private static void validateCredential(String account, String note, long ttlMillis) {
+    validateName(FieldPath.of("account"), account);
+    Check.bytes(FieldPath.of("note"), Utf8.encodedLength(note), NOTE_BYTES_MAX, "shorten it");
+    Check.range(FieldPath.of("ttl_ms"), ttlMillis, 0, TTL_MILLIS_MAX, "0 stands for no end");
   }
 
   public static void validateName(String name) {
@@ -102,6 +111,12 @@ public final class AccessValidator {
     FieldPath path = FieldPath.of("token_id");
     Check.required(!id.isEmpty(), path, "list the accounts to find it");
     requireForm(path, id, TOKEN_ID, "is not a token's id; give the 12 digits after tl_");
+  }
+
+  public static void validateAccessKeyId(String id) {
+    FieldPath path = FieldPath.of("access_key_id");
+    Check.required(!id.isEmpty(), path, "list the accounts to find it");
+    requireForm(path, id, ACCESS_KEY_ID, "is not an access key's id; give tlk and its 16 digits");
   }
 
   private static void validate(FieldPath path, List<Grant> grants) {

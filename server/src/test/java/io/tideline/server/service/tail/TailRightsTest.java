@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -34,7 +35,8 @@ final class TailRightsTest {
   void theFirstTickAfterAChangeOfAccountsChecksIdleTails(@TempDir Path directory) throws Exception {
     InstantSource clock = InstantSource.system();
     try (AuditLog audit = AuditLog.open(directory, Duration.ofDays(1), clock, clock, () -> 0)) {
-      var cluster = new Doorkeeper.Cluster("cluster", () -> accounts, _ -> {}, _ -> false);
+      var cluster =
+          new Doorkeeper.Cluster("cluster", () -> accounts, _ -> {}, _ -> false, Optional::empty);
       TailRights rights =
           new TailRights(
               new Doorkeeper(AccessMode.ACCESS_MODE_ENFORCE, cluster, clock, () -> 0, audit, 0));

@@ -65,11 +65,23 @@ public interface ReadView extends AutoCloseable {
    * @param start null for the first
    * @param end null for past the last
    */
-  TimelineCursor timelines(byte @Nullable [] start, byte @Nullable [] end) throws IOException;
+  TimelineCursor timelines(byte @Nullable [] start, byte @Nullable [] end, Direction direction)
+      throws IOException;
+
+  default TimelineCursor timelines(byte @Nullable [] start, byte @Nullable [] end)
+      throws IOException {
+    return timelines(start, end, Direction.FORWARD);
+  }
 
   /** Records of a table with keys in {@code [start, end)}; null bounds as in {@link #timelines}. */
-  RecordCursor records(int table, byte @Nullable [] start, byte @Nullable [] end)
+  RecordCursor records(
+      int table, byte @Nullable [] start, byte @Nullable [] end, Direction direction)
       throws IOException;
+
+  default RecordCursor records(int table, byte @Nullable [] start, byte @Nullable [] end)
+      throws IOException {
+    return records(table, start, end, Direction.FORWARD);
+  }
 
   @Override
   void close();

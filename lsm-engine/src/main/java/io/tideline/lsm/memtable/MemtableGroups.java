@@ -69,6 +69,15 @@ final class MemtableGroups implements GroupSource {
     return settle();
   }
 
+  @Override
+  public byte @Nullable [] keyBefore(byte[] target) {
+    int before = firstAtOrAfter(target) - 1;
+    while (before >= 0 && NodeReader.newest(arena, nodes[before], limit) == 0) {
+      before--;
+    }
+    return before < 0 ? null : NodeReader.key(arena, nodes[before]);
+  }
+
   private int firstAtOrAfter(byte[] target) {
     int low = 0;
     int high = nodes.length;

@@ -21,6 +21,11 @@ public interface GroupSource extends AutoCloseable {
   /** Moves to the next group. */
   boolean next() throws IOException;
 
+  /** The key of the last group below {@code key}, or null. Call {@link #seek} next. */
+  default byte @Nullable [] keyBefore(byte[] key) throws IOException {
+    throw new UnsupportedOperationException("this layer is only read forward");
+  }
+
   boolean isValid();
 
   /**

@@ -105,6 +105,15 @@ public record KeyRanges(List<Range> list) {
     return list.get(i).contains(key) ? key : list.get(i).low;
   }
 
+  /** Where the part of the ranges ends that is below {@code key}; null if there is none. */
+  public byte @Nullable [] endBelow(byte[] key) {
+    int i = firstEndingAfter(key);
+    if (i < list.size() && Arrays.compareUnsigned(list.get(i).low, key) < 0) {
+      return key;
+    }
+    return i == 0 ? null : list.get(i - 1).high;
+  }
+
   /** Whether all keys are below {@code key}. */
   public boolean endsAtOrBefore(byte[] key) {
     return isAtOrBefore(list.getLast().high, key);

@@ -77,6 +77,18 @@ public final class MergedGroups implements GroupSource {
     return settle();
   }
 
+  @Override
+  public byte @Nullable [] keyBefore(byte[] key) throws IOException {
+    byte[] largest = null;
+    for (GroupSource source : newestFirst) {
+      byte[] before = source.keyBefore(key);
+      if (before != null) {
+        largest = largest == null ? before : KeyRanges.larger(largest, before);
+      }
+    }
+    return largest;
+  }
+
   /** Takes the bytes to compare of a source that has moved; false if its key starts otherwise. */
   private boolean takeWord(int source) {
     byte[] key = newestFirst[source].keyBuffer();

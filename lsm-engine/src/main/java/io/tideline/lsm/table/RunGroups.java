@@ -52,6 +52,23 @@ final class RunGroups implements GroupSource {
     return settle(floor);
   }
 
+  @Override
+  public byte @Nullable [] keyBefore(byte[] target) throws IOException {
+    int last = run.tableCount() - 1;
+    // A virtual table may reach beyond the target with keys that do not count.
+    for (int t = run.isVirtual() ? last : Math.min(last, run.tableFor(target)); t >= 0; t--) {
+      byte[] before = target;
+      do {
+        byte[] end = run.bounds(t).endBelow(before);
+        before = end == null ? null : at.keyBefore(t, end);
+      } while (before != null && !run.counts(t, before));
+      if (before != null) {
+        return before;
+      }
+    }
+    return null;
+  }
+
   private boolean moveTo(byte[] target) throws IOException {
     return at.locate(target, Long.MIN_VALUE) && at.seekFragment(target);
   }

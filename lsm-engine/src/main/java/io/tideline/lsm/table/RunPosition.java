@@ -4,6 +4,7 @@ import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.cache.PinnedBlock;
 import io.tideline.lsm.seeded.SeededBug;
 import java.io.IOException;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,6 +76,22 @@ final class RunPosition implements AutoCloseable {
       t++;
     }
     return false;
+  }
+
+  /** The largest key of a table below {@code key}, whether it counts or not; may move anywhere. */
+  byte @Nullable [] keyBefore(int t, byte[] key) throws IOException {
+    TableReader reader = run.table(t);
+    if (Arrays.compareUnsigned(reader.properties().minKey(), key) >= 0) {
+      return null;
+    }
+    int b = reader.index().blockAtOrAfter(key, Long.MIN_VALUE);
+    if (b < reader.blockCount()) {
+      hold(t, b);
+      if (seekFragment(key) && selectFragment(index - 1)) {
+        return fragment.key();
+      }
+    }
+    return b == 0 ? null : reader.index().lastKey(b - 1);
   }
 
   /** Moves to the first block of the run. */

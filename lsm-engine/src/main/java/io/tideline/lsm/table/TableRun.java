@@ -85,6 +85,11 @@ public final class TableRun {
     return !virtual || bounds.get(table).contains(key);
   }
 
+  /** The keys of a table that count. */
+  KeyRanges bounds(int table) {
+    return bounds.get(table);
+  }
+
   /**
    * Where to look on after a key that does not count; null if nothing counts from there on.
    *

@@ -333,17 +333,18 @@ public final class EngineView implements ReadView {
   }
 
   @Override
-  public TimelineCursor timelines(byte @Nullable [] start, byte @Nullable [] end)
-      throws IOException {
+  public TimelineCursor timelines(
+      byte @Nullable [] start, byte @Nullable [] end, Direction direction) throws IOException {
     checkOpen();
-    return new HeadWalk(groups(InternalKey.TIMELINES, start, end, true));
+    return new HeadWalk(groups(InternalKey.TIMELINES, start, end, direction, true));
   }
 
   @Override
-  public RecordCursor records(int table, byte @Nullable [] start, byte @Nullable [] end)
+  public RecordCursor records(
+      int table, byte @Nullable [] start, byte @Nullable [] end, Direction direction)
       throws IOException {
     checkOpen();
-    return new RecordWalk(groups(table, start, end, true), this);
+    return new RecordWalk(groups(table, start, end, direction, true), this);
   }
 
   /**
@@ -355,7 +356,7 @@ public final class EngineView implements ReadView {
     checkOpen();
     ContentHash hash = new ContentHash();
     for (int space = 0; space <= InternalKey.TIMELINES; space++) {
-      GroupWalk walk = groups(space, range.start(), range.end(), false);
+      GroupWalk walk = groups(space, range.start(), range.end(), Direction.FORWARD, false);
       try {
         for (boolean more = walk.advance(false); more; more = walk.advance(true)) {
           pace.accept(
@@ -394,7 +395,11 @@ public final class EngineView implements ReadView {
   }
 
   private GroupWalk groups(
-      int space, byte @Nullable [] start, byte @Nullable [] end, boolean cached) {
+      int space,
+      byte @Nullable [] start,
+      byte @Nullable [] end,
+      Direction direction,
+      boolean cached) {
     List<GroupSource> sources = new ArrayList<>();
     sources.add(version.active().groups(limit));
     for (Memtable immutable : version.immutables()) {
@@ -406,14 +411,25 @@ public final class EngineView implements ReadView {
     byte[] from = start == null ? InternalKey.startOf(space) : InternalKey.of(space, start);
     byte[] to = end == null ? InternalKey.startOf(space + 1) : InternalKey.of(space, end);
     retainVersion();
-    return new GroupWalk(version, new MergedGroups(sources), from, to, shared);
+    return new GroupWalk(version, new MergedGroups(sources), from, to, direction, shared);
   }
 
   /** A walk over the groups of a key range, with a reference on the version. */
-  record GroupWalk(Version version, GroupSource groups, byte[] from, byte[] to, Shared shared) {
+  record GroupWalk(
+      Version version,
+      GroupSource groups,
+      byte[] from,
+      byte[] to,
+      Direction direction,
+      Shared shared) {
 
     /** Moves to the first group, or on. */
     boolean advance(boolean started) throws IOException {
+      if (direction == Direction.BACKWARD) {
+        // Layers are merged forward only, so each step is a seek.
+        byte[] before = groups.keyBefore(started ? groups.key() : to);
+        return before != null && Arrays.compareUnsigned(before, from) >= 0 && groups.seek(before);
+      }
       boolean valid = started ? groups.next() : groups.seek(from);
       return valid && Arrays.compareUnsigned(groups.key(), to) < 0;
     }

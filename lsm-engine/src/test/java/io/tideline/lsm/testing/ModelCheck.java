@@ -35,6 +35,14 @@ public final class ModelCheck {
       }
       assertThat(cursor.next()).as("a timeline after the last").isFalse();
     }
+    try (TimelineCursor cursor = view.timelines(null, null, Direction.BACKWARD)) {
+      for (byte[] key : expectedKeys.reversed()) {
+        assertThat(cursor.next()).as("a further timeline, backward").isTrue();
+        assertThat(cursor.key()).isEqualTo(key);
+        assertThat(cursor.head()).isEqualTo(model.head(key).orElseThrow());
+      }
+      assertThat(cursor.next()).as("a timeline before the first").isFalse();
+    }
     for (byte[] key : expectedKeys) { // The messages are made only for what differs.
       if (!view.head(key).equals(model.head(key))
           || !view.firstRetainedSequenceId(key).equals(model.firstRetained(key))) {
@@ -46,7 +54,8 @@ public final class ModelCheck {
       assertSameRows(view, model, key, Long.MIN_VALUE, Long.MAX_VALUE);
     }
     for (int table = 0; table < WriteBatch.RECORD_TABLES_MAX; table++) {
-      assertSameRecords(view, model, table);
+      assertSameRecords(view, model, table, Direction.FORWARD);
+      assertSameRecords(view, model, table, Direction.BACKWARD);
     }
   }
 
@@ -110,12 +119,13 @@ public final class ModelCheck {
     return id + " @" + millis + " kind=" + kind + " " + hex(value);
   }
 
-  private static void assertSameRecords(ReadView view, ModelStore model, int table)
-      throws IOException {
-    Map<byte[], ModelStore.Item> expected = model.records(table);
+  private static void assertSameRecords(
+      ReadView view, ModelStore model, int table, Direction direction) throws IOException {
+    List<Map.Entry<byte[], ModelStore.Item>> items = List.copyOf(model.records(table).entrySet());
+    var expected = direction == Direction.FORWARD ? items : items.reversed();
     boolean same = true;
-    var next = expected.entrySet().iterator();
-    try (RecordCursor cursor = view.records(table, null, null)) {
+    var next = expected.iterator();
+    try (RecordCursor cursor = view.records(table, null, null, direction)) {
       while (cursor.next()) {
         Map.Entry<byte[], ModelStore.Item> item = next.hasNext() ? next.next() : null;
         same &=
@@ -128,15 +138,20 @@ public final class ModelCheck {
     }
     if (!same || next.hasNext()) {
       List<String> lines = new ArrayList<>();
-      expected.forEach((key, item) -> lines.add(line(key, item.value(), item.expiresAtMillis())));
-      assertThat(recordLines(view, table)).as("records of table %d", table).isEqualTo(lines);
+      for (Map.Entry<byte[], ModelStore.Item> item : expected) {
+        lines.add(line(item.getKey(), item.getValue().value(), item.getValue().expiresAtMillis()));
+      }
+      assertThat(recordLines(view, table, direction))
+          .as("records of table %d", table)
+          .isEqualTo(lines);
       throw new AssertionError("a record by its key differs from the list of table " + table);
     }
   }
 
-  private static List<String> recordLines(ReadView view, int table) throws IOException {
+  private static List<String> recordLines(ReadView view, int table, Direction direction)
+      throws IOException {
     List<String> lines = new ArrayList<>();
-    try (RecordCursor cursor = view.records(table, null, null)) {
+    try (RecordCursor cursor = view.records(table, null, null, direction)) {
       while (cursor.next()) {
         lines.add(line(cursor.key(), cursor.value(), cursor.expiresAtMillis()));
       }

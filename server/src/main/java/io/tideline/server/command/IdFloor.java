@@ -236,15 +236,16 @@ public record IdFloor(long timeMillis, long throughSequenceId, long indexOffset)
     }
 
     @Override
-    public TimelineCursor timelines(byte @Nullable [] start, byte @Nullable [] end)
-        throws IOException {
-      return view.timelines(start, end);
+    public TimelineCursor timelines(
+        byte @Nullable [] start, byte @Nullable [] end, Direction direction) throws IOException {
+      return view.timelines(start, end, direction);
     }
 
     @Override
-    public RecordCursor records(int table, byte @Nullable [] start, byte @Nullable [] end)
+    public RecordCursor records(
+        int table, byte @Nullable [] start, byte @Nullable [] end, Direction direction)
         throws IOException {
-      return view.records(table, start, end);
+      return view.records(table, start, end, direction);
     }
 
     @Override

@@ -86,12 +86,14 @@ final class FakeView implements ReadView {
   }
 
   @Override
-  public TimelineCursor timelines(byte @Nullable [] start, byte @Nullable [] end) {
+  public TimelineCursor timelines(
+      byte @Nullable [] start, byte @Nullable [] end, Direction direction) {
     throw new UnsupportedOperationException("one timeline only");
   }
 
   @Override
-  public RecordCursor records(int table, byte @Nullable [] start, byte @Nullable [] end) {
+  public RecordCursor records(
+      int table, byte @Nullable [] start, byte @Nullable [] end, Direction direction) {
     throw new UnsupportedOperationException("no records");
   }
 

@@ -151,7 +151,8 @@ final class MembershipSelection implements Selection {
   private Listing.Page<Membership> list(ByteString token, ReadOptions read, CallContext context)
       throws Exception {
     Listing.Asked page =
-        new Listing.Asked(asked.getPrefixList(), null, null, Limits.PAGE_ENTRIES_MAX, token, read);
+        new Listing.Asked(
+            asked.getPrefixList(), null, null, false, Limits.PAGE_ENTRIES_MAX, token, read);
     ListMetaRequest request =
         ListMetaRequest.newBuilder()
             .setStore(records.name())

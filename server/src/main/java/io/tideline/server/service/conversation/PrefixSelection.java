@@ -45,7 +45,7 @@ record PrefixSelection(
   @Override
   public Part part(ByteString token, ReadOptions read, CallContext context) throws Exception {
     Listing.Asked asked =
-        new Listing.Asked(prefix, null, null, Limits.PAGE_ENTRIES_MAX, token, read);
+        new Listing.Asked(prefix, null, null, false, Limits.PAGE_ENTRIES_MAX, token, read);
     ListTimelinesRequest request =
         ListTimelinesRequest.newBuilder()
             .setStore(store.name())

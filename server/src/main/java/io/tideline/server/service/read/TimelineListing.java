@@ -46,6 +46,7 @@ public final class TimelineListing {
             request.getPrefixList(),
             request.hasStart() ? request.getStart() : null,
             request.hasEnd() ? request.getEnd() : null,
+            request.getBackward(),
             request.hasLimit() ? request.getLimit() : Limits.PAGE_ENTRIES_DEFAULT,
             request.getPageToken(),
             request.getRead());
@@ -57,6 +58,7 @@ public final class TimelineListing {
             .addAllHeads(page.items())
             .setNextPageToken(page.nextPageToken())
             .setStatus(page.status())
+            .setBackward(request.getBackward())
             .setSessionToken(page.sessionToken())
             .build(),
         context);
@@ -77,7 +79,7 @@ public final class TimelineListing {
         Listing<TimelineHead> listing)
         throws IOException, InterruptedException {
       try (Pace pace = new Pace(context);
-          TimelineCursor timelines = view.timelines(start, end)) {
+          TimelineCursor timelines = view.timelines(start, end, listing.direction())) {
         while (!listing.isFull() && timelines.next()) {
           byte[] key = timelines.key();
           pace.work(Pace.TIMELINE_BYTES);

@@ -48,6 +48,7 @@ public final class MetaListing {
             .addAllMetas(page.items())
             .setNextPageToken(page.nextPageToken())
             .setStatus(page.status())
+            .setBackward(request.getBackward())
             .setSessionToken(page.sessionToken())
             .build(),
         context);
@@ -61,6 +62,7 @@ public final class MetaListing {
             request.getPrefixList(),
             request.hasStart() ? request.getStart() : null,
             request.hasEnd() ? request.getEnd() : null,
+            request.getBackward(),
             request.hasLimit() ? request.getLimit() : Limits.PAGE_ENTRIES_DEFAULT,
             request.getPageToken(),
             request.getRead());
@@ -84,7 +86,7 @@ public final class MetaListing {
         ReadView view, byte @Nullable [] start, byte @Nullable [] end, Listing<Meta> listing)
         throws IOException, InterruptedException {
       try (Pace pace = new Pace(context);
-          RecordCursor records = view.records(RecordTables.META, start, end)) {
+          RecordCursor records = view.records(RecordTables.META, start, end, listing.direction())) {
         while (!listing.isFull() && records.next()) {
           byte[] key = records.key();
           MetaRecord record = MetaRecord.decode(records.value());

@@ -4,7 +4,9 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_TOKEN;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVERTED_RANGE;
 
 import com.google.protobuf.ByteString;
+import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.CoverageStatus;
@@ -20,33 +22,37 @@ import io.tideline.server.service.validate.Identifiers;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One page of something that timelines have: walks the partitions of a store in key order. From one
- * that has no replica here a node that has one goes on, as far as it can: what it returns is added
- * to the page.
+ * One page of something that timelines have: walks the partitions of a store in key order, or
+ * against it. From one that has no replica here a node that has one goes on, as far as it can: what
+ * it returns is added to the page.
  *
- * <p>A page token is a version byte and the encoded identifier the next page begins at; it must lie
- * within the range of the call it comes back with.
+ * <p>A page token is a byte for the direction and the border of what is left to list: forward its
+ * start, backward its end. It must lie within the range of the call it comes back with. Nodes that
+ * cannot list backward refuse such a token.
  *
  * <p>Lifetime: one call.
  */
 public final class Listing<T> {
 
-  private static final byte TOKEN_VERSION = 1;
+  private static final byte TOKEN_FORWARD = 1;
+  private static final byte TOKEN_BACKWARD = 2;
   private static final FieldPath PAGE_TOKEN = FieldPath.of("page_token");
 
   /**
    * What the requests of listings have in common.
    *
-   * @param start null for the first
+   * @param start null for the first; like {@code end}, it may have only leading fields
    * @param end null for past the last
    */
   public record Asked(
       List<IdentifierValue> prefix,
       @Nullable TimelineId start,
       @Nullable TimelineId end,
+      boolean isBackward,
       int limit,
       ByteString pageToken,
       ReadOptions read) {}
@@ -67,7 +73,10 @@ public final class Listing<T> {
 
   /** What is listed. */
   public interface Source<T> {
-    /** Adds what a partition has in {@code [start, end)} until the listing is full. */
+    /**
+     * Adds what a partition has in {@code [start, end)} in the listing's direction until it is
+     * full.
+     */
     void read(ReadView view, byte @Nullable [] start, byte @Nullable [] end, Listing<T> listing)
         throws Exception;
 
@@ -96,6 +105,13 @@ public final class Listing<T> {
       return Arrays.compareUnsigned(key, start) > 0 ? new KeyRange(key, end) : this;
     }
 
+    /** The part before a key; an empty key is past the last. */
+    KeyRange before(byte[] key) {
+      return key.length > 0 && (end == null || Arrays.compareUnsigned(key, end) < 0)
+          ? new KeyRange(start, key)
+          : this;
+    }
+
     /** The empty part at the start. */
     KeyRange nothing() {
       return new KeyRange(start, start);
@@ -114,7 +130,9 @@ public final class Listing<T> {
 
   private final List<T> items = new ArrayList<>();
   private long bytes;
-  private byte @Nullable [] nextKey;
+
+  /** Of what is left to list, as in a token; null until the page is full. */
+  private byte @Nullable [] border;
 
   public Listing(StoreDescriptor store, Asked asked, Source<T> source, CallContext context) {
     this.store = store;
@@ -125,37 +143,56 @@ public final class Listing<T> {
 
   public Page<T> fill(Stores stores, Forwarding forwarding) throws Exception {
     KeyRange range = range(asked, store);
+    if (asked.isBackward() || isPartial(asked.start()) || isPartial(asked.end())) {
+      stores
+          .versions()
+          .require(
+              ClusterVersion.V0_4, "a listing backward, or with a part of an identifier as bound");
+    }
     Reads reads = new Reads(asked.read(), context);
-    boolean begun = false;
-    for (PartitionDescriptor partition : store.partitions()) {
-      if (range.isEmpty() || !range.overlaps(partition) || isFull()) {
-        continue;
-      }
-      if (forwarding.isElsewhere(partition, context)) {
-        range = readElsewhere(partition, range, reads);
-      } else if (begun && !forwarding.hasReplica(partition)) {
-        // Passed on to here for the partitions before: whoever did goes on with another node.
-        nextKey = partition.start();
-      } else {
-        begun = true;
-        try (ReadView view = reads.view(stores.partition(store, partition))) {
-          source.read(view, range.start().length == 0 ? null : range.start(), range.end(), this);
+    List<PartitionDescriptor> partitions =
+        store.partitions().stream().filter(range::overlaps).toList();
+    if (asked.isBackward()) {
+      partitions = partitions.reversed();
+    }
+    try (ViewsAhead views = new ViewsAhead(store, partitions, stores, reads)) {
+      boolean begun = false;
+      for (int i = 0; i < partitions.size() && !range.isEmpty() && !isFull(); i++) {
+        PartitionDescriptor partition = partitions.get(i);
+        if (!range.overlaps(partition)) {
+          continue;
+        }
+        if (forwarding.isElsewhere(partition, context)) {
+          range = readElsewhere(partition, range, reads);
+        } else if (begun && !forwarding.hasReplica(partition)) {
+          // Passed on to here for the partitions before: whoever did goes on with another node.
+          border = entrance(partition);
+        } else {
+          begun = true;
+          try (ReadView view = views.take(i)) {
+            source.read(view, range.start().length == 0 ? null : range.start(), range.end(), this);
+          }
         }
       }
     }
-    return new Page<>(items, nextKey == null ? ByteString.EMPTY : token(nextKey), reads.token());
+    return new Page<>(items, border == null ? ByteString.EMPTY : token(border), reads.token());
+  }
+
+  public Direction direction() {
+    return asked.isBackward() ? Direction.BACKWARD : Direction.FORWARD;
   }
 
   /** Whether a key was met that does not fit. */
   public boolean isFull() {
-    return nextKey != null;
+    return border != null;
   }
 
   /** Adds an item, or notes that it does not fit. */
   public void add(byte[] key, T item) {
     int size = source.sizeOf(item);
     if (isComplete() || (!items.isEmpty() && bytes + size > Limits.PAGE_BYTES_DEFAULT)) {
-      nextKey = key;
+      // A zero byte more makes the smallest end that leaves the key in.
+      border = asked.isBackward() ? Arrays.copyOf(key, key.length + 1) : key;
     } else {
       items.add(item);
       bytes += size;
@@ -170,11 +207,11 @@ public final class Listing<T> {
   /** Adds what other nodes have of a partition, and after it; returns what is left to list. */
   private KeyRange readElsewhere(PartitionDescriptor partition, KeyRange range, Reads reads)
       throws Exception {
-    KeyRange left = range.from(partition.start());
+    KeyRange left = rest(range, entrance(partition));
     while (!left.isEmpty() && left.overlaps(partition) && !isFull()) {
       // Of a complete page one more, for whether there is a next one.
       Page<T> there =
-          source.ask(partition, token(left.start()), Math.max(1, asked.limit() - items.size()));
+          source.ask(partition, token(borderOf(left)), Math.max(1, asked.limit() - items.size()));
       reads.note(there.sessionToken());
       for (T item : there.items()) {
         if (!isFull()) {
@@ -188,16 +225,34 @@ public final class Listing<T> {
       if (there.nextPageToken().isEmpty()) {
         return left.nothing();
       }
-      left = left.from(there.nextPageToken().substring(1).toByteArray());
+      left = rest(left, there.nextPageToken().substring(1).toByteArray());
       if (isComplete()) {
-        nextKey = left.start();
+        border = borderOf(left);
       }
     }
     return left;
   }
 
-  private static ByteString token(byte[] nextKey) {
-    return ByteString.copyFrom(new byte[] {TOKEN_VERSION}).concat(ByteString.copyFrom(nextKey));
+  /** The border at which the walk comes into a partition. */
+  private byte[] entrance(PartitionDescriptor partition) {
+    return asked.isBackward() ? partition.end() : partition.start();
+  }
+
+  private KeyRange rest(KeyRange range, byte[] at) {
+    return asked.isBackward() ? range.before(at) : range.from(at);
+  }
+
+  private byte[] borderOf(KeyRange left) {
+    return asked.isBackward() ? Objects.requireNonNullElse(left.end(), new byte[0]) : left.start();
+  }
+
+  private ByteString token(byte[] at) {
+    byte direction = asked.isBackward() ? TOKEN_BACKWARD : TOKEN_FORWARD;
+    return ByteString.copyFrom(new byte[] {direction}).concat(ByteString.copyFrom(at));
+  }
+
+  private boolean isPartial(@Nullable TimelineId bound) {
+    return bound != null && bound.getFieldsCount() < store.schema().size();
   }
 
   private static KeyRange range(Asked asked, StoreDescriptor store) {
@@ -208,11 +263,11 @@ public final class Listing<T> {
     byte[] end = IdentifierCodec.prefixEnd(prefix);
     byte @Nullable [] givenStart =
         asked.start() != null
-            ? Identifiers.encode(startPath, true, asked.start(), store.schema())
+            ? Identifiers.encodeBound(startPath, asked.start(), store.schema())
             : null;
     byte @Nullable [] givenEnd =
         asked.end() != null
-            ? Identifiers.encode(FieldPath.of("end"), true, asked.end(), store.schema())
+            ? Identifiers.encodeBound(FieldPath.of("end"), asked.end(), store.schema())
             : null;
     if (givenStart != null
         && givenEnd != null
@@ -230,25 +285,29 @@ public final class Listing<T> {
     if (givenEnd != null && (end == null || Arrays.compareUnsigned(givenEnd, end) < 0)) {
       end = givenEnd;
     }
-    return asked.pageToken().isEmpty()
-        ? new KeyRange(start, end)
-        : new KeyRange(resume(asked.pageToken(), start, end), end);
+    KeyRange whole = new KeyRange(start, end);
+    return asked.pageToken().isEmpty() ? whole : resume(asked, whole);
   }
 
-  private static byte[] resume(ByteString token, byte[] start, byte @Nullable [] end) {
-    if (token.byteAt(0) == TOKEN_VERSION) {
-      byte[] next = token.substring(1).toByteArray();
-      if (Arrays.compareUnsigned(next, start) >= 0
-          && (end == null || Arrays.compareUnsigned(next, end) < 0)) {
-        return next;
-      }
+  private static KeyRange resume(Asked asked, KeyRange whole) {
+    byte direction = asked.pageToken().byteAt(0);
+    byte[] at = asked.pageToken().substring(1).toByteArray();
+    int toStart = Arrays.compareUnsigned(at, whole.start());
+    int toEnd = whole.end() == null ? -1 : Arrays.compareUnsigned(at, whole.end());
+    if (!asked.isBackward() && direction == TOKEN_FORWARD && toStart >= 0 && toEnd < 0) {
+      return whole.from(at);
+    }
+    if (asked.isBackward()
+        && direction == TOKEN_BACKWARD
+        && (at.length == 0 ? whole.end() == null : toStart > 0 && toEnd <= 0)) {
+      return whole.before(at);
     }
     throw Check.refuse(
         ERROR_REASON_INVALID_TOKEN,
         PAGE_TOKEN,
         "",
         "next_page_token of the same listing",
-        "is not one that this listing returned; repeat the call with the same prefix, start and end"
+        "is not one that this listing returned; repeat the call with the same prefix, start, end and direction"
             + " as the page before, or without a token from the first page");
   }
 }

@@ -54,7 +54,17 @@ public final class Reads {
   /** Waits for the view of a partition; the caller closes it. */
   public ReadView view(Partition partition) throws Exception {
     context.watch().usesPartition(partition.partitionId());
-    CompletableFuture<ReadOutcome> future = ask(partition);
+    return await(partition, ask(partition));
+  }
+
+  /** As {@link #view(Partition)}, for one that was {@linkplain #ask asked} for earlier. */
+  ReadView view(Partition partition, CompletableFuture<ReadOutcome> asked) throws Exception {
+    context.watch().usesPartition(partition.partitionId());
+    return await(partition, asked);
+  }
+
+  private ReadView await(Partition partition, CompletableFuture<ReadOutcome> future)
+      throws Exception {
     try {
       return switch (context.awaitRead(context.watch().during(Phase.READ_INDEX, future))) {
         case ReadOutcome.Ready(ReadView view) -> {
@@ -71,7 +81,8 @@ public final class Reads {
     }
   }
 
-  private CompletableFuture<ReadOutcome> ask(Partition partition) {
+  /** The caller waits for the view, or has it {@linkplain #closeWhenReady closed}. */
+  CompletableFuture<ReadOutcome> ask(Partition partition) {
     Freshness freshness = freshness(partition);
     if (!(freshness instanceof Freshness.Linearizable(long index)) || index != 0) {
       return partition.read(freshness);
@@ -128,7 +139,7 @@ public final class Reads {
   }
 
   /** A view that arrives after its reader gave up, or that was refused, must not be held. */
-  private static void closeWhenReady(CompletableFuture<ReadOutcome> future) {
+  static void closeWhenReady(CompletableFuture<ReadOutcome> future) {
     var unused =
         future.thenAccept(
             outcome -> {

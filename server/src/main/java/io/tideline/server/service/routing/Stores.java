@@ -23,6 +23,7 @@ import io.tideline.server.service.error.Texts;
 import io.tideline.server.service.validate.StoreValidator;
 import io.tideline.server.slowlog.CallWatch;
 import io.tideline.server.slowlog.Phase;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -190,6 +191,15 @@ public final class Stores {
   /** A partition of a store. */
   public Partition partition(StoreDescriptor store, PartitionDescriptor descriptor) {
     return router.route(descriptor).orElseThrow(() -> unavailable(store, descriptor).toException());
+  }
+
+  /** Empty unless it has a replica that runs here. */
+  Optional<Partition> findPartition(PartitionDescriptor descriptor) {
+    return router.route(descriptor);
+  }
+
+  VersionGate versions() {
+    return new VersionGate(catalog, this);
   }
 
   private Failure unavailable(StoreDescriptor store, PartitionDescriptor descriptor) {

@@ -15,6 +15,7 @@ import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.Texts;
+import java.io.ByteArrayOutputStream;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -58,6 +59,24 @@ public final class Identifiers {
     } catch (IdentifierTooLargeException e) {
       throw tooLarge(path, e);
     }
+  }
+
+  /**
+   * The encoded form of a bound of a range: of an identifier, or of its leading fields. Only each
+   * field is limited in size, so that there is a bound after the longest identifier.
+   */
+  public static byte[] encodeBound(FieldPath path, TimelineId bound, List<IdentifierField> schema) {
+    int count = Math.clamp(bound.getFieldsCount(), 1, schema.size());
+    validate(path, true, bound, schema.subList(0, count));
+    ByteArrayOutputStream key = new ByteArrayOutputStream();
+    try {
+      for (IdentifierValue field : bound.getFieldsList()) {
+        key.writeBytes(IdentifierCodec.encodePrefix(List.of(field)));
+      }
+    } catch (IdentifierTooLargeException e) {
+      throw tooLarge(path, e);
+    }
+    return key.toByteArray();
   }
 
   /** The contract's form of an encoded identifier. */

@@ -10,6 +10,7 @@ import io.tideline.server.tablestore.write.WriteActions;
 import io.tideline.server.tablestore.call.Action;
 import io.tideline.server.tablestore.http.Backend;
 import io.tideline.server.tablestore.http.OtsAdapter;
+import io.tideline.server.tablestore.read.ReadActions;
 import io.tideline.server.tablestore.table.Tables;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -28,6 +29,7 @@ public final class Gateway {
     List<Action<?>> all = new ArrayList<>();
     all.addAll(TableActions.actions(tables));
     all.addAll(WriteActions.actions(tables));
+    all.addAll(ReadActions.actions(tables));
     return all;
   }
 

@@ -1,0 +1,77 @@
+package io.tideline.server.tablestore.read;
+
+import com.google.protobuf.ByteString;
+import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.GetMetaRequest;
+import io.tideline.proto.v1.GetRequest;
+import io.tideline.proto.v1.Message;
+import io.tideline.proto.v1.Meta;
+import io.tideline.proto.v1.MetaServiceGrpc;
+import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.server.service.error.FailureException;
+import io.tideline.server.tablestore.call.Call;
+import io.tideline.server.tablestore.table.RowKey;
+import io.tideline.server.tablestore.table.Table;
+import io.tideline.server.tablestore.wire.Cell;
+import io.tideline.server.tablestore.wire.OtsException;
+import io.tideline.server.tablestore.wire.PlainBuffer;
+import java.util.List;
+
+/** Reads rows by their keys. A row that is absent or left out is no bytes. */
+record SingleRow(Table table, Selection selection, Call call) {
+
+  ByteString read(ByteString keyBuffer) {
+    List<Cell> cells = PlainBuffer.readRow(keyBuffer).key();
+    RowKey key = RowKey.read(table, cells);
+    if (key.isAutoIncrement()) {
+      throw OtsException.invalid(
+          "The primary key column " + cells.getLast().name() + " cannot be AUTO_INCREMENT here.");
+    }
+    if (cells.stream().anyMatch(Bound::isEmpty)) {
+      return ByteString.EMPTY;
+    }
+    try {
+      return table.kind() == Table.Kind.ROWS ? meta(key) : entry(key);
+    } catch (FailureException e) {
+      return switch (e.failure().reason()) {
+        case ERROR_REASON_ENTRY_NOT_FOUND, ERROR_REASON_META_NOT_FOUND -> ByteString.EMPTY;
+        case ERROR_REASON_NOT_RETAINED -> {
+          Entries.tellTrimmed(call);
+          yield ByteString.EMPTY;
+        }
+        default -> throw e;
+      };
+    }
+  }
+
+  private ByteString meta(RowKey key) {
+    GetMetaRequest request =
+        GetMetaRequest.newBuilder().setStore(table.storeName()).setTimeline(key.timeline()).build();
+    Meta meta = call.node().call(MetaServiceGrpc.getGetMetaMethod(), request).getMeta();
+    return row(key, meta.getFields(), meta.getUpdateTimeMs());
+  }
+
+  private ByteString entry(RowKey key) {
+    if (key.sequenceId() < Entries.firstId(table) || key.sequenceId() > Entries.LAST_ID) {
+      return ByteString.EMPTY;
+    }
+    GetRequest request =
+        GetRequest.newBuilder()
+            .setStore(table.storeName())
+            .setTimeline(key.timeline())
+            .setSequenceId(key.sequenceId())
+            .build();
+    Entry entry = call.node().call(TimelineServiceGrpc.getGetMethod(), request).getEntry();
+    return Entries.isRow(entry)
+        ? row(key, entry.getMessage(), entry.getAppendTimeMs())
+        : ByteString.EMPTY;
+  }
+
+  private ByteString row(RowKey key, Message content, long timeMillis) {
+    call.node().reserve(RowSizes.heapBytes(RowSizes.wireBytes(table, key, content)));
+    return selection
+        .apply(key.toCells(table), content, timeMillis)
+        .map(PlainBuffer::write)
+        .orElse(ByteString.EMPTY);
+  }
+}

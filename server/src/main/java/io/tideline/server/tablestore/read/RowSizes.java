@@ -17,7 +17,7 @@ final class RowSizes {
 
   /** With all its columns, in a reply. */
   static long wireBytes(Table table, RowKey key, Message content) {
-    long bytes = key.timeline().getSerializedSize() + content.getSerializedSize();
+    long bytes = (long) key.timeline().getSerializedSize() + content.getSerializedSize();
     for (var column : table.primaryKey()) {
       bytes += column.getName().length() + CELL_BYTES;
     }

@@ -47,6 +47,7 @@ class ClusterIT {
       dev.awaitOutput("\"nodes\"", LONG);
       List<Node> cluster = cluster(dev);
       try {
+        assertThat(dev.output()).contains("\"tablestore\"");
         use(cluster);
       } finally {
         dev.terminate();
@@ -84,6 +85,7 @@ class ClusterIT {
       assertThat(dev.output().lines().filter(line -> line.startsWith("  tideline ")))
           .isNotEmpty()
           .allMatch(line -> line.contains(" --endpoint 127.0.0.1:"));
+      assertThat(dev.output()).containsPattern("Tablestore: http://127.0.0.1:[1-9]\\d+, instance");
       dev.terminate();
       dev.awaitExit(LONG);
     }

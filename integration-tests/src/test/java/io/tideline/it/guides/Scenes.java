@@ -274,7 +274,10 @@ final class Scenes {
           dev.set(node.process());
           terminal.use(node);
           String output =
-              node.process().output().replaceFirst(":[0-9]+/console/", ":7422/console/");
+              node.process()
+                  .output()
+                  .replaceFirst(":[0-9]+/console/", ":7422/console/")
+                  .replaceFirst(":[0-9]+, instance", ":7423, instance");
           terminal.compare(command, new Printed(0, "", output));
         });
     terminal.before("tideline store index add", _ -> chat("chat"));

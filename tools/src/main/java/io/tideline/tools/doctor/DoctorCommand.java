@@ -251,6 +251,9 @@ public final class DoctorCommand implements Callable<Integer> {
     checks.add(portCheck("gRPC", ConfigKey.GRPC_PORT, effective, owners, mayBeMeant));
     checks.add(portCheck("Raft", ConfigKey.RAFT_PORT, effective, owners, mayBeMeant));
     checks.add(portCheck("HTTP", ConfigKey.HTTP_PORT, effective, owners, mayBeMeant));
+    if (effective.tablestorePort().isPresent()) {
+      checks.add(portCheck("Tablestore", ConfigKey.TABLESTORE_PORT, effective, owners, mayBeMeant));
+    }
     return checks;
   }
 
@@ -273,8 +276,11 @@ public final class DoctorCommand implements Callable<Integer> {
 
   private static Check portCheck(
       String purpose, ConfigKey key, NodeConfig effective, PortOwners owners, boolean mayBeMeant) {
-    InetSocketAddress address =
-        new InetSocketAddress(effective.text(ConfigKey.BIND_ADDRESS), effective.count(key));
+    int port =
+        key == ConfigKey.TABLESTORE_PORT
+            ? effective.tablestorePort().orElseThrow()
+            : effective.count(key);
+    InetSocketAddress address = new InetSocketAddress(effective.text(ConfigKey.BIND_ADDRESS), port);
     return new PortCheck(purpose, key, address, owners, mayBeMeant);
   }
 

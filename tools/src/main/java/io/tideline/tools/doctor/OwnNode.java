@@ -16,8 +16,8 @@ import java.util.Optional;
  * its lock tell.
  *
  * @param nodeId its name
- * @param ports what it listens on, by {@link ConfigKey#GRPC_PORT}, {@link ConfigKey#RAFT_PORT} and
- *     {@link ConfigKey#HTTP_PORT}
+ * @param ports what it listens on, by {@link ConfigKey#GRPC_PORT}, {@link ConfigKey#RAFT_PORT},
+ *     {@link ConfigKey#HTTP_PORT} and perhaps {@link ConfigKey#TABLESTORE_PORT}
  */
 record OwnNode(String nodeId, Map<ConfigKey, Integer> ports) {
   /** Written by a node once it serves; see {@code io.tideline.server.node.ReadyFile}. */
@@ -45,6 +45,9 @@ record OwnNode(String nodeId, Map<ConfigKey, Integer> ports) {
       ports.put(ConfigKey.GRPC_PORT, port(ready, "grpc"));
       ports.put(ConfigKey.RAFT_PORT, port(ready, "raft"));
       ports.put(ConfigKey.HTTP_PORT, port(ready, "http"));
+      if (ready.has("tablestore")) {
+        ports.put(ConfigKey.TABLESTORE_PORT, port(ready, "tablestore"));
+      }
       return Optional.of(new OwnNode(ready.path("node").asText(), ports));
     } catch (NoSuchFileException stillStarting) {
       return Optional.empty();

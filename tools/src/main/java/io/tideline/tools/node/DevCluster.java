@@ -15,8 +15,10 @@ import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -67,6 +69,7 @@ final class DevCluster {
             NodePorts.kept(DevDirectory.portsFile(directory), nodes),
             settings,
             context.nanoClock());
+    cluster.useGateways();
     if (secure) {
       cluster.useCertificates(certificates);
     }
@@ -133,21 +136,25 @@ final class DevCluster {
     return ConsoleAddress.of(cluster.httpEndpoint(node), secure);
   }
 
-  private void greet() {
+  private void greet() throws IOException {
     ObjectNode json = Json.object();
     json.put("directory", directory.toString());
     ArrayNode nodes = json.putArray("nodes");
     StringBuilder text = new StringBuilder("A cluster of " + cluster.size() + " nodes serves:\n");
+    List<String> gateways = new ArrayList<>();
     for (int i = 0; i < cluster.size(); i++) {
-      nodes
-          .addObject()
-          .put("node", "node-" + (i + 1))
+      ObjectNode node = nodes.addObject();
+      node.put("node", "node-" + (i + 1))
           .put("endpoint", cluster.endpoint(i))
           .put("http", cluster.httpEndpoint(i))
           .put("console", console(i))
           .put("pid", cluster.pid(i))
           .put("data", cluster.data(i).toString())
           .put("log", cluster.log(i).toString());
+      Optional<String> gateway =
+          DevGateway.address(cluster.data(i)).map(it -> DevGateway.endpoint(it, secure));
+      gateway.ifPresent(it -> node.put("tablestore", it));
+      gateway.ifPresent(gateways::add);
       text.append(
           "  node-%d  %s  pid %d  data %s  log %s%n"
               .formatted(
@@ -160,6 +167,9 @@ final class DevCluster {
                 .mapToObj(this::console)
                 .collect(Collectors.joining(" ")))
         .append('\n');
+    if (!gateways.isEmpty()) {
+      text.append(DevGateway.line(gateways, secure)).append('\n');
+    }
     String first = EndpointHint.option(cluster.endpoint(0));
     String second = EndpointHint.option(cluster.endpoint(1));
     text.append("\nIn another terminal:\n");

@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -120,6 +121,8 @@ public final class DevCommand implements Callable<Integer> {
           .run();
       return ExitCode.OK;
     }
+    int grpcPort = ServerCommand.ownConfiguration(directory, settings).count(ConfigKey.GRPC_PORT);
+    settings.addFirst(DevGateway.setting(0, grpcPort));
     NodeConfig config = ServerCommand.ownConfiguration(directory, settings);
     if (secure) {
       config = closed(directory, config.text(ConfigKey.NODE_ID));
@@ -131,6 +134,7 @@ public final class DevCommand implements Callable<Integer> {
     greet(
         server.info().address().grpcAddress(),
         ConsoleAddress.of(server.info().address().httpAddress(), hasTls),
+        server.tablestoreAddress().map(it -> DevGateway.endpoint(it, hasTls)),
         directory);
     Throwable fatal = server.awaitFatal();
     throw new ToolException(
@@ -172,11 +176,12 @@ public final class DevCommand implements Callable<Integer> {
     }
   }
 
-  private void greet(String endpoint, String console, Path directory) {
+  private void greet(String endpoint, String console, Optional<String> gateway, Path directory) {
     PrintWriter out = context.out();
     String option = EndpointHint.option(endpoint);
     out.println("Tideline serves on " + endpoint + "; data in " + directory.toAbsolutePath() + ".");
     out.println("Console: " + console);
+    gateway.ifPresent(it -> out.println(DevGateway.line(List.of(it), secure)));
     out.println();
     out.println("In another terminal:");
     PathHint.lines().forEach(out::println);

@@ -74,6 +74,8 @@ public final class LocalCluster implements AutoCloseable {
   /** The folder of {@code tideline certs}; null for open nodes. */
   private @Nullable Path certificates;
 
+  private boolean hasGateways;
+
   /**
    * @param ports one triple per node; must stay the same over the life of the directory
    * @param settings of every node, each "key=value", beside identity, members and ports
@@ -107,6 +109,11 @@ public final class LocalCluster implements AutoCloseable {
    */
   public void useCertificates(Path folder) {
     certificates = folder;
+  }
+
+  /** Has nodes that start from now on open a Tablestore port. */
+  void useGateways() {
+    hasGateways = true;
   }
 
   /** How nodes are started, unless another program is installed on them. */
@@ -196,6 +203,9 @@ public final class LocalCluster implements AutoCloseable {
     }
     if (certificates != null) {
       all.add("tls.directory=" + CertificateFolder.nodeFolder(certificates, nodeId(node)));
+    }
+    if (hasGateways) {
+      all.add(DevGateway.setting(node, ports.get(node).grpc()));
     }
     all.addAll(settings);
     for (String setting : all) {

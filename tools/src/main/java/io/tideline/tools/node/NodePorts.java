@@ -96,10 +96,14 @@ public record NodePorts(int grpc, int raft, int http) {
   public static List<NodePorts> usualOrFree(int nodes) {
     List<NodePorts> usual =
         IntStream.range(0, nodes)
-            .map(i -> USUAL_GRPC + i * STEP)
+            .map(NodePorts::usualGrpc)
             .mapToObj(first -> new NodePorts(first, first + 1, first + 2))
             .toList();
     return claimUsual() && usual.stream().allMatch(NodePorts::areFree) ? usual : free(nodes);
+  }
+
+  static int usualGrpc(int node) {
+    return USUAL_GRPC + node * STEP;
   }
 
   private static boolean claimUsual() {

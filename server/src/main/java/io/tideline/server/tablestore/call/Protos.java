@@ -40,7 +40,7 @@ public final class Protos {
     try {
       if (bytes.size() > UNCOUNTED_BYTES_MAX) {
         // Texts are copied when they are read.
-        node.reserve(bytes.size() + (long) FIELD_BYTES * count(bytes.newCodedInput(), type, 0));
+        node.reserve(bytes.size() + (long) FIELD_BYTES * countFields(type, bytes));
       }
       CodedInputStream in = bytes.newCodedInput();
       in.enableAliasing(true);
@@ -54,6 +54,11 @@ public final class Protos {
                   type.getName(),
                   Texts.shorten(String.valueOf(e.getMessage()), Limits.ERROR_VALUE_CHARS_MAX)));
     }
+  }
+
+  /** The fields of a message at all depths, without parsing it; refuses too many. */
+  public static int countFields(Descriptor type, ByteString bytes) throws IOException {
+    return count(bytes.newCodedInput(), type, 0);
   }
 
   private static int count(CodedInputStream in, Descriptor type, int depth) throws IOException {

@@ -1,14 +1,15 @@
 package io.tideline.server.tablestore.filter;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.Parser;
+import com.google.protobuf.Message;
+import io.tideline.server.tablestore.call.Protos;
 import io.tideline.server.tablestore.proto.ColumnFilter;
 import io.tideline.server.tablestore.proto.CompositeFilter;
 import io.tideline.server.tablestore.proto.PaginationFilter;
 import io.tideline.server.tablestore.proto.SingleFilter;
 import io.tideline.server.tablestore.wire.OtsException;
 import io.tideline.server.tablestore.wire.Row;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -27,6 +28,9 @@ final class FilterParser {
   /** Each level of a filter is a copy of the bytes below it, so this bounds memory. */
   private static final int NESTED_BYTES_MAX = 16 << 20;
 
+  /** Of all levels; two bytes can become an object. The most comparisons need a thousand. */
+  private static final int FIELDS_MAX = 4_096;
+
   private static final int COMPARISON_HEAP_BYTES = 256;
 
   /** The largest program, with its matcher. */
@@ -35,14 +39,15 @@ final class FilterParser {
   private final Set<String> columns = new HashSet<>();
   private long heapBytes;
   private int comparisons;
+  private int fields;
   private long nestedBytes;
 
   RowFilter filter(ByteString bytes) {
-    ColumnFilter filter = decode(ColumnFilter.parser(), bytes);
+    ColumnFilter filter = decode(ColumnFilter.getDefaultInstance(), bytes);
     if (filter.getType() != ColumnFilter.Type.PAGINATION) {
       return ofRows(filter);
     }
-    PaginationFilter page = decode(PaginationFilter.parser(), filter.getBody());
+    PaginationFilter page = decode(PaginationFilter.getDefaultInstance(), filter.getBody());
     if (page.getOffset() < 0 || page.getLimit() <= 0) {
       throw OtsException.invalid(
           "A column pagination needs an offset of 0 or more and a limit of 1 or more, not %d and %d."
@@ -52,7 +57,7 @@ final class FilterParser {
   }
 
   RowFilter condition(ByteString bytes) {
-    return ofRows(decode(ColumnFilter.parser(), bytes));
+    return ofRows(decode(ColumnFilter.getDefaultInstance(), bytes));
   }
 
   private RowFilter ofRows(ColumnFilter filter) {
@@ -67,15 +72,15 @@ final class FilterParser {
     return switch (filter.getType()) {
       case SINGLE -> {
         if (++comparisons > COMPARISONS_MAX) {
-          throw OtsException.invalid(
-              "The filter has more than " + COMPARISONS_MAX + " conditions.");
+          throw tooManyConditions();
         }
-        SingleFilter single = decode(SingleFilter.parser(), filter.getBody());
+        SingleFilter single = decode(SingleFilter.getDefaultInstance(), filter.getBody());
         columns.add(single.getColumn());
         heapBytes += COMPARISON_HEAP_BYTES + (single.hasExtraction() ? REGEX_HEAP_BYTES : 0);
         yield new Comparison(single);
       }
-      case COMPOSITE -> composite(decode(CompositeFilter.parser(), filter.getBody()), depth);
+      case COMPOSITE ->
+          composite(decode(CompositeFilter.getDefaultInstance(), filter.getBody()), depth);
       case PAGINATION ->
           throw OtsException.invalid(
               "A column pagination cannot be a condition or part of another filter.");
@@ -101,15 +106,24 @@ final class FilterParser {
     };
   }
 
-  private <M> M decode(Parser<M> parser, ByteString bytes) {
+  private static OtsException tooManyConditions() {
+    return OtsException.invalid("The filter has more than " + COMPARISONS_MAX + " conditions.");
+  }
+
+  @SuppressWarnings("unchecked") // A message's parser gives its own type.
+  private <M extends Message> M decode(M prototype, ByteString bytes) {
     nestedBytes += bytes.size();
     if (nestedBytes > NESTED_BYTES_MAX) {
       throw OtsException.invalid(
           "The levels of the filter have more than " + NESTED_BYTES_MAX + " bytes together.");
     }
     try {
-      return parser.parseFrom(bytes);
-    } catch (InvalidProtocolBufferException e) {
+      fields += Protos.countFields(prototype.getDescriptorForType(), bytes);
+      if (fields > FIELDS_MAX) {
+        throw tooManyConditions();
+      }
+      return (M) prototype.getParserForType().parseFrom(bytes);
+    } catch (IOException e) {
       throw OtsException.invalid("The filter cannot be read: " + e.getMessage());
     }
   }

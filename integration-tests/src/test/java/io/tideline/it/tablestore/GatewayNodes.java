@@ -9,6 +9,7 @@ import com.alicloud.openservices.tablestore.TableStoreException;
 import io.tideline.server.access.AccessKeys;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
@@ -94,6 +95,13 @@ final class GatewayNodes implements AutoCloseable {
     SyncClient client = new SyncClient(endpoint(node), KEY, KEY, instance, configuration);
     clients.add(client);
     return client;
+  }
+
+  /** A metric of the first node that has no labels. */
+  double metric(String name) throws IOException, InterruptedException {
+    String line =
+        node().metrics().lines().filter(it -> it.startsWith(name + " ")).findFirst().orElseThrow();
+    return Double.parseDouble(line.substring(name.length()));
   }
 
   /** The SDK's defaults, with one thread and every check of replies. */

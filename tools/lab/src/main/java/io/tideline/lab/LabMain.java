@@ -20,6 +20,7 @@ import io.tideline.lab.bench.replication.SplitBenchCommand;
 import io.tideline.lab.bench.search.SearchBenchCommand;
 import io.tideline.lab.bench.security.SecurityBenchCommand;
 import io.tideline.lab.bench.sync.SyncBenchCommand;
+import io.tideline.lab.bench.tablestore.TablestoreBenchCommand;
 import io.tideline.lab.simulate.HotRangeSimulateCommand;
 import io.tideline.lab.simulate.SimulateCommand;
 import io.tideline.lab.torture.EnduranceCommand;
@@ -55,6 +56,7 @@ public final class LabMain {
         .addSubcommand(new FanOutBenchCommand(context))
         .addSubcommand(new SyncBenchCommand(context))
         .addSubcommand(new ConversationsBenchCommand(context))
+        .addSubcommand(new TablestoreBenchCommand(context))
         .addSubcommand(new PeersBenchCommand(context))
         .addSubcommand(new SecurityBenchCommand(context))
         .addSubcommand(new SearchBenchCommand(context))

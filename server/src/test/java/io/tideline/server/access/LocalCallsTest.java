@@ -142,14 +142,16 @@ final class LocalCallsTest {
     }
 
     String ana = "\"caller\":\"ana\",\"address\":\"127.0.0.9\",\"method\":\"TimelineService/";
-    String done = "Append\",\"token_id\":\"" + Tokens.id(token) + "\",\"result\":\"OK\"";
+    String done = "\"token_id\":\"" + Tokens.id(token) + "\"";
     await()
         .untilAsserted(
             () ->
-                assertThat(auditLog())
-                    .contains(
-                        ana + done + ",\"stores\":[\"im\"],\"timelines\":[[\"audited\"]]",
-                        ana + "Scan\",\"result\":\"PERMISSION_DENIED\""));
+                assertThat(auditLog().lines().filter(line -> line.contains(ana)))
+                    .satisfiesExactlyInAnyOrder(
+                        line ->
+                            assertThat(line)
+                                .contains("/Append", done, TRACE_ID, "\"OK\"", "[[\"audited\"]]"),
+                        line -> assertThat(line).contains("/Scan", "PERMISSION_DENIED")));
   }
 
   @Test
@@ -171,7 +173,7 @@ final class LocalCallsTest {
     assertThat(node.admin().listSlowCalls(traced).getCallsList())
         .extracting(SlowCall::getMethod)
         .contains("TimelineService/Append");
-    assertThat(node.metrics())
+    assertThat(metrics())
         .containsPattern("_count\\{code=\"INVALID_ARGUMENT\",method=\"TimelineService/Trim\"} 1");
   }
 
@@ -296,9 +298,14 @@ final class LocalCallsTest {
         .build();
   }
 
+  private static String metrics() throws Exception {
+    Path admin = callers.certificates().account(Caller.ADMIN);
+    return callers.certifiedVisitor(node, admin).get("/metrics").text();
+  }
+
   private static long bytesInFlight() throws Exception {
     String name = "tideline_calls_in_flight_bytes ";
-    String line = node.metrics().lines().filter(it -> it.startsWith(name)).findAny().orElseThrow();
+    String line = metrics().lines().filter(it -> it.startsWith(name)).findAny().orElseThrow();
     return (long) Double.parseDouble(line.substring(name.length()));
   }
 

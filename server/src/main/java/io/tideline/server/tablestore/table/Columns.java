@@ -26,15 +26,31 @@ public final class Columns {
   /** The content of a row that is put. Of two columns with one name, the later counts. */
   public static Message toMessage(List<Cell> columns) {
     Message.Builder message = Message.newBuilder();
+    for (Cell column : requireContent(columns)) {
+      message.putFields(column.name(), toValue(column));
+    }
+    return (columns.isEmpty() ? message.putFields(EMPTY_MARK, EMPTY_MARK_VALUE) : message).build();
+  }
+
+  /** Returns the columns, unless a client may not put a row of them. */
+  public static List<Cell> requireContent(List<Cell> columns) {
     for (Cell column : columns) {
       if (column.operation() != Cell.Operation.PUT) {
         throw OtsException.invalid(
             "Only UpdateRow can %s the column %s."
                 .formatted(column.operation().name().toLowerCase(Locale.ROOT), column.name()));
       }
-      message.putFields(requireName(column.name()), toValue(column));
+      requireName(column.name());
+      if (column.value() == null || column.value() instanceof Variant.Placeholder) {
+        throw withoutValue(column);
+      }
     }
-    return (columns.isEmpty() ? message.putFields(EMPTY_MARK, EMPTY_MARK_VALUE) : message).build();
+    return columns;
+  }
+
+  private static OtsException withoutValue(Cell column) {
+    String problem = column.value() == null ? "has no value" : "cannot be " + column.value();
+    return OtsException.invalid("The column " + column.name() + " " + problem + ".");
   }
 
   /** Returns the name, unless a client may not write a column of it. */
@@ -60,10 +76,8 @@ public final class Columns {
       case Variant.Bool(boolean flag) -> value.setBoolValue(flag).build();
       case Variant.Text(ByteString utf8) -> value.setStringValueBytes(utf8).build();
       case Variant.Blob(ByteString bytes) -> value.setBytesValue(bytes).build();
-      case Variant.Placeholder placeholder ->
-          throw OtsException.invalid(
-              "The column " + column.name() + " cannot be " + placeholder + ".");
-      case null -> throw OtsException.invalid("The column " + column.name() + " has no value.");
+      case Variant.Placeholder _ -> throw withoutValue(column);
+      case null -> throw withoutValue(column);
     };
   }
 

@@ -93,10 +93,15 @@ final class Attempts {
   /** Makes a call, unless the table was dropped: one made in its place may have another shape. */
   <Q extends com.google.protobuf.Message, R extends com.google.protobuf.Message> R once(
       MethodDescriptor<Q, R> method, Q request) {
+    return once(method, request.toByteArray());
+  }
+
+  /** As above, of a request in wire form. */
+  <R extends com.google.protobuf.Message> R once(MethodDescriptor<?, R> method, byte[] request) {
     if (node.store(table.storeName()).getStoreId() != table.store().getStoreId()) {
       throw Tables.notFound(table.name());
     }
-    return node.call(method, request);
+    return node.callEncoded(method, request);
   }
 
   /**

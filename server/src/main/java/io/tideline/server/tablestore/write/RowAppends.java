@@ -1,9 +1,8 @@
 package io.tideline.server.tablestore.write;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.tideline.proto.v1.AppendRequest;
-import io.tideline.proto.v1.BatchAppendItem;
-import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.BatchAppendResult;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.TimelineServiceGrpc;
@@ -42,10 +41,10 @@ final class RowAppends {
   /** Returns the rows to try again. */
   private static List<BatchRow> attempt(List<BatchRow> rows, Attempts attempts) {
     List<BatchRow> again = new ArrayList<>();
+    byte[] request = BatchEncoder.encode(Lists.transform(rows, BatchRow::write));
     List<BatchAppendResult> results;
     try {
-      results =
-          attempts.once(TimelineServiceGrpc.getBatchAppendMethod(), request(rows)).getResultsList();
+      results = attempts.once(TimelineServiceGrpc.getBatchAppendMethod(), request).getResultsList();
     } catch (FailureException e) {
       OtsException error = Failures.of(e.failure());
       if (error.code() == OtsCode.PARAMETER_INVALID && rows.size() > 1) {
@@ -83,19 +82,5 @@ final class RowAppends {
     if (attempts.shouldRepeat(reason, error.code(), row.isInDoubt())) {
       again.add(row);
     }
-  }
-
-  private static BatchAppendRequest request(List<BatchRow> rows) {
-    BatchAppendRequest.Builder request =
-        BatchAppendRequest.newBuilder().setStore(rows.getFirst().write().table().storeName());
-    for (BatchRow row : rows) {
-      RowWrite write = row.write();
-      request.addItems(
-          BatchAppendItem.newBuilder()
-              .setTimeline(write.key().timeline())
-              .setMessage(write.change().fields())
-              .setMessageKey(write.id()));
-    }
-    return request.build();
   }
 }

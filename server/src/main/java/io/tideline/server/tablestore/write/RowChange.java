@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a client asks of one row, checked as far as that needs no table.
  *
- * @param fields of the row, if the change creates it
+ * @param content the columns of the row, if the change creates it
  * @param condition on its columns; null for none
  */
 record RowChange(
     Type type,
     Row row,
-    Message fields,
+    List<Cell> content,
     Condition.Existence existence,
     @Nullable RowFilter condition,
     ReturnContent returns) {
@@ -53,8 +53,8 @@ record RowChange(
             + (long) CELL_HEAP_BYTES * (row.key().size() + row.columns().size()));
     requireShape(type, row);
     row.columns().forEach(column -> requireFits(column, row.key()));
-    Message fields =
-        Columns.toMessage(type == Type.UPDATE ? created(row.columns()) : row.columns());
+    List<Cell> content =
+        Columns.requireContent(type == Type.UPDATE ? created(row.columns()) : row.columns());
     requireReturnable(returns, row.columns());
     RowFilter filter = null;
     if (condition.hasColumns()) {
@@ -62,7 +62,12 @@ record RowChange(
       node.reserve(filter.heapBytes());
       filter.columns().forEach(Columns::requireName);
     }
-    return new RowChange(type, row, fields, condition.getExistence(), filter, returns);
+    return new RowChange(type, row, content, condition.getExistence(), filter, returns);
+  }
+
+  /** Its content, made anew. */
+  Message fields() {
+    return Columns.toMessage(content);
   }
 
   /** Whether its conditions let it write where there is no row. */
@@ -75,7 +80,7 @@ record RowChange(
   Map<String, FieldOperation> operations() {
     Map<String, FieldOperation> operations = new HashMap<>();
     if (type == Type.PUT) {
-      fields
+      fields()
           .getFieldsMap()
           .forEach(
               (name, value) ->

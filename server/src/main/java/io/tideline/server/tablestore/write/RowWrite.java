@@ -45,7 +45,9 @@ record RowWrite(Table table, RowKey key, RowChange change, String id) {
 
   /** The row of the reply to an append; no bytes if none is asked for. */
   ByteString returned(AppendResponse appended) {
-    return returned(appended.getSequenceId(), change.fields(), appended.getAppendTimeMs());
+    Message values =
+        change.returns().getColumnsCount() == 0 ? Message.getDefaultInstance() : change.fields();
+    return returned(appended.getSequenceId(), values, appended.getAppendTimeMs());
   }
 
   /**
@@ -56,9 +58,11 @@ record RowWrite(Table table, RowKey key, RowChange change, String id) {
     if (returns.getType() == ReturnContent.Type.NONE) {
       return ByteString.EMPTY;
     }
-    List<Cell> columns = new ArrayList<>();
-    for (String name : new TreeSet<>(returns.getColumnsList())) {
-      columns.add(Cell.of(name, Columns.toVariant(values.getFieldsOrThrow(name)), timeMillis));
+    List<Cell> columns = new ArrayList<>(returns.getColumnsCount());
+    if (returns.getColumnsCount() > 0) {
+      for (String name : new TreeSet<>(returns.getColumnsList())) {
+        columns.add(Cell.of(name, Columns.toVariant(values.getFieldsOrThrow(name)), timeMillis));
+      }
     }
     return PlainBuffer.write(Row.of(RowKey.of(key.timeline(), sequenceId).toCells(table), columns));
   }

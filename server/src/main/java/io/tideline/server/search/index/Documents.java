@@ -6,12 +6,14 @@ import com.google.protobuf.ExtensionRegistryLite;
 import com.google.protobuf.WireFormat;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.GeoPoint;
+import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexFieldType;
 import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexSchema;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.command.MetaRecord;
+import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.json.JsonPath;
 import io.tideline.server.json.JsonValues;
 import io.tideline.server.search.text.Analyzers;
@@ -64,6 +66,7 @@ public final class Documents {
   private final Map<String, IndexField> declared = new TreeMap<>();
 
   private final Set<String> parsed = new HashSet<>();
+  private final Map<Integer, IndexField> ofIdentifier = new TreeMap<>();
   private final Runnable dirtyValue;
 
   /**
@@ -73,7 +76,13 @@ public final class Documents {
     this.kind = kind;
     this.dirtyValue = dirtyValue;
     schema.getFieldsList().forEach(field -> declared.put(field.getName(), field));
-    declared.keySet().forEach(name -> parsed.addAll(new JsonPath(name).fieldNames()));
+    for (IndexField field : declared.values()) {
+      switch (FieldSource.of(field.getName())) {
+        case FieldSource.Plain(String path) -> parsed.addAll(new JsonPath(path).fieldNames());
+        case FieldSource.Parsed(String path) -> parsed.addAll(new JsonPath(path).fieldNames());
+        case FieldSource.Identifier(int index) -> ofIdentifier.put(index, field);
+      }
+    }
   }
 
   private static int tag(int number) {
@@ -116,6 +125,9 @@ public final class Documents {
     BytesRef name = new BytesRef(timeline);
     document.add(new StringField(Fields.TIMELINE, name, Field.Store.NO));
     document.add(new SortedDocValuesField(Fields.TIMELINE, name));
+    if (!ofIdentifier.isEmpty()) {
+      readIdentifier(IdentifierCodec.decode(timeline), document);
+    }
     if (kind == IndexKind.INDEX_KIND_META) {
       MetaRecord meta = MetaRecord.decode(value);
       document.add(NumericDocValuesField.indexedField(Fields.TIME, meta.updateTimeMillis()));
@@ -126,6 +138,25 @@ public final class Documents {
     document.add(new NumericDocValuesField(Fields.ID, sequenceId));
     document.add(NumericDocValuesField.indexedField(Fields.TIME, timeMillis));
     return readEntry(CodedInputStream.newInstance(value), document) ? document : null;
+  }
+
+  private void readIdentifier(List<IdentifierValue> identifier, List<IndexableField> document) {
+    ofIdentifier.forEach(
+        (index, field) -> {
+          if (index < identifier.size()) {
+            addOrMark(field, List.of(value(identifier.get(index))), document);
+          }
+        });
+  }
+
+  private static Value value(IdentifierValue field) {
+    Value.Builder value = Value.newBuilder();
+    return (switch (field.getKindCase()) {
+          case STRING_VALUE -> value.setStringValue(field.getStringValue());
+          case INT64_VALUE -> value.setInt64Value(field.getInt64Value());
+          case BYTES_VALUE, KIND_NOT_SET -> value.setBytesValue(field.getBytesValue());
+        })
+        .build();
   }
 
   /** Returns false for one that was recalled. */
@@ -156,10 +187,14 @@ public final class Documents {
       }
     }
     for (IndexField field : declared.values()) {
-      if (!add(field, Fields.valuesOf(field, fields, Fields.VALUES_MAX + 1), document)) {
-        document.add(new KeywordField(Fields.DIRTY, field.getName(), Field.Store.NO));
-        dirtyValue.run();
-      }
+      addOrMark(field, Fields.valuesOf(field, fields, Fields.VALUES_MAX + 1), document);
+    }
+  }
+
+  private void addOrMark(IndexField field, List<Value> values, List<IndexableField> document) {
+    if (!add(field, values, document)) {
+      document.add(new KeywordField(Fields.DIRTY, field.getName(), Field.Store.NO));
+      dirtyValue.run();
     }
   }
 

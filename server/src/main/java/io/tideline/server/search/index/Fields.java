@@ -107,11 +107,20 @@ public final class Fields {
     return schema.getFieldsCount() == 0 ? Optional.empty() : Optional.of(schema);
   }
 
-  /** The first so many values that a message has for a field of an index, fitting or not. */
+  /**
+   * The first so many values that a message has for a field of an index, fitting or not. It has
+   * none for a field of the identifier.
+   */
   public static List<Value> valuesOf(IndexField field, Map<String, Value> message, int countMax) {
     boolean isText = field.getType() == IndexFieldType.INDEX_FIELD_TYPE_TEXT;
-    return new JsonPath(field.getName())
-        .values(message, isText ? Reach.STRINGS : Reach.ELEMENTS, countMax);
+    Reach reach = isText ? Reach.STRINGS : Reach.ELEMENTS;
+    return switch (FieldSource.of(field.getName())) {
+      case FieldSource.Plain(String path) -> new JsonPath(path).values(message, reach, countMax);
+      case FieldSource.Parsed(String path) ->
+          ParsedStrings.read(
+              field.getType(), new JsonPath(path).values(message, reach, countMax), countMax);
+      case FieldSource.Identifier _ -> List.of();
+    };
   }
 
   /** Of strings and lists of strings; other values have none. */

@@ -16,6 +16,7 @@ import io.tideline.proto.v1.BoolQuery;
 import io.tideline.proto.v1.GeoBoxQuery;
 import io.tideline.proto.v1.GeoDistanceQuery;
 import io.tideline.proto.v1.GeoPoint;
+import io.tideline.proto.v1.GeoPolygonQuery;
 import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexFieldType;
 import io.tideline.proto.v1.RangeQuery;
@@ -32,6 +33,7 @@ import org.apache.lucene.document.LatLonPoint;
 import org.apache.lucene.document.LongField;
 import org.apache.lucene.document.NumericDocValuesField;
 import org.apache.lucene.geo.GeoEncodingUtils;
+import org.apache.lucene.geo.Polygon;
 import org.apache.lucene.search.BooleanClause;
 import org.apache.lucene.search.BooleanQuery;
 import org.apache.lucene.search.FieldExistsQuery;
@@ -114,14 +116,18 @@ final class QueryCompiler {
           texts.wildcard(
               path + ".pattern",
               field(path, query.getWildcard().getField(), KEYWORD, TEXT),
-              query.getWildcard().getPattern(),
+              query.getWildcard(),
               isWanted);
-      case TERMS -> terms(path, query.getTerms());
+      case TERMS ->
+          query.getTerms().getWords()
+              ? words(path, query.getTerms(), isWanted)
+              : terms(path, query.getTerms());
       case RANGE -> range(path, query.getRange());
       case EXISTS -> new FieldExistsQuery(fields.find(path, query.getExists()).getName());
       case BOOL -> bool(path, query.getBool(), depth, isWanted);
       case GEO_DISTANCE -> clauses.collecting(distance(path, query.getGeoDistance()));
       case GEO_BOX -> clauses.collecting(box(path, query.getGeoBox()));
+      case GEO_POLYGON -> clauses.collecting(polygon(path, query.getGeoPolygon()));
       case KIND_NOT_SET -> MatchAllDocsQuery.INSTANCE;
     };
   }
@@ -190,6 +196,19 @@ final class QueryCompiler {
     return SearchFields.isBuiltIn(field)
         ? NumericDocValuesField.newSlowSetQuery(name, numbers)
         : clauses.collecting(LongField.newSetQuery(name, numbers));
+  }
+
+  private Query words(String path, TermsQuery terms, boolean isWanted) {
+    IndexField field = fields.require(path + ".field", terms.getField(), "a query of words", TEXT);
+    InvalidSearchException.require(
+        terms.getValuesCount() > 0, path + ".values", "give at least one");
+    clauses.add(terms.getValuesCount() - 1);
+    BooleanQuery.Builder any = new BooleanQuery.Builder();
+    for (int i = 0; i < terms.getValuesCount(); i++) {
+      String word = keyword(path + ".values[" + i + "]", field, terms.getValues(i)).utf8ToString();
+      any.add(texts.word(field, word, isWanted), BooleanClause.Occur.SHOULD);
+    }
+    return any.build();
   }
 
   private Query range(String path, RangeQuery range) {
@@ -311,6 +330,22 @@ final class QueryCompiler {
         GeoEncodingUtils.decodeLongitude(
             GeoEncodingUtils.encodeLongitude(southWest.getLongitude())),
         northEast.getLongitude());
+  }
+
+  private Query polygon(String path, GeoPolygonQuery polygon) {
+    String name = field(path, polygon.getField(), GEO_POINT).getName();
+    int count = polygon.getCornersCount();
+    InvalidSearchException.requireRange(
+        path + ".corners", count, 3, SearchLimits.CLAUSES_MAX, "give so many corners");
+    clauses.add(count - 1);
+    double[] latitudes = new double[count + 1];
+    double[] longitudes = new double[count + 1];
+    for (int i = 0; i <= count; i++) {
+      GeoPoint corner = point(path + ".corners[" + i + "]", true, polygon.getCorners(i % count));
+      latitudes[i] = corner.getLatitude();
+      longitudes[i] = corner.getLongitude();
+    }
+    return LatLonPoint.newPolygonQuery(name, new Polygon(latitudes, longitudes));
   }
 
   private static GeoPoint point(String path, boolean present, GeoPoint point) {

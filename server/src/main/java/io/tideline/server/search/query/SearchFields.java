@@ -7,6 +7,7 @@ import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexFieldType;
 import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexSchema;
+import io.tideline.server.search.index.FieldSource;
 import io.tideline.server.search.index.Fields;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -102,7 +103,7 @@ final class SearchFields {
   }
 
   static boolean isBuiltIn(IndexField field) {
-    return field.getName().startsWith("_");
+    return FieldSource.isReserved(field.getName());
   }
 
   /** Whether its values are bytes; else they are numbers. */

@@ -6,20 +6,24 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
 
 import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.MatchQuery;
+import io.tideline.proto.v1.PatternQuery;
 import io.tideline.proto.v1.SearchBoxQuery;
 import io.tideline.server.search.index.Fields;
 import io.tideline.server.search.text.Analyzers;
 import io.tideline.server.search.text.Chain;
+import io.tideline.server.search.text.UnspacedWords;
 import io.tideline.server.search.text.Word;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.lucene.index.Term;
 import org.apache.lucene.search.BooleanClause;
 import org.apache.lucene.search.BooleanQuery;
 import org.apache.lucene.search.PrefixQuery;
 import org.apache.lucene.search.Query;
+import org.apache.lucene.search.TermQuery;
 import org.apache.lucene.search.WildcardQuery;
 import org.apache.lucene.util.automaton.TooComplexToDeterminizeException;
 
@@ -31,6 +35,8 @@ import org.apache.lucene.util.automaton.TooComplexToDeterminizeException;
 final class TextQueries {
 
   private static final Pattern BLANKS = Pattern.compile("\\p{javaWhitespace}+");
+
+  private static final Pattern PUNCTUATION = Pattern.compile("\\p{P}+");
 
   /** A character of a wildcard, with its escape. */
   private static final Pattern WILDCARD_PART = Pattern.compile("\\\\.|.", Pattern.DOTALL);
@@ -58,7 +64,9 @@ final class TextQueries {
     List<List<Word>> pieces =
         BLANKS
             .splitAsStream(Clauses.text(path + ".text", match.getText()))
-            .map(piece -> words(field, piece))
+            .flatMap(
+                piece ->
+                    match.getEachWord() ? eachWord(field, piece) : Stream.of(words(field, piece)))
             .filter(words -> !words.isEmpty())
             .toList();
     int minimum = match.getMinimumMatch();
@@ -72,6 +80,24 @@ final class TextQueries {
           needsAll ? BooleanClause.Occur.MUST : BooleanClause.Occur.SHOULD);
     }
     return query.build();
+  }
+
+  private Stream<List<Word>> eachWord(IndexField field, String piece) {
+    return Analyzers.isForChat(field.getAnalyzer())
+        ? PUNCTUATION
+            .splitAsStream(piece)
+            .flatMap(part -> UnspacedWords.of(part).stream())
+            .map(word -> words(field, word))
+        : words(field, piece).stream().map(List::of);
+  }
+
+  Query word(IndexField field, String word, boolean isWanted) {
+    if (!Analyzers.isForChat(field.getAnalyzer())) {
+      Term term = new Term(field.getName(), Analyzers.fold(field, word));
+      return sequences.mark(field, new TermQuery(term), isWanted);
+    }
+    List<Word> tokens = BLANKS.matcher(word).find() ? List.of() : words(field, word);
+    return sequences.of(field, tokens, 0, false, isWanted);
   }
 
   Query phrase(
@@ -120,7 +146,8 @@ final class TextQueries {
         !Clauses.keyword(path, pattern).isEmpty(), path, "to find any value, use an exists query");
   }
 
-  Query wildcard(String path, IndexField field, String pattern, boolean isWanted) {
+  Query wildcard(String path, IndexField field, PatternQuery wildcard, boolean isWanted) {
+    String pattern = wildcard.getPattern();
     requirePattern(path, pattern);
     if (pattern.codePointCount(0, pattern.length()) > SearchLimits.WILDCARD_CHARS_MAX) {
       throw new InvalidSearchException(
@@ -145,11 +172,11 @@ final class TextQueries {
             .results()
             .map(part -> part.group().equals("\\") ? "\\\\" : part.group())
             .toList();
-    if (beginsFixed(parts)) {
-      return sequences.mark(field, wildcard(path, field.getName(), parts), isWanted && isText);
-    }
-    if (field.getSuffixes() && beginsFixed(parts.reversed())) {
+    if (!beginsFixed(parts) && field.getSuffixes() && beginsFixed(parts.reversed())) {
       return wildcard(path, Fields.reversed(field.getName()), parts.reversed());
+    }
+    if (beginsFixed(parts) || wildcard.getAllowScan()) {
+      return sequences.mark(field, wildcard(path, field.getName(), parts), isWanted && isText);
     }
     throw new InvalidSearchException(
         ERROR_REASON_OUT_OF_RANGE,

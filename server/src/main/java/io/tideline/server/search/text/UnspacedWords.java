@@ -9,12 +9,12 @@ import java.util.List;
  * Cuts a query in a script without spaces into words, by ICU's dictionaries. The index finds any
  * substring, so a wrong cut loses no message that has the query as it was typed.
  */
-final class UnspacedWords {
+public final class UnspacedWords {
 
   private UnspacedWords() {}
 
   /** The parts of a text without blanks, which together are the text. */
-  static List<String> of(String text) {
+  public static List<String> of(String text) {
     if (text.codePoints().noneMatch(UnspacedWords::isGram)) {
       return List.of(text);
     }

@@ -5,6 +5,7 @@ import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexSchema;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TextFolding;
+import io.tideline.server.search.index.FieldSource;
 import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.Foldings;
 
@@ -34,6 +35,9 @@ final class StoredSchemas {
   /** Under cluster version 0.2, text fields have no language, and fold only case. */
   IndexSchema of(IndexSchema asked, IndexSchema present) {
     for (IndexField field : asked.getFieldsList()) {
+      if (!(FieldSource.of(field.getName()) instanceof FieldSource.Plain)) {
+        gate.require(ClusterVersion.V0_4, "an index field named _identifier or _parsed");
+      }
       if (!field.getLanguage().isEmpty()) {
         gate.require(ClusterVersion.V0_3, "the language of a text field");
       }

@@ -58,7 +58,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * SearchService: checks a search, finds its scope, and has {@link ScatterSearch} ask partitions.
@@ -187,11 +186,8 @@ public final class SearchCalls {
 
   private Reply answer(Asked asked, Search search, CallContext context) throws Exception {
     context.mayTakeLong();
-    if (hasSearchBox(asked.query()) || hasSearchBox(asked.scope().getMeta().getQuery())) {
-      context.permit().requireStore(asked.store());
-      // A replica of 0.2.0 would take it for a query that matches everything.
-      gate.require(ClusterVersion.V0_3, "a search_box query");
-    }
+    requireVersions(asked.query(), asked, context);
+    requireVersions(asked.scope().getMeta().getQuery(), asked, context);
     boolean isCurrent = false;
     while (true) {
       long left = context.millisLeft();
@@ -216,15 +212,35 @@ public final class SearchCalls {
     }
   }
 
-  private static boolean hasSearchBox(Query query) {
-    if (!query.hasBool()) {
-      return query.hasSearchBox();
+  /** An older replica would ignore a new option, and take a new query for one that finds all. */
+  private void requireVersions(Query query, Asked asked, CallContext context) {
+    if (query.hasSearchBox()) {
+      require(ClusterVersion.V0_3, "a search_box query", asked, context);
+    } else if (query.hasGeoPolygon()) {
+      require(ClusterVersion.V0_4, "a geo_polygon query", asked, context);
+    } else if (query.getMatch().getEachWord()) {
+      require(ClusterVersion.V0_4, "a match query with each_word", asked, context);
+    } else if (query.getTerms().getWords()) {
+      require(ClusterVersion.V0_4, "a terms query with words", asked, context);
+    } else if (query.getWildcard().getAllowScan()) {
+      require(ClusterVersion.V0_4, "a wildcard query with allow_scan", asked, context);
     }
     BoolQuery bool = query.getBool();
-    return Stream.of(
-            bool.getMustList(), bool.getFilterList(), bool.getMustNotList(), bool.getShouldList())
-        .flatMap(List::stream)
-        .anyMatch(SearchCalls::hasSearchBox);
+    for (List<Query> parts :
+        List.of(
+            bool.getMustList(),
+            bool.getFilterList(),
+            bool.getMustNotList(),
+            bool.getShouldList())) {
+      for (Query part : parts) {
+        requireVersions(part, asked, context);
+      }
+    }
+  }
+
+  private void require(ClusterVersion version, String feature, Asked asked, CallContext context) {
+    context.permit().requireStore(asked.store());
+    gate.require(version, feature);
   }
 
   private static boolean isOfSchema(ErrorReason reason) {

@@ -12,6 +12,7 @@ import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexSchema;
 import io.tideline.proto.v1.TextAnalyzer;
 import io.tideline.proto.v1.TextFolding;
+import io.tideline.server.search.index.FieldSource;
 import io.tideline.server.search.index.Fields;
 import io.tideline.server.search.query.SearchLimits;
 import io.tideline.server.search.text.Analyzers;
@@ -61,13 +62,13 @@ public final class IndexSchemas {
 
   private static void validate(FieldPath path, IndexField field) {
     Check.fieldName(path.field("name"), field.getName());
-    if (field.getName().startsWith("_")) {
+    if (FieldSource.isReserved(field.getName())) {
       throw Check.refuse(
           ERROR_REASON_INVALID_NAME,
           path.field("name"),
           field.getName(),
           "no \"_\" first",
-          "begins with \"_\", as only the fields do that every index has; use another name");
+          "begins with \"_\", as only the fields do that every index has; use another name, _identifier.1 to _identifier.4, or _parsed.NAME");
     }
     Check.knownAndSet(
         path.field("type"),

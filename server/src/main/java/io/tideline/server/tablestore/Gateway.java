@@ -11,6 +11,7 @@ import io.tideline.server.tablestore.call.Action;
 import io.tideline.server.tablestore.http.Backend;
 import io.tideline.server.tablestore.http.OtsAdapter;
 import io.tideline.server.tablestore.read.ReadActions;
+import io.tideline.server.tablestore.search.SearchActions;
 import io.tideline.server.tablestore.table.Tables;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -22,14 +23,15 @@ public final class Gateway {
   private final OtsAdapter adapter;
 
   public Gateway(NodeMetrics metrics, InstantSource clock, MonotonicClock monotonic) {
-    this.adapter = new OtsAdapter(actions(new Tables()), metrics, clock, monotonic);
+    this.adapter = new OtsAdapter(actions(new Tables(), clock), metrics, clock, monotonic);
   }
 
-  private static List<Action<?>> actions(Tables tables) {
+  private static List<Action<?>> actions(Tables tables, InstantSource clock) {
     List<Action<?>> all = new ArrayList<>();
     all.addAll(TableActions.actions(tables));
     all.addAll(WriteActions.actions(tables));
     all.addAll(ReadActions.actions(tables));
+    all.addAll(SearchActions.actions(tables, clock));
     return all;
   }
 

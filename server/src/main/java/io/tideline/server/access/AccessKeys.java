@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Access keys, for ports whose callers sign their requests. The port checks a signature with the
- * key's secret. Then it calls as the key's {@link Caller}, given as {@link Doorkeeper#PAGE_CALLER}.
+ * key's secret. Then it calls as the key's {@link Caller}.
  *
  * <p>A signature cannot be checked with a hash of the secret. So the catalog keeps only the id, and
  * each node derives the secret from that and its {@link MasterKey}.
@@ -116,6 +116,14 @@ public final class AccessKeys {
                       : "another master key than the access key was made with"));
     }
     return new Key(secretOf(id, own), new Caller.Signer(owner.getAccount().getName(), id));
+  }
+
+  /**
+   * Who the signer of a request counts as. Like a token, a key counts only over TLS: a node that
+   * has observed still has its port open for plain text when it begins to enforce.
+   */
+  public static Caller counted(Caller signer, boolean isEncrypted) {
+    return isEncrypted ? signer : Credentials.PLAIN;
   }
 
   /** Of keys whose secret this node cannot derive. It is logged when it is new. */

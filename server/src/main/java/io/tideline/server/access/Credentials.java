@@ -21,7 +21,7 @@ final class Credentials {
   /** Under which a TLS session keeps its caller, so that its certificate is read once. */
   private static final String KEPT = Caller.class.getName();
 
-  private static final Caller PLAIN =
+  static final Caller PLAIN =
       new Caller.Stranger("TLS", "the connection is not encrypted; connect with TLS");
   private static final Caller NOBODY =
       new Caller.Stranger(

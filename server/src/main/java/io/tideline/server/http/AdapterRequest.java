@@ -43,6 +43,11 @@ public final class AdapterRequest {
     }
   }
 
+  /** Whether it came over TLS. */
+  public boolean isEncrypted() {
+    return request.getConnectionMetaData().getConnection().getEndPoint().isSecure();
+  }
+
   public @Nullable SocketAddress remoteAddress() {
     return request.getConnectionMetaData().getRemoteSocketAddress();
   }

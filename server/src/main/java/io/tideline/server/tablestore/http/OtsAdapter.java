@@ -3,6 +3,7 @@ package io.tideline.server.tablestore.http;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Deadline;
+import io.tideline.server.access.AccessKeys;
 import io.tideline.server.access.Caller;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.http.Adapter;
@@ -131,7 +132,7 @@ public final class OtsAdapter implements Adapter {
               .node()
               .door()
               .open(
-                  caller,
+                  AccessKeys.counted(caller, request.isEncrypted()),
                   request.remoteAddress(),
                   Deadline.after(DEADLINE_SECONDS, TimeUnit.SECONDS),
                   request.header("traceparent"))) {

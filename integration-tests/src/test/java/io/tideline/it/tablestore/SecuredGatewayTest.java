@@ -14,21 +14,31 @@ import com.alicloud.openservices.tablestore.core.auth.DefaultCredentialProvider;
 import com.alicloud.openservices.tablestore.core.auth.DefaultCredentials;
 import com.alicloud.openservices.tablestore.core.auth.ServiceCredentials;
 import com.alicloud.openservices.tablestore.core.auth.V4Credentials;
+import com.alicloud.openservices.tablestore.model.BatchWriteRowRequest;
+import com.alicloud.openservices.tablestore.model.ColumnValue;
+import com.alicloud.openservices.tablestore.model.DeleteRowRequest;
 import com.alicloud.openservices.tablestore.model.DeleteTableRequest;
 import com.alicloud.openservices.tablestore.model.DescribeTableRequest;
+import com.alicloud.openservices.tablestore.model.GetRangeRequest;
+import com.alicloud.openservices.tablestore.model.PrimaryKey;
+import com.alicloud.openservices.tablestore.model.PrimaryKeyBuilder;
+import com.alicloud.openservices.tablestore.model.PrimaryKeyValue;
+import com.alicloud.openservices.tablestore.model.PutRowRequest;
+import com.alicloud.openservices.tablestore.model.RangeRowQueryCriteria;
 import com.alicloud.openservices.tablestore.model.RetryStrategy;
+import com.alicloud.openservices.tablestore.model.ReturnType;
+import com.alicloud.openservices.tablestore.model.RowDeleteChange;
+import com.alicloud.openservices.tablestore.model.RowPutChange;
+import com.alicloud.openservices.tablestore.model.RowUpdateChange;
+import com.alicloud.openservices.tablestore.model.UpdateRowRequest;
 import com.alicloud.openservices.tablestore.timeline.TimelineMetaStore;
-import com.alicloud.openservices.tablestore.timeline.TimelineQueue;
 import com.alicloud.openservices.tablestore.timeline.TimelineStore;
 import com.alicloud.openservices.tablestore.timeline.core.TimelineStoreFactoryImpl;
-import com.alicloud.openservices.tablestore.timeline.model.TimelineEntry;
 import com.alicloud.openservices.tablestore.timeline.model.TimelineIdentifier;
 import com.alicloud.openservices.tablestore.timeline.model.TimelineIdentifierSchema;
-import com.alicloud.openservices.tablestore.timeline.model.TimelineMessage;
 import com.alicloud.openservices.tablestore.timeline.model.TimelineMeta;
 import com.alicloud.openservices.tablestore.timeline.model.TimelineMetaSchema;
 import com.alicloud.openservices.tablestore.timeline.model.TimelineSchema;
-import com.alicloud.openservices.tablestore.timeline.query.ScanParameter;
 import com.google.common.base.Throwables;
 import io.tideline.client.AccessClient;
 import io.tideline.client.TidelineClient;
@@ -57,7 +67,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
-import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -73,6 +82,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class SecuredGatewayTest {
   private static final String AUTH_FAILED = "OTSAuthFailed";
   private static final String NO_PERMISSION = "OTSNoPermissionAccess";
+  private static final String MESSAGES = "chat_messages";
   private static final String PASSWORD = "public";
   private static final TimelineIdentifierSchema SCHEMA =
       new TimelineIdentifierSchema.Builder().addStringField("id").build();
@@ -86,7 +96,6 @@ final class SecuredGatewayTest {
   private static AccessClient access;
 
   private final List<SyncClient> clients = new ArrayList<>();
-  private final List<TimelineStore> stores = new ArrayList<>();
 
   @BeforeAll
   static void start() throws Exception {
@@ -117,7 +126,6 @@ final class SecuredGatewayTest {
 
   @AfterEach
   void closeClients() {
-    stores.forEach(TimelineStore::close);
     clients.forEach(SyncClient::shutdown);
   }
 
@@ -164,35 +172,43 @@ final class SecuredGatewayTest {
   }
 
   @Test
-  void aWriterSendsAndAReaderOnlyReads() throws Exception {
+  void aWriterSendsAndAReaderOnlyReads() {
     SyncClient owner = as("chat-owner", Grant.on("test-chat_*", Role.OWNER));
-    store(owner, "chat_messages").prepareTables();
+    TimelineStore store =
+        new TimelineStoreFactoryImpl(owner)
+            .createTimelineStore(new TimelineSchema(MESSAGES, SCHEMA).autoGenerateSeqId());
+    store.prepareTables();
+    store.close();
     metas(owner, "chat_groups").prepareTables();
     SyncClient writer = as("chat-writer", Grant.on("test-chat_*", Role.WRITER));
     SyncClient reader = as("chat-reader", Grant.on("test-chat_*", Role.READER));
 
-    TimelineQueue sending = store(writer, "chat_messages").createTimelineQueue(ID);
-    long first = sending.store(message("one")).getSequenceID();
-    Future<TimelineEntry> batched = sending.batchStore(message("two"));
-    sending.flush();
-    assertThat(batched.get().getSequenceID()).isEqualTo(sending.getLatestSequenceId());
+    writer.describeTable(new DescribeTableRequest(MESSAGES));
+    writer.putRow(new PutRowRequest(message("one")));
+    BatchWriteRowRequest batch = new BatchWriteRowRequest();
+    batch.addRowChange(message("two"));
+    assertThat(writer.batchWriteRow(batch).isAllSucceed()).isTrue();
+    assertThat(texts(writer)).containsExactly("one", "two");
     metas(writer, "chat_groups").insert(new TimelineMeta(ID).setField("title", "old"));
     metas(writer, "chat_groups").update(new TimelineMeta(ID).setField("title", "new"));
-    assertThatThrownBy(() -> sending.update(first, message("edited"))).hasMessage(NO_PERMISSION);
-    assertThatThrownBy(() -> sending.delete(first)).hasMessage(NO_PERMISSION);
+    PrimaryKey first = row(PrimaryKeyValue.fromLong(1));
+    RowUpdateChange edit = new RowUpdateChange(MESSAGES, first);
+    edit.put("text", ColumnValue.fromString("edited"));
+    assertRefused(() -> writer.updateRow(new UpdateRowRequest(edit)), NO_PERMISSION, "edit");
+    assertRefused(
+        () -> writer.deleteRow(new DeleteRowRequest(new RowDeleteChange(MESSAGES, first))),
+        NO_PERMISSION,
+        "edit");
     assertRefused(
         () -> writer.deleteTable(new DeleteTableRequest("chat_groups")), NO_PERMISSION, "manage");
 
-    TimelineQueue reading = store(reader, "chat_messages").createTimelineQueue(ID);
-    assertThatThrownBy(() -> reading.store(message("three"))).hasMessage(NO_PERMISSION);
+    assertRefused(
+        () -> reader.putRow(new PutRowRequest(message("three"))), NO_PERMISSION, "append");
     assertThatThrownBy(
             () ->
                 metas(reader, "chat_groups").insert(new TimelineMeta(ID).setField("title", "mine")))
         .hasMessage(NO_PERMISSION);
-    assertThat(reading.scan(new ScanParameter().scanForward(0)))
-        .toIterable()
-        .extracting(entry -> entry.getMessage().getString("text"))
-        .containsExactly("one", "two");
+    assertThat(texts(reader)).containsExactly("one", "two");
     assertThat(metas(reader, "chat_groups").read(ID).getString("title")).isEqualTo("new");
   }
 
@@ -367,19 +383,33 @@ final class SecuredGatewayTest {
     return clients.getLast();
   }
 
-  private TimelineStore store(SyncClient client, String table) {
-    TimelineSchema schema = new TimelineSchema(table, SCHEMA).autoGenerateSeqId();
-    stores.add(new TimelineStoreFactoryImpl(client).createTimelineStore(schema));
-    return stores.getLast();
-  }
-
   private static TimelineMetaStore metas(SyncClient client, String table) {
     return new TimelineStoreFactoryImpl(client)
         .createMetaStore(new TimelineMetaSchema(table, SCHEMA));
   }
 
-  private static TimelineMessage message(String text) {
-    return new TimelineMessage().setField("text", text);
+  private static PrimaryKey row(PrimaryKeyValue sequenceId) {
+    return PrimaryKeyBuilder.createPrimaryKeyBuilder()
+        .addPrimaryKeyColumn("id", PrimaryKeyValue.fromString("ana"))
+        .addPrimaryKeyColumn(TimelineSchema.SEQUENCE_ID_COLUMN_NAME, sequenceId)
+        .build();
+  }
+
+  /** As a queue of the Timeline library stores it. */
+  private static RowPutChange message(String text) {
+    RowPutChange put = new RowPutChange(MESSAGES, row(PrimaryKeyValue.AUTO_INCREMENT));
+    put.setReturnType(ReturnType.RT_PK);
+    return put.addColumn("text", ColumnValue.fromString(text));
+  }
+
+  private static List<String> texts(SyncClient client) {
+    RangeRowQueryCriteria range = new RangeRowQueryCriteria(MESSAGES);
+    range.setInclusiveStartPrimaryKey(row(PrimaryKeyValue.INF_MIN));
+    range.setExclusiveEndPrimaryKey(row(PrimaryKeyValue.INF_MAX));
+    range.setMaxVersions(1);
+    return client.getRange(new GetRangeRequest(range)).getRows().stream()
+        .map(row -> row.getLatestColumn("text").getValue().asString())
+        .toList();
   }
 
   /** The SDK would repeat a call over a limit for ten seconds. */

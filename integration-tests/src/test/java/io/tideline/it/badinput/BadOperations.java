@@ -2,15 +2,22 @@ package io.tideline.it.badinput;
 
 import static io.tideline.it.badinput.BadRequest.invalid;
 import static io.tideline.it.badinput.BadRequest.missing;
+import static io.tideline.it.badinput.BadRequest.refused;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FIELD_TYPE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_FINITE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_SEQUENCE_MODE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_UNKNOWN_ENUM_VALUE;
 
+import io.grpc.Status;
 import io.tideline.it.harness.Wire;
 import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.StringList;
 import io.tideline.proto.v1.UpdateMetaRequest;
+import io.tideline.proto.v1.UpdateMode;
+import io.tideline.proto.v1.UpdateMode.Effect;
+import io.tideline.proto.v1.UpdateMode.Existence;
 import io.tideline.proto.v1.UpdateRequest;
 import io.tideline.proto.v1.Value;
 import java.util.Collections;
@@ -96,7 +103,69 @@ final class BadOperations {
             ERROR_REASON_OUT_OF_RANGE,
             "create_if_absent",
             "true",
-            "false in a conditional update"));
+            "false in a conditional update"),
+        missing("a mode without operations", call(meta().setMode(mode())), "operations"),
+        invalid(
+            "an unknown effect",
+            call(entry().setMode(mode().setEffectValue(9))),
+            ERROR_REASON_UNKNOWN_ENUM_VALUE,
+            "mode.effect",
+            "9",
+            "0..3"),
+        invalid(
+            "an unknown existence",
+            call(meta().setMode(deletion().setExistenceValue(9))),
+            ERROR_REASON_UNKNOWN_ENUM_VALUE,
+            "mode.existence",
+            "9",
+            "0..3"),
+        invalid(
+            "a deletion with operations",
+            call(entry().setMode(deletion()).putOperations("n", ADD_ONE)),
+            ERROR_REASON_OUT_OF_RANGE,
+            "operations",
+            "1",
+            "0 in a deletion"),
+        invalid(
+            "a deletion beside set_fields",
+            call(entry().setMode(deletion()).putSetFields("m", ONE)),
+            ERROR_REASON_OUT_OF_RANGE,
+            "set_fields",
+            "1",
+            "0 beside operations"),
+        invalid(
+            "a mode beside create_if_absent",
+            call(meta().setMode(deletion()).setCreateIfAbsent(true)),
+            ERROR_REASON_OUT_OF_RANGE,
+            "create_if_absent",
+            "true",
+            "false beside mode"),
+        invalid(
+            "a revision of what need not exist",
+            call(
+                entry()
+                    .setMode(deletion().setExistence(Existence.EXISTENCE_OPTIONAL))
+                    .setExpectedRevision(0)),
+            ERROR_REASON_OUT_OF_RANGE,
+            "mode.existence",
+            "EXISTENCE_OPTIONAL",
+            "EXISTENCE_REQUIRED in a conditional update"),
+        refused(
+            "creating an entry of a DENSE store",
+            call(
+                entry()
+                    .setMode(mode().setExistence(Existence.EXISTENCE_OPTIONAL))
+                    .putOperations("n", ADD_ONE)),
+            Status.Code.FAILED_PRECONDITION,
+            ERROR_REASON_SEQUENCE_MODE));
+  }
+
+  private static UpdateMode.Builder mode() {
+    return UpdateMode.newBuilder();
+  }
+
+  private static UpdateMode.Builder deletion() {
+    return mode().setEffect(Effect.EFFECT_DELETE);
   }
 
   private static FieldOperation.Builder operation() {

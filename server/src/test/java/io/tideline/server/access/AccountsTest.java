@@ -80,6 +80,7 @@ import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TailResponse;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.UpdateMetaRequest;
+import io.tideline.proto.v1.UpdateMode;
 import io.tideline.proto.v1.UpdateRequest;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.service.multiplex.TestStream;
@@ -183,6 +184,27 @@ final class AccountsTest {
       assertThat(MetaServiceGrpc.newBlockingStub(channel).updateMeta(meta).hasValues())
           .isEqualTo(reads);
     }
+  }
+
+  @Test
+  void aModeNeedsTheRightsToDeleteAndToSeeValues() {
+    node.createStore("moded", StoreOptions.getDefaultInstance());
+    var metas =
+        MetaServiceGrpc.newBlockingStub(
+            callers.bearer(node, service(node, "appends-meta", on("moded", Right.RIGHT_APPEND))));
+    FieldOperation.Builder add = FieldOperation.newBuilder();
+    add.getIncrementBuilder().setInt64Value(1);
+    UpdateMetaRequest.Builder request =
+        UpdateMetaRequest.newBuilder()
+            .setStore("moded")
+            .setTimeline(TestNode.timeline("c"))
+            .setMode(UpdateMode.newBuilder().setExistence(UpdateMode.Existence.EXISTENCE_OPTIONAL))
+            .putOperations("n", add.build());
+
+    assertRefused(ERROR_REASON_PERMISSION_DENIED, () -> metas.updateMeta(request.build()));
+    assertThat(metas.updateMeta(request.setOmitValues(true).build()).getRevision()).isEqualTo(1);
+    request.clearOperations().getModeBuilder().setEffect(UpdateMode.Effect.EFFECT_DELETE);
+    assertRefused(ERROR_REASON_PERMISSION_DENIED, () -> metas.updateMeta(request.build()));
   }
 
   /** So many refusals also show that they do not end the connection. */

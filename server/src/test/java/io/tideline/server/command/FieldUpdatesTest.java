@@ -33,6 +33,8 @@ final class FieldUpdatesTest {
   private static final OptionalLong META = OptionalLong.empty();
   private static final String ADD_ONE =
       "operations { key: 'n' value { increment { int64_value: 1 } } } ";
+  private static final String DELETE_ANY =
+      "mode { effect: EFFECT_DELETE existence: EXISTENCE_OPTIONAL } ";
 
   private MachineFixture fixture;
 
@@ -157,6 +159,82 @@ final class FieldUpdatesTest {
       byte[] key = HEX.parseHex(hex("61 fe 03 0000000000000001 78 000b"));
       assertThat(HEX.formatHex(view.record(RecordTables.DEDUP, key).orElseThrow()))
           .isEqualTo(hex("08eb07 11 2a70000144f7b8b4 1801 2a07 0a016e 12021002"));
+    }
+  }
+
+  @Test
+  void aModeCreatesReplacesAndDeletesOnce() throws IOException {
+    fixture.close();
+    fixture = new MachineFixture();
+    fixture.apply(1, options(SequenceMode.SEQUENCE_MODE_MANUAL, 0, WINDOW));
+    for (OptionalLong subject : List.of(ENTRY, META)) {
+      String absent = "mode { existence: EXISTENCE_FORBIDDEN } ";
+      Command deleteNothing = update(subject, DELETE_ANY + "request_id: 'a'");
+      Command create = update(subject, ADD_ONE + absent + "request_id: 'b'");
+      Command replace =
+          update(subject, ADD_ONE + "mode { effect: EFFECT_REPLACE } request_id: 'c'");
+      Command delete = update(subject, DELETE_ANY + "request_id: 'd'");
+      Command add = update(subject, ADD_ONE + "mode { existence: EXISTENCE_OPTIONAL }");
+
+      List<FieldUpdateOutcome> first = apply(2, deleteNothing, create, add, replace, delete, add);
+      List<FieldUpdateOutcome> again = apply(3, add, deleteNothing, create, replace, delete, add);
+
+      assertThat(List.of(first.get(1), first.get(2), first.get(3), first.get(5), again.get(5)))
+          .extracting(FieldUpdatesTest::sum)
+          .containsExactly(1L, 2L, 1L, 1L, 3L);
+      long base = first.get(1).getDone().getRevision();
+      assertThat(first)
+          .extracting(outcome -> outcome.getDone().getRevision())
+          .containsExactly(0L, base, base + 1, base + 2, 0L, base + 3);
+      assertThat(again.subList(1, 5)).allMatch(outcome -> outcome.getDone().getDuplicate());
+      assertThat(
+              apply(
+                  3,
+                  update(subject, ADD_ONE + absent),
+                  update(subject, ADD_ONE + "request_id: 'c'")))
+          .extracting(outcome -> outcome.getRefusal().getReason())
+          .containsExactly(
+              subject.isPresent()
+                  ? ErrorReason.ERROR_REASON_SEQUENCE_ID_EXISTS
+                  : ErrorReason.ERROR_REASON_META_ALREADY_EXISTS,
+              ErrorReason.ERROR_REASON_MESSAGE_KEY_REUSED);
+    }
+  }
+
+  @Test
+  void aModeKeepsTheIdsAndTimesThatAStoreGives() throws IOException {
+    List<FieldUpdateOutcome> outcomes =
+        apply(
+            5,
+            update(OptionalLong.of(2), ADD_ONE + "mode { existence: EXISTENCE_OPTIONAL }"),
+            update(ENTRY, ADD_ONE + "mode { effect: EFFECT_REPLACE }"),
+            update(ENTRY, DELETE_ANY + "announcement: 'c'"),
+            update(ENTRY, DELETE_ANY + "announcement: 'c'"));
+
+    assertThat(outcomes.get(0).hasConflict()).isTrue();
+    assertThat(outcomes.get(1).getDone().getTimeMs()).isEqualTo(1);
+    assertThat(outcomes.subList(2, 4))
+        .extracting(outcome -> outcome.getDone().getChangeSequenceId())
+        .containsExactly(2L, 0L);
+  }
+
+  @Test
+  void bytesOfACommandWithAModeAndOfWhatItRemembers() throws IOException {
+    String mode = "mode { effect: EFFECT_REPLACE existence: EXISTENCE_OPTIONAL } ";
+    CommandBatch batch =
+        new CommandBatch(2, List.of(update(META, ADD_ONE + mode + "request_id: 'x'")));
+    byte[] entry = CommandFormat.encode(batch);
+    List<CommandResult> results = fixture.apply(batch);
+
+    assertThat(HEX.formatHex(entry, 10, entry.length - Integer.BYTES))
+        .isEqualTo(
+            hex("18 0161 00 c801 17 0a09 0a016e 1204 22021002 120178 38e807 4204 0802 1002"));
+    assertThat(HEX.formatHex(ResultFormat.encode(results)))
+        .isEqualTo(hex("0101 21 11 0a0f 0801 1a09 0a07 0a016e 12021002 2802"));
+    try (ReadView view = fixture.engine.view()) {
+      byte[] key = HEX.parseHex(hex("61 fe 04 0000000000000000 78 000b"));
+      assertThat(HEX.formatHex(view.record(RecordTables.DEDUP, key).orElseThrow()))
+          .isEqualTo(hex("08eb07 11 9f78641c6814651d 1801 2a07 0a016e 12021002 3002"));
     }
   }
 

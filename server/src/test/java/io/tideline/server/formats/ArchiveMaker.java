@@ -342,6 +342,18 @@ final class ArchiveMaker {
     call("Update", "? sequence_id: 7 announce: true ?", at("dense", timeline), operations);
     call("UpdateMeta", "? condition { exists: 'raw' } ?", at("dense", timeline), operations);
     call("UpdateMeta", "? create_if_absent: true ?", at("monotonic", timeline), operations);
+    String mode = "mode { effect: EFFECT_%s existence: EXISTENCE_OPTIONAL }";
+    call(
+        "Update",
+        "? sequence_id: 6 ? ?",
+        at("manual", timeline),
+        mode.formatted("REPLACE"),
+        operations);
+    call(
+        "Update",
+        "? sequence_id: 7 ? request_id: 'gone'",
+        at("manual", timeline),
+        mode.formatted("DELETE"));
   }
 
   private void fanOut(String timeline) throws IOException {

@@ -22,6 +22,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import java.time.InstantSource;
 import org.junit.jupiter.api.io.TempDir;
 
 final class ListTimelinesTest {
@@ -62,10 +63,42 @@ final class ListTimelinesTest {
   void allThatEverHadAnEntryAreListedInOrder() {
     for (int limit = 1; limit <= NAMES.size() + 1; limit++) {
       assertThat(all(node, request().setLimit(limit))).isEqualTo(NAMES);
+      assertThat(all(node, request().setLimit(limit).setBackward(true))).isEqualTo(NAMES.reversed());
     }
     assertThat(all(node, request().setStart(timeline("b")).setEnd(timeline("h"))))
         .containsExactly("b", "g");
     assertThat(all(node, request().addPrefix(timeline("h").getFields(0)))).containsExactly("h");
+  }
+
+  @Test
+  void backwardTheSameRangeIsListed() {
+    assertThat(all(node, request().setStart(timeline("b")).setEnd(timeline("h")).setBackward(true)))
+        .containsExactly("g", "b");
+    assertThat(node.timelines().listTimelines(request().setBackward(true).build()).getBackward()).isTrue();
+  }
+
+  @Test
+  void backwardWaitsUntilAllNodesCanDoIt(@TempDir Path other) throws Exception {
+    try (TestNode older =
+        TestNode.start(
+            TestNode.config(other).with("cluster.auto_finalize=false"), InstantSource.system())) {
+      older.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE);
+      assertThat(all(older, request())).isEmpty();
+      Refusals.assertRefused(
+          ErrorReason.ERROR_REASON_FEATURE_NOT_ACTIVE,
+          () -> older.timelines().listTimelines(request().setBackward(true).build()));
+    }
+  }
+
+  @Test
+  void aTokenOfTheOtherDirectionIsRefused() {
+    for (boolean isBackward : new boolean[] {false, true}) {
+      ListTimelinesRequest.Builder request = request().setLimit(1).setBackward(isBackward);
+      request.setPageToken(node.timelines().listTimelines(request.build()).getNextPageToken());
+      Refusals.assertRefused(
+          ErrorReason.ERROR_REASON_INVALID_TOKEN,
+          () -> node.timelines().listTimelines(request.setBackward(!isBackward).build()));
+    }
   }
 
   @Test

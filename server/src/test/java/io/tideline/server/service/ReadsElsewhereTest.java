@@ -318,6 +318,8 @@ class ReadsElsewhereTest {
             .containsSubsequence(TIMELINES)
             .isSorted()
             .doesNotHaveDuplicates();
+        assertThat(ListTimelinesTest.all(node, request.setBackward(true)).reversed())
+            .isEqualTo(ListTimelinesTest.all(node, request.setBackward(false)));
       }
     }
   }

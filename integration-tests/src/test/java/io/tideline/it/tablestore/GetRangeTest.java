@@ -3,6 +3,10 @@ package io.tideline.it.tablestore;
 import static io.tideline.it.tablestore.GatewayNodes.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.alicloud.openservices.tablestore.ClientConfiguration;
+import com.alicloud.openservices.tablestore.SyncClient;
+import com.alicloud.openservices.tablestore.model.DefaultRetryStrategy;
+import com.alicloud.openservices.tablestore.model.DescribeTableRequest;
 import com.alicloud.openservices.tablestore.model.Direction;
 import com.alicloud.openservices.tablestore.model.GetRangeRequest;
 import com.alicloud.openservices.tablestore.model.PrimaryKey;
@@ -10,21 +14,17 @@ import com.alicloud.openservices.tablestore.model.PrimaryKeyColumn;
 import com.alicloud.openservices.tablestore.model.PrimaryKeyValue;
 import com.alicloud.openservices.tablestore.model.RangeRowQueryCriteria;
 import com.alicloud.openservices.tablestore.model.TableMeta;
+import io.tideline.it.harness.Seed;
+import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.StoreOptions;
+import java.nio.file.Path;
 import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import com.alicloud.openservices.tablestore.SyncClient;
-import com.alicloud.openservices.tablestore.ClientConfiguration;
-import io.tideline.it.harness.Seed;
-import java.nio.file.Path;
-import com.alicloud.openservices.tablestore.model.DefaultRetryStrategy;
-import io.tideline.proto.v1.SequenceMode;
-import io.tideline.proto.v1.StoreOptions;
-import com.alicloud.openservices.tablestore.model.DescribeTableRequest;
-import java.util.concurrent.TimeUnit;
 
 @Tag("slow")
 final class GetRangeTest {
@@ -44,7 +44,10 @@ final class GetRangeTest {
       compareRandomRanges(nodes, nodes.newClient(2, GatewayNodes.INSTANCE), 25);
 
       StoreOptions oneReplica =
-          StoreOptions.newBuilder().setSequenceMode(SequenceMode.SEQUENCE_MODE_DENSE).setReplicas(1).build();
+          StoreOptions.newBuilder()
+              .setSequenceMode(SequenceMode.SEQUENCE_MODE_DENSE)
+              .setReplicas(1)
+              .build();
       nodes.node().createStore("test-spread", oneReplica, "b", "c");
       Stream.of("a", "b", "c").forEach(name -> nodes.node().append("test-spread", name, "hello"));
       ClientConfiguration impatient = GatewayNodes.configuration();
@@ -82,6 +85,8 @@ final class GetRangeTest {
 
   private static PrimaryKey key(TableMeta meta, PrimaryKeyValue value) {
     return new PrimaryKey(
-        meta.getPrimaryKeyList().stream().map(column -> new PrimaryKeyColumn(column.getName(), value)).toList());
+        meta.getPrimaryKeyList().stream()
+            .map(column -> new PrimaryKeyColumn(column.getName(), value))
+            .toList());
   }
 }

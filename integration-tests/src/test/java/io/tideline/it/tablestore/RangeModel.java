@@ -3,6 +3,7 @@ package io.tideline.it.tablestore;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.alicloud.openservices.tablestore.SyncClient;
 import com.alicloud.openservices.tablestore.model.Column;
 import com.alicloud.openservices.tablestore.model.ColumnValue;
 import com.alicloud.openservices.tablestore.model.CreateTableRequest;
@@ -23,23 +24,22 @@ import com.alicloud.openservices.tablestore.model.RowPutChange;
 import com.alicloud.openservices.tablestore.model.TableMeta;
 import com.alicloud.openservices.tablestore.model.TableOptions;
 import com.alicloud.openservices.tablestore.model.filter.SingleColumnValueFilter;
+import com.google.protobuf.ByteString;
 import io.tideline.proto.v1.IdentifierValue;
-import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.SplitPartitionRequest;
+import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.node.TestNode;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Locale;
+import java.util.Map;
 import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.function.IntFunction;
 import java.util.function.LongPredicate;
 import java.util.stream.IntStream;
-import com.alicloud.openservices.tablestore.SyncClient;
-import com.google.protobuf.ByteString;
-import io.tideline.server.node.TestNode;
-import java.nio.charset.StandardCharsets;
 
 /** A table of random rows in several partitions, and a sorted map of the same rows. */
 final class RangeModel {
@@ -65,7 +65,8 @@ final class RangeModel {
   private static final List<String> TEXTS = List.of("", "\0", "a", "a\0", "a\1", "ab", "é");
 
   private static final List<Long> NUMBERS =
-      List.of(Long.MIN_VALUE, Long.MIN_VALUE + 1, -1L, 0L, 1L, 2L, Long.MAX_VALUE - 1, Long.MAX_VALUE);
+      List.of(
+          Long.MIN_VALUE, Long.MIN_VALUE + 1, -1L, 0L, 1L, 2L, Long.MAX_VALUE - 1, Long.MAX_VALUE);
 
   /** The value of a row without the column. */
   private static final long MISSING = -1;
@@ -196,14 +197,18 @@ final class RangeModel {
     boolean passesIfMissing = random.nextBoolean();
     range.setFilter(
         new SingleColumnValueFilter(
-                "v", SingleColumnValueFilter.CompareOperator.GREATER_EQUAL, ColumnValue.fromLong(least))
+                "v",
+                SingleColumnValueFilter.CompareOperator.GREATER_EQUAL,
+                ColumnValue.fromLong(least))
             .setPassIfMissing(passesIfMissing));
     return value -> value == MISSING ? passesIfMissing : value >= least;
   }
 
   private PrimaryKey key(IntFunction<PrimaryKeyValue> values) {
     return new PrimaryKey(
-        IntStream.range(0, 3).mapToObj(i -> new PrimaryKeyColumn("k" + i, values.apply(i))).toList());
+        IntStream.range(0, 3)
+            .mapToObj(i -> new PrimaryKeyColumn("k" + i, values.apply(i)))
+            .toList());
   }
 
   private PrimaryKeyValue storedValue(int column) {

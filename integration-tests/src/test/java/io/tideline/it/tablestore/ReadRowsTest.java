@@ -4,6 +4,8 @@ import static io.tideline.it.tablestore.GatewayNodes.assertRefused;
 import static io.tideline.server.node.TestNode.timeline;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.alicloud.openservices.tablestore.SyncClient;
+import com.alicloud.openservices.tablestore.core.protocol.OTSProtocolBuilder;
 import com.alicloud.openservices.tablestore.model.BatchGetRowRequest;
 import com.alicloud.openservices.tablestore.model.BatchGetRowResponse;
 import com.alicloud.openservices.tablestore.model.Column;
@@ -26,21 +28,26 @@ import com.alicloud.openservices.tablestore.model.SingleRowQueryCriteria;
 import com.alicloud.openservices.tablestore.model.TableMeta;
 import com.alicloud.openservices.tablestore.model.TableOptions;
 import com.alicloud.openservices.tablestore.model.TimeRange;
-import com.alicloud.openservices.tablestore.model.filter.Filter;
-import com.alicloud.openservices.tablestore.model.filter.ColumnValueFilter;
 import com.alicloud.openservices.tablestore.model.filter.ColumnPaginationFilter;
+import com.alicloud.openservices.tablestore.model.filter.ColumnValueFilter;
 import com.alicloud.openservices.tablestore.model.filter.CompositeColumnValueFilter;
+import com.alicloud.openservices.tablestore.model.filter.CompositeColumnValueFilter.LogicOperator;
+import com.alicloud.openservices.tablestore.model.filter.Filter;
 import com.alicloud.openservices.tablestore.model.filter.RegexRule;
+import com.alicloud.openservices.tablestore.model.filter.RegexRule.CastType;
 import com.alicloud.openservices.tablestore.model.filter.SingleColumnValueFilter;
+import com.alicloud.openservices.tablestore.model.filter.SingleColumnValueFilter.CompareOperator;
 import com.alicloud.openservices.tablestore.model.filter.SingleColumnValueRegexFilter;
 import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.GetRequest;
 import io.tideline.proto.v1.RecallRequest;
 import io.tideline.proto.v1.TrimRequest;
+import io.tideline.server.node.TestNode;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Collections;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -49,13 +56,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import com.alicloud.openservices.tablestore.SyncClient;
-import io.tideline.server.node.TestNode;
-import java.nio.file.Path;
-import com.alicloud.openservices.tablestore.model.filter.CompositeColumnValueFilter.LogicOperator;
-import com.alicloud.openservices.tablestore.model.filter.RegexRule.CastType;
-import com.alicloud.openservices.tablestore.core.protocol.OTSProtocolBuilder;
-import com.alicloud.openservices.tablestore.model.filter.SingleColumnValueFilter.CompareOperator;
 
 @Tag("slow")
 final class ReadRowsTest {
@@ -92,8 +92,10 @@ final class ReadRowsTest {
   @Test
   void columnsAreChosenByNameRangeAndPage() {
     assertThat(columns(_ -> {})).containsExactly("a", "b", "c", "d", "e");
-    assertThat(columns(read -> read.addColumnsToGet(List.of("d", "a", "x")))).containsExactly("a", "d");
-    assertThat(columns(read -> read.setFilter(new ColumnPaginationFilter(2, 1)))).containsExactly("b", "c");
+    assertThat(columns(read -> read.addColumnsToGet(List.of("d", "a", "x"))))
+        .containsExactly("a", "d");
+    assertThat(columns(read -> read.setFilter(new ColumnPaginationFilter(2, 1))))
+        .containsExactly("b", "c");
     assertThat(
             columns(
                 read -> {
@@ -108,8 +110,15 @@ final class ReadRowsTest {
   @Test
   void cellsHaveTheTimeOfTheirEntry() {
     long time =
-        nodes.node().timelines()
-            .get(GetRequest.newBuilder().setStore("test-wide").setTimeline(timeline("t")).setSequenceId(1).build())
+        nodes
+            .node()
+            .timelines()
+            .get(
+                GetRequest.newBuilder()
+                    .setStore("test-wide")
+                    .setTimeline(timeline("t"))
+                    .setSequenceId(1)
+                    .build())
             .getEntry()
             .getAppendTimeMs();
     assertThat(wide(_ -> {}).getLatestColumn("a").getTimestamp()).isEqualTo(time);
@@ -120,14 +129,19 @@ final class ReadRowsTest {
 
   @Test
   void filtersCompareValuesOfOneType() {
-    assertThat(passes(is("b", CompareOperator.GREATER_THAN, ColumnValue.fromString("\uFFFD")))).isTrue();
-    assertThat(passes(is("c", CompareOperator.GREATER_THAN, ColumnValue.fromBinary(new byte[] {1})))).isTrue();
+    assertThat(passes(is("b", CompareOperator.GREATER_THAN, ColumnValue.fromString("\uFFFD"))))
+        .isTrue();
+    assertThat(
+            passes(is("c", CompareOperator.GREATER_THAN, ColumnValue.fromBinary(new byte[] {1}))))
+        .isTrue();
     assertThat(passes(is("d", CompareOperator.EQUAL, ColumnValue.fromDouble(0)))).isTrue();
     assertThat(passes(is("id", CompareOperator.LESS_THAN, ColumnValue.fromLong(1)))).isFalse();
     for (CompareOperator operator : CompareOperator.values()) {
-      assertThat(passes(is("a", operator, ColumnValue.fromDouble(7)))).isEqualTo(operator == CompareOperator.NOT_EQUAL);
+      assertThat(passes(is("a", operator, ColumnValue.fromDouble(7))))
+          .isEqualTo(operator == CompareOperator.NOT_EQUAL);
       assertThat(passes(is("x", operator, ColumnValue.fromLong(7)))).isTrue();
-      assertThat(passes(is("x", operator, ColumnValue.fromLong(7)).setPassIfMissing(false))).isFalse();
+      assertThat(passes(is("x", operator, ColumnValue.fromLong(7)).setPassIfMissing(false)))
+          .isFalse();
     }
   }
 
@@ -148,35 +162,55 @@ final class ReadRowsTest {
 
   @Test
   void regularExpressionsExtractAndCast() {
-    assertThat(passes(extracts("id:(\\d+)", CastType.VT_INTEGER, ColumnValue.fromLong(42)))).isTrue();
-    assertThat(passes(extracts("price:(.*)", CastType.VT_DOUBLE, ColumnValue.fromDouble(1.5)))).isTrue();
-    assertThat(passes(extracts("p[a-z]{4}", CastType.VT_STRING, ColumnValue.fromString("price")))).isTrue();
-    assertThat(passes(extracts("price:(.*)", CastType.VT_INTEGER, ColumnValue.fromLong(1)))).isFalse();
+    assertThat(passes(extracts("id:(\\d+)", CastType.VT_INTEGER, ColumnValue.fromLong(42))))
+        .isTrue();
+    assertThat(passes(extracts("price:(.*)", CastType.VT_DOUBLE, ColumnValue.fromDouble(1.5))))
+        .isTrue();
+    assertThat(passes(extracts("p[a-z]{4}", CastType.VT_STRING, ColumnValue.fromString("price"))))
+        .isTrue();
+    assertThat(passes(extracts("price:(.*)", CastType.VT_INTEGER, ColumnValue.fromLong(1))))
+        .isFalse();
     // A matcher that backtracks would try 2^60 ways.
-    assertThat(passes(extracts("(|)".repeat(60) + "!", CastType.VT_STRING, ColumnValue.fromString("")))).isFalse();
+    assertThat(
+            passes(
+                extracts("(|)".repeat(60) + "!", CastType.VT_STRING, ColumnValue.fromString(""))))
+        .isFalse();
   }
 
   @Test
   void filtersOverALimitAreRefused() {
     ColumnValueFilter one = is("a", CompareOperator.EQUAL, ColumnValue.fromLong(7));
     assertThat(passes(of(LogicOperator.AND, Collections.nCopies(32, one)))).isTrue();
-    assertRefused(() -> passes(of(LogicOperator.AND, Collections.nCopies(33, one))), INVALID, "32 conditions");
+    assertRefused(
+        () -> passes(of(LogicOperator.AND, Collections.nCopies(33, one))),
+        INVALID,
+        "32 conditions");
     assertRefused(() -> passes(of(LogicOperator.OR, List.of(one))), INVALID, "2 filters or more");
     ColumnValueFilter deep =
-        Stream.iterate(one, inner -> of(LogicOperator.NOT, List.of(inner))).skip(64).findFirst().orElseThrow();
+        Stream.iterate(one, inner -> of(LogicOperator.NOT, List.of(inner)))
+            .skip(64)
+            .findFirst()
+            .orElseThrow();
     assertRefused(() -> passes(deep), INVALID, "64 deep");
     Map.of(
-            "(a", "RE2's syntax",
-            "((a{1000}){1000}){1000}", "repeats too much",
-            "a".repeat(257), "limit is 256")
+            "(a",
+            "RE2's syntax",
+            "((a{1000}){1000}){1000}",
+            "repeats too much",
+            "a".repeat(257),
+            "limit is 256")
         .forEach(
             (regex, text) ->
-                assertRefused(() -> passes(extracts(regex, CastType.VT_INTEGER, ColumnValue.fromLong(1))), INVALID, text));
+                assertRefused(
+                    () -> passes(extracts(regex, CastType.VT_INTEGER, ColumnValue.fromLong(1))),
+                    INVALID,
+                    text));
   }
 
   @Test
   void keysThatNoRowCanHaveFindNothing() {
-    for (PrimaryKey key : List.of(key("", 1), key("t", 0), key("t", Long.MIN_VALUE), key("t", Long.MAX_VALUE))) {
+    for (PrimaryKey key :
+        List.of(key("", 1), key("t", 0), key("t", Long.MIN_VALUE), key("t", Long.MAX_VALUE))) {
       assertThat(get("wide", key, _ -> {})).isNull();
     }
   }
@@ -185,20 +219,32 @@ final class ReadRowsTest {
   void wrongReadsAreRefused() {
     assertRefused(() -> get("absent", key("t", 1), _ -> {}), INVALID, "table not exist");
     assertRefused(() -> get("wide", FIRST, _ -> {}), INVALID, "INF_MIN");
-    assertRefused(() -> get("wide", key(PrimaryKeyValue.fromLong(1), PrimaryKeyValue.fromLong(1)), _ -> {}), "OTSInvalidPK", "STRING");
-    assertRefused(() -> client.getRow(new GetRowRequest(new SingleRowQueryCriteria("wide", key("t", 1)))), INVALID, "max_versions");
+    assertRefused(
+        () -> get("wide", key(PrimaryKeyValue.fromLong(1), PrimaryKeyValue.fromLong(1)), _ -> {}),
+        "OTSInvalidPK",
+        "STRING");
+    assertRefused(
+        () -> client.getRow(new GetRowRequest(new SingleRowQueryCriteria("wide", key("t", 1)))),
+        INVALID,
+        "max_versions");
     assertRefused(() -> page(range("wide", Direction.FORWARD, FIRST, FIRST)), INVALID, "less than");
-    assertRefused(() -> page(range("wide", Direction.BACKWARD, FIRST, LAST)), INVALID, "greater than");
+    assertRefused(
+        () -> page(range("wide", Direction.BACKWARD, FIRST, LAST)), INVALID, "greater than");
     assertRefused(() -> batch(keys("wide", 101)), INVALID, "100 rows, not 101");
   }
 
   @Test
   void aBatchAnswersEachRowInOrder() {
     BatchGetRowResponse reply = batch(keys("wide", 99), keys("absent", 1));
-    assertThat(reply.getBatchGetRowResult("wide")).hasSize(99).allMatch(BatchGetRowResponse.RowResult::isSucceed);
-    assertThat(reply.getBatchGetRowResult("wide").getFirst().getRow().getPrimaryKey()).isEqualTo(key("t", 1));
-    assertThat(reply.getBatchGetRowResult("wide").subList(1, 99)).allMatch(row -> row.getRow() == null);
-    assertThat(reply.getBatchGetRowResult("absent").getFirst().getError().getCode()).isEqualTo(INVALID);
+    assertThat(reply.getBatchGetRowResult("wide"))
+        .hasSize(99)
+        .allMatch(BatchGetRowResponse.RowResult::isSucceed);
+    assertThat(reply.getBatchGetRowResult("wide").getFirst().getRow().getPrimaryKey())
+        .isEqualTo(key("t", 1));
+    assertThat(reply.getBatchGetRowResult("wide").subList(1, 99))
+        .allMatch(row -> row.getRow() == null);
+    assertThat(reply.getBatchGetRowResult("absent").getFirst().getError().getCode())
+        .isEqualTo(INVALID);
   }
 
   @Test
@@ -209,10 +255,19 @@ final class ReadRowsTest {
     }
     for (int id = 2; id <= 3; id++) {
       var _ =
-          nodes.node().timelines()
-              .recall(RecallRequest.newBuilder().setStore("test-edited").setTimeline(timeline("t")).setSequenceId(id).setAnnounce(true).build());
+          nodes
+              .node()
+              .timelines()
+              .recall(
+                  RecallRequest.newBuilder()
+                      .setStore("test-edited")
+                      .setTimeline(timeline("t"))
+                      .setSequenceId(id)
+                      .setAnnounce(true)
+                      .build());
     }
-    RangeRowQueryCriteria latest = range("edited", Direction.BACKWARD, key("t", Long.MAX_VALUE), key("t", 0));
+    RangeRowQueryCriteria latest =
+        range("edited", Direction.BACKWARD, key("t", Long.MAX_VALUE), key("t", 0));
     latest.setLimit(1);
     assertThat(page(latest).getRows()).extracting(Row::getPrimaryKey).containsExactly(key("t", 1));
     assertThat(get("edited", key("t", 3), _ -> {})).isNull();
@@ -229,7 +284,9 @@ final class ReadRowsTest {
     assertThat(pages).allMatch(rows -> rows.size() <= 5);
     assertThat(pages.stream().flatMap(List::stream).map(Row::getPrimaryKey))
         .isEqualTo(IntStream.range(0, 20).mapToObj(i -> key("t", 20 - i)).toList());
-    assertThat(batch(keys("large", 20)).getSucceedRows()).hasSize(20).allMatch(row -> row.getRow() != null);
+    assertThat(batch(keys("large", 20)).getSucceedRows())
+        .hasSize(20)
+        .allMatch(row -> row.getRow() != null);
   }
 
   @Test
@@ -238,17 +295,22 @@ final class ReadRowsTest {
     for (int batch = 0; batch < 7; batch++) {
       BatchAppendRequest.Builder appends = BatchAppendRequest.newBuilder().setStore("test-sparse");
       for (int i = 0; i < 1_000; i++) {
-        appends.addItemsBuilder().setTimeline(timeline(batch < 1 ? "a" + i : "b")).setMessage(TestNode.message("hello"));
+        appends
+            .addItemsBuilder()
+            .setTimeline(timeline(batch < 1 ? "a" + i : "b"))
+            .setMessage(TestNode.message("hello"));
       }
       var _ = nodes.node().timelines().batchAppend(appends.build());
     }
     put("sparse", "c", Map.of("v", ColumnValue.fromLong(1)));
     RangeRowQueryCriteria range = range("sparse", Direction.FORWARD, FIRST, LAST);
-    range.setFilter(is("v", CompareOperator.EQUAL, ColumnValue.fromLong(1)).setPassIfMissing(false));
+    range.setFilter(
+        is("v", CompareOperator.EQUAL, ColumnValue.fromLong(1)).setPassIfMissing(false));
     range.setLimit(1);
     List<List<Row>> pages = pages(range);
     assertThat(pages.getFirst()).isEmpty();
-    assertThat(pages.stream().flatMap(List::stream).map(Row::getPrimaryKey)).containsExactly(key("c", 1));
+    assertThat(pages.stream().flatMap(List::stream).map(Row::getPrimaryKey))
+        .containsExactly(key("c", 1));
   }
 
   @Test
@@ -258,8 +320,15 @@ final class ReadRowsTest {
       nodes.node().append("test-trimmed", "t", "hello");
     }
     var _ =
-        nodes.node().timelines()
-            .trim(TrimRequest.newBuilder().setStore("test-trimmed").setTimeline(timeline("t")).setThroughSequenceId(2).build());
+        nodes
+            .node()
+            .timelines()
+            .trim(
+                TrimRequest.newBuilder()
+                    .setStore("test-trimmed")
+                    .setTimeline(timeline("t"))
+                    .setThroughSequenceId(2)
+                    .build());
     assertThat(headersOfRangeFrom(2)).containsEntry("x-tideline-coverage", "TRIMMED");
     assertThat(headersOfRangeFrom(3)).doesNotContainKey("x-tideline-coverage");
   }
@@ -270,7 +339,8 @@ final class ReadRowsTest {
         OTSProtocolBuilder.buildGetRangeRequest(
                 new GetRangeRequest(range("trimmed", Direction.FORWARD, key("t", id), LAST)))
             .toByteArray();
-    RawConnection.Reply reply = RawConnection.call(nodes.endpoint(), new RawRequest("GetRange", body));
+    RawConnection.Reply reply =
+        RawConnection.call(nodes.endpoint(), new RawRequest("GetRange", body));
     assertThat(reply.outcome()).isEqualTo("OK");
     return reply.headers();
   }
@@ -283,7 +353,9 @@ final class ReadRowsTest {
   }
 
   private static void put(String table, String timeline, Map<String, ColumnValue> columns) {
-    RowPutChange row = new RowPutChange(table, key(PrimaryKeyValue.fromString(timeline), PrimaryKeyValue.AUTO_INCREMENT));
+    RowPutChange row =
+        new RowPutChange(
+            table, key(PrimaryKeyValue.fromString(timeline), PrimaryKeyValue.AUTO_INCREMENT));
     columns.forEach(row::addColumn);
     client.putRow(new PutRowRequest(row));
   }
@@ -293,7 +365,8 @@ final class ReadRowsTest {
   }
 
   private static PrimaryKey key(PrimaryKeyValue timeline, PrimaryKeyValue id) {
-    return new PrimaryKey(List.of(new PrimaryKeyColumn("timeline", timeline), new PrimaryKeyColumn("id", id)));
+    return new PrimaryKey(
+        List.of(new PrimaryKeyColumn("timeline", timeline), new PrimaryKeyColumn("id", id)));
   }
 
   private static Row get(String table, PrimaryKey key, Consumer<SingleRowQueryCriteria> options) {
@@ -315,7 +388,8 @@ final class ReadRowsTest {
     return wide(read -> read.setFilter(filter)) != null;
   }
 
-  private static SingleColumnValueFilter is(String column, CompareOperator operator, ColumnValue value) {
+  private static SingleColumnValueFilter is(
+      String column, CompareOperator operator, ColumnValue value) {
     return new SingleColumnValueFilter(column, operator, value);
   }
 
@@ -326,7 +400,8 @@ final class ReadRowsTest {
   }
 
   private static Filter extracts(String regex, CastType type, ColumnValue value) {
-    return new SingleColumnValueRegexFilter("e", new RegexRule(regex, type), SingleColumnValueRegexFilter.CompareOperator.EQUAL, value);
+    return new SingleColumnValueRegexFilter(
+        "e", new RegexRule(regex, type), SingleColumnValueRegexFilter.CompareOperator.EQUAL, value);
   }
 
   private static MultiRowQueryCriteria keys(String table, int count) {
@@ -342,7 +417,8 @@ final class ReadRowsTest {
     return client.batchGetRow(request);
   }
 
-  private static RangeRowQueryCriteria range(String table, Direction direction, PrimaryKey start, PrimaryKey end) {
+  private static RangeRowQueryCriteria range(
+      String table, Direction direction, PrimaryKey start, PrimaryKey end) {
     RangeRowQueryCriteria range = new RangeRowQueryCriteria(table);
     range.setMaxVersions(1);
     range.setDirection(direction);

@@ -17,12 +17,12 @@ import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.TimelineHead;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import java.time.InstantSource;
 import org.junit.jupiter.api.io.TempDir;
 
 final class ListTimelinesTest {
@@ -63,7 +63,8 @@ final class ListTimelinesTest {
   void allThatEverHadAnEntryAreListedInOrder() {
     for (int limit = 1; limit <= NAMES.size() + 1; limit++) {
       assertThat(all(node, request().setLimit(limit))).isEqualTo(NAMES);
-      assertThat(all(node, request().setLimit(limit).setBackward(true))).isEqualTo(NAMES.reversed());
+      assertThat(all(node, request().setLimit(limit).setBackward(true)))
+          .isEqualTo(NAMES.reversed());
     }
     assertThat(all(node, request().setStart(timeline("b")).setEnd(timeline("h"))))
         .containsExactly("b", "g");
@@ -74,7 +75,8 @@ final class ListTimelinesTest {
   void backwardTheSameRangeIsListed() {
     assertThat(all(node, request().setStart(timeline("b")).setEnd(timeline("h")).setBackward(true)))
         .containsExactly("g", "b");
-    assertThat(node.timelines().listTimelines(request().setBackward(true).build()).getBackward()).isTrue();
+    assertThat(node.timelines().listTimelines(request().setBackward(true).build()).getBackward())
+        .isTrue();
   }
 
   @Test

@@ -4,7 +4,9 @@ package io.tideline.client.search;
  * One field of an index.
  *
  * @param name as in the messages; 1 to 255 bytes, not beginning with "_". It may go on with dots
- *     into a JSON value: "call.arguments.city"
+ *     into a JSON value: "call.arguments.city". The exceptions are "_identifier.1" to
+ *     "_identifier.4", the fields of the timeline's identifier, and "_parsed.NAME", which reads a
+ *     JSON array or "latitude,longitude" out of a string
  * @param type which values it takes
  * @param analyzer how a TEXT field is cut into words; DEFAULT for other types
  * @param suffixes whether a KEYWORD field can be searched by its end, which doubles its terms

@@ -23,6 +23,7 @@ import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineHead;
 import io.tideline.client.TimelineKey;
 import io.tideline.client.TimelineListSpec;
+import io.tideline.client.search.IndexSchema;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.TidelineServer;
 import io.tideline.tools.Main;
@@ -164,6 +165,27 @@ class DumpAndLoadTest {
     run(target, ExitCode.OK, "dump", "chat", "-");
 
     assertThat(content(rawOut.toByteArray())).isEqualTo(content(DumpFormatTest.sample()));
+  }
+
+  @Test
+  void sourcesOfIndexFieldsOutliveAChangeOfTheIndexAndADump() {
+    run(
+        source,
+        ExitCode.OK,
+        "create",
+        "tagged",
+        "--id",
+        "room",
+        "--index",
+        "_identifier.1:keyword");
+    run(source, ExitCode.OK, "index", "add", "tagged", "_parsed.tags:keyword");
+    source.client.append(TimelineKey.of("tagged", "hall"), Message.of("tags", "[\"red\"]"));
+
+    run(source, ExitCode.OK, "dump", "tagged", file("tagged.jsonl"));
+    run(target, ExitCode.OK, "load", file("tagged.jsonl"));
+
+    assertThat(target.client.stores().describe("tagged").store().options().messageIndex())
+        .hasValue(IndexSchema.builder().keyword("_identifier.1").keyword("_parsed.tags").build());
   }
 
   @Test

@@ -120,6 +120,8 @@
     <nimbus.version>10.11.1</nimbus.version>
     <s3proxy.version>4.1.0</s3proxy.version>
     <tablestore.version>5.17.10</tablestore.version>
+    <!-- What that SDK is built with. -->
+    <tablestore.disruptor.version>3.4.4</tablestore.disruptor.version>
 
     <!-- javac's own JVM ends before the second compiler has paid for itself: so it takes half the CPU. -->
     <javac.jit>-J-XX:TieredStopAtLevel=1</javac.jit>

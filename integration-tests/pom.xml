@@ -255,6 +255,7 @@
               <runOrder>reversealphabetical</runOrder>
               <!-- The slow ones mostly wait for timers. -->
               <forkCount>5</forkCount>
+              <excludedGroups>tablestore-writer</excludedGroups>
             </configuration>
           </plugin>
           <plugin>
@@ -262,7 +263,35 @@
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
               <forkCount>3</forkCount>
+              <excludedGroups>tablestore-writer</excludedGroups>
             </configuration>
+            <executions>
+              <!-- The batch writer of Tablestore's SDK needs an older Disruptor than a node has. JRaft takes either. -->
+              <execution>
+                <id>tablestore-writer</id>
+                <goals>
+                  <goal>integration-test</goal>
+                  <goal>verify</goal>
+                </goals>
+                <configuration>
+                  <groups>tablestore-writer</groups>
+                  <excludedGroups combine.self="override"/>
+                  <includes>
+                    <include>**/tablestore/*Test.java</include>
+                    <include>**/tablestore/*IT.java</include>
+                  </includes>
+                  <summaryFile>${project.build.directory}/failsafe-reports/tablestore-summary.xml</summaryFile>
+                  <classpathDependencyExcludes>com.lmax:disruptor</classpathDependencyExcludes>
+                  <additionalClasspathDependencies>
+                    <additionalClasspathDependency>
+                      <groupId>com.lmax</groupId>
+                      <artifactId>disruptor</artifactId>
+                      <version>${tablestore.disruptor.version}</version>
+                    </additionalClasspathDependency>
+                  </additionalClasspathDependencies>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>

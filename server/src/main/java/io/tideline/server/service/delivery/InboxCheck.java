@@ -74,8 +74,7 @@ record InboxCheck(
     if (earlier.getEntriesCount() > 0) {
       return found(earlier.getEntries(0), reference);
     }
-    if (probe.getCoverage().getStatus() == CoverageStatus.COVERAGE_STATUS_TRIMMED
-        || isOlderThanTtl()) {
+    if (isOlderThanTtl() || isCut(probe.getCoverage())) {
       return expired(earlier.getCoverage(), later.getCoverage());
     }
     return notFound(earlier.getCoverage(), later.getCoverage(), reference);
@@ -134,6 +133,14 @@ record InboxCheck(
 
   private static boolean isEmpty(Coverage coverage) {
     return coverage.getFirstRetainedSequenceId() > coverage.getLastSequenceId();
+  }
+
+  /** A MANUAL store with a TTL calls any page trimmed, but a fresh entry cannot have expired. */
+  private boolean isCut(Coverage probe) throws Exception {
+    return probe.getStatus() == CoverageStatus.COVERAGE_STATUS_TRIMMED
+        && (mode() != SequenceMode.SEQUENCE_MODE_MANUAL
+            || original.entry() == null
+            || lookups.head(store.name(), request.getUser()).hasTrimmedThroughSequenceId());
   }
 
   /** Such history leaves no trace of expiry if it was never written to the inbox. */

@@ -32,6 +32,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -262,6 +263,28 @@ final class CheckDeliveryTest {
             () ->
                 assertThat(findings(check(readFanOut)))
                     .isEqualTo("EXPIRED: EXPIRED SKIPPED SKIPPED UNREAD"));
+  }
+
+  @Test
+  void ttlOfAManualInboxDoesNotExplainAFreshMessage(@TempDir Path data) throws Exception {
+    AtomicLong ahead = new AtomicLong();
+    InstantSource clock = () -> InstantSource.system().instant().plusMillis(ahead.get());
+    try (TestNode aged = TestNode.start(TestNode.config(data), clock)) {
+      aged.createStore(ROOMS, SequenceMode.SEQUENCE_MODE_DENSE);
+      aged.createStore(
+          INBOXES,
+          dense().setSequenceMode(SequenceMode.SEQUENCE_MODE_MANUAL).setTtlMs(HOUR).build());
+      ahead.set(2 * HOUR);
+      Messenger chat = new Messenger(aged, "fresh");
+      chat.append(ROOMS, clock.millis(), fields("text", "hi"));
+      chat.put(INBOXES, 1, fields("room", "other", "n", 1));
+      CheckDeliveryRequest question = chat.question().clearMembershipStore().build();
+      assertThat(findings(aged.timelines().checkDelivery(question))).startsWith("NOT_IN_INBOX:");
+
+      chat.put(INBOXES, 2, fields("room", "fresh", "n", 1));
+      chat.trim(INBOXES, 2);
+      assertThat(findings(aged.timelines().checkDelivery(question))).startsWith("INBOX_EXPIRED:");
+    }
   }
 
   @Test

@@ -18,6 +18,7 @@ import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.PutMetaRequest;
+import io.tideline.proto.v1.PutRequest;
 import io.tideline.proto.v1.RecallRequest;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TimedMessage;
@@ -103,6 +104,17 @@ record Messenger(TestNode node, String name) {
                 TimedMessage.newBuilder().setMessage(message).setAppendTimeMs(timeMillis))
             .build();
     return Refusals.paced(() -> node.timelines().append(request)).getSequenceId();
+  }
+
+  void put(String store, long id, Message message) {
+    PutRequest request =
+        PutRequest.newBuilder()
+            .setStore(store)
+            .setTimeline(timeline(name))
+            .setSequenceId(id)
+            .setMessage(message)
+            .build();
+    var _ = Refusals.paced(() -> node.timelines().put(request));
   }
 
   Messenger inbox(long timeMillis, Object... pairs) {

@@ -54,7 +54,9 @@ import io.tideline.proto.v1.FanOutRequest;
 import io.tideline.proto.v1.FanOutTarget;
 import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.FlushPartitionsRequest;
+import io.tideline.proto.v1.GetHeatMapRequest;
 import io.tideline.proto.v1.Grant;
+import io.tideline.proto.v1.HotRange;
 import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexFieldType;
 import io.tideline.proto.v1.IndexSchema;
@@ -82,6 +84,7 @@ import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.UpdateMetaRequest;
 import io.tideline.proto.v1.UpdateRequest;
 import io.tideline.server.node.TestNode;
+import io.tideline.server.service.Refusals;
 import io.tideline.server.service.multiplex.TestStream;
 import io.tideline.server.tls.CertificateFolder;
 import java.nio.file.Path;
@@ -92,8 +95,10 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -262,6 +267,42 @@ final class AccountsTest {
 
     assertThat(AdminServiceGrpc.newBlockingStub(viewer).listHotTimelines(all).getTimelinesList())
         .isEmpty();
+  }
+
+  @Test
+  @Tag("slow")
+  void heatMapNamesAHotTimelineOnlyToThoseWhoMayReadIt(@TempDir Path data) throws Exception {
+    try (Callers own = new Callers(data);
+        TestNode hot =
+            own.start(data.resolve("data"), CLOCK, "partition.timeline_entries_max=20")) {
+      hot.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE);
+      Channel viewer = own.bearer(hot, service(hot, "viewer", on("", RIGHT_MONITOR)));
+      Channel reader =
+          own.bearer(hot, service(hot, "reader", on("", RIGHT_MONITOR), on("im", RIGHT_READ)));
+      BatchAppendRequest.Builder batch = BatchAppendRequest.newBuilder().setStore("im");
+      for (int i = 0; i < 10; i++) {
+        batch
+            .addItemsBuilder()
+            .setTimeline(TestNode.timeline("star"))
+            .setMessage(TestNode.message("m"));
+      }
+      Function<Channel, HotRange> refusing =
+          caller ->
+              await()
+                  .atMost(Duration.ofMinutes(1))
+                  .until(
+                      () -> {
+                        var _ = Refusals.paced(() -> hot.timelines().batchAppend(batch.build()));
+                        return AdminServiceGrpc.newBlockingStub(caller)
+                            .getHeatMap(GetHeatMapRequest.getDefaultInstance())
+                            .getHotRangesList();
+                      },
+                      all -> !all.isEmpty() && all.getFirst().getRefusedPerSecond() > 0)
+                  .getFirst();
+
+      assertThat(refusing.apply(reader).getTimeline()).isEqualTo(TestNode.timeline("star"));
+      assertThat(refusing.apply(viewer).hasTimeline()).isFalse();
+    }
   }
 
   @Test

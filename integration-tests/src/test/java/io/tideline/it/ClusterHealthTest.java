@@ -15,6 +15,8 @@ import io.tideline.lsm.testing.FaultRule;
 import io.tideline.lsm.testing.FaultRule.Fault;
 import io.tideline.lsm.testing.FaultRule.Operation;
 import io.tideline.proto.v1.FlushPartitionsRequest;
+import io.tideline.proto.v1.GetHealthRequest;
+import io.tideline.proto.v1.GetHealthResponse;
 import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
@@ -30,6 +32,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
@@ -120,6 +123,34 @@ class ClusterHealthTest {
                 () ->
                     assertThat(health(cluster, ExitCode.FAILED))
                         .contains("DEGRADED: 3 of 3", "the catalog on n3 hears from no leader"));
+      }
+    }
+  }
+
+  @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs 127.0.0.3")
+  void aNodeWithoutAVoteDoesNotVouchForACatalogThatItHasMissed() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 3)) {
+      cluster.join(0, "network.advertised_address=localhost");
+      cluster.stop(3);
+      String hidden = "127.0.0.3";
+      cluster.configure(3, "network.bind_address=" + hidden);
+      try (Relay _ = new Relay(cluster.config(3).count(ConfigKey.GRPC_PORT), hidden);
+          Relay raft = new Relay(cluster.config(3).count(ConfigKey.RAFT_PORT), hidden)) {
+        cluster.start(3);
+        Callable<GetHealthResponse> verdict =
+            () -> cluster.node(3).admin().getHealth(GetHealthRequest.getDefaultInstance());
+        await().atMost(PATIENCE).until(verdict, health -> health.getProblemsCount() == 0);
+
+        raft.cut();
+        cluster.node(0).createStore(STORE, THREE_COPIES);
+
+        await()
+            .atMost(PATIENCE)
+            .untilAsserted(
+                () ->
+                    assertThat(verdict.call().toString())
+                        .contains("DEGRADED", "n4 cannot confirm"));
       }
     }
   }

@@ -62,6 +62,19 @@ public final class Diagnosis {
     return problems;
   }
 
+  /** Of a node that judges, and may not know all partitions. */
+  public static HealthProblem unconfirmed(String nodeId) {
+    return HealthProblem.newBuilder()
+        .setState(HealthState.HEALTH_STATE_DEGRADED)
+        .setTopic(HealthProblem.Topic.TOPIC_NODE)
+        .setNodeId(nodeId)
+        .setWhat("node " + nodeId + " cannot confirm that it knows all stores and partitions")
+        .setAdvice(
+            "ask another node; if it lasts, see that the catalog's leader reaches the Raft port of "
+                + nodeId)
+        .build();
+  }
+
   /** The state of a cluster with these problems. */
   public static HealthState state(List<HealthProblem> problems) {
     return problems.stream()

@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.groupingBy;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
+import io.grpc.Context;
 import io.tideline.manager.CatalogImage;
 import io.tideline.proto.v1.GetHealthRequest;
 import io.tideline.proto.v1.GetHealthResponse;
@@ -24,6 +25,10 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 public final class HealthCalls {
 
   private static final int AGE_MILLIS_MAX = 10_000;
+  private static final long CURRENT_MILLIS_MAX = 2_000;
 
   private record Verdict(GetHealthResponse reply, long lagMax, long doneMillis) {}
 
@@ -95,6 +101,9 @@ public final class HealthCalls {
     CatalogImage image = catalog.image();
     List<NodeHealth> nodes = nodes(told, partitions, image);
     List<HealthProblem> problems = Diagnosis.of(nodes, partitions, lagMax);
+    if (problems.isEmpty() && !isCatalogCurrent()) {
+      problems = List.of(Diagnosis.unconfirmed(reports.selfId()));
+    }
     String active = image.activeVersion().toString();
     return GetHealthResponse.newBuilder()
         .setState(Diagnosis.state(problems))
@@ -105,6 +114,26 @@ public final class HealthCalls {
         .setFinalizeDue(isFinalizeDue(nodes, active))
         .setLastBackupMs(image.nodes().getLastBackupMs())
         .build();
+  }
+
+  /** A node without a vote does not notice that it is cut off, and so misses new partitions. */
+  private boolean isCatalogCurrent() throws InterruptedException {
+    CompletableFuture<Boolean> current;
+    // Other calls share the result, so a caller who leaves must not cancel the question.
+    Context detached = Context.current().fork();
+    Context previous = detached.attach();
+    try {
+      current = catalog.current();
+    } finally {
+      detached.detach(previous);
+    }
+    try {
+      return current.get(CURRENT_MILLIS_MAX, TimeUnit.MILLISECONDS);
+    } catch (TimeoutException unconfirmed) {
+      return false;
+    } catch (ExecutionException e) {
+      throw new IllegalStateException("a defect while reading the catalog", e.getCause());
+    }
   }
 
   private List<PartitionDescriptor> placed() {

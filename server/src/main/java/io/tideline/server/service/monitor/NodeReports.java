@@ -46,9 +46,13 @@ public final class NodeReports {
     this.descriptor = descriptor;
   }
 
+  String selfId() {
+    return members.self().nodeId();
+  }
+
   /** One for each member. Each question has a deadline of its own. */
   List<NodeReport> all() throws InterruptedException {
-    String self = members.self().nodeId();
+    String self = selfId();
     List<CompletableFuture<NodeReport>> asked = new ArrayList<>();
     CompletableFuture<NodeReport> own = new CompletableFuture<>();
     // Other calls share the result, so a caller who leaves must not make the nodes look silent.

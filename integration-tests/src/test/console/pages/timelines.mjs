@@ -3,8 +3,6 @@ import { readdirSync, readFileSync } from "node:fs";
 import { byKeyboard, loaded } from "../browser.mjs";
 import { until } from "../cluster.mjs";
 
-/** Set LONG_TIMELINE=4000000 to compare the times that the last test prints. */
-const LONG_ENTRIES = Number(process.env.LONG_TIMELINE ?? 3_000);
 const SECRET = "quince";
 const MARKUP = '<img src=x onerror="window.hacked=1">';
 const INDEX = { fields: [{ name: "text", type: "INDEX_FIELD_TYPE_TEXT" }] };
@@ -305,34 +303,23 @@ export default function (test, cluster) {
     const { store, call, fill } = await createStore(cluster, "tl-long");
     const page = await open(address({ store }));
     const scans = calls(page, "Scan");
-    const lengths = Object.entries({ short: 200, long: LONG_ENTRIES });
+    const lengths = Object.entries({ short: 200, long: 3_000 });
     for (const [id, entries] of lengths) await fill(id, entries);
     for (const [id, entries] of lengths) {
       const { entry } = await call("TimelineService/Get", id, { sequenceId: entries / 2 });
       const time = new Date(Number(entry.appendTimeMs)).toISOString();
       for (const [name, params] of Object.entries({ newest: {}, oldest: { from: 1 }, time: { time } })) {
-        const millis = [];
-        for (let round = 0; round < (process.env.LONG_TIMELINE ? 9 : 1); round++) {
-          scans.length = 0;
-          millis.push(await page.evaluate(openAndTime, address({ store, id, ...params })));
-          assert.equal(scans.length, name === "time" ? 2 : 1);
-          assert.ok((await column(page)).length <= 50);
-          await page.getByRole("link", { name: "All timelines" }).click();
-          await sees(page, "Identifier begins with");
-          await loaded(page);
-        }
-        console.log(`${entries} entries, ${name}: ${millis.sort((a, b) => a - b)[millis.length >> 1]} ms`);
+        scans.length = 0;
+        await page.evaluate((to) => (location.hash = `#/${to}`), address({ store, id, ...params }));
+        await page.locator("tl-entries tbody").waitFor();
+        assert.equal(scans.length, name === "time" ? 2 : 1);
+        assert.ok((await column(page)).length <= 50);
+        await page.getByRole("link", { name: "All timelines" }).click();
+        await sees(page, "Identifier begins with");
+        await loaded(page);
       }
     }
   });
-}
-
-/** Runs in the page. */
-async function openAndTime(to) {
-  const start = performance.now();
-  location.hash = `#/${to}`;
-  while (!document.querySelector("tl-entries tbody, [role=alert]")) await new Promise(requestAnimationFrame);
-  return Math.round(performance.now() - start);
 }
 
 export function disruptive(test, cluster) {

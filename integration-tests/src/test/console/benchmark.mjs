@@ -13,8 +13,9 @@ const IDLE_SECONDS = 20;
 
 const directory = mkdtempSync(`${tmpdir()}/tideline-console-`);
 const settings = { "partition.timeline_entries_max": 0 };
-const cluster = new Cluster({ directory, size: 1, isSecured: false, settings });
-const [node] = cluster.nodes;
+const [small, large] = ["small", "large"].map(
+  (name) => new Cluster({ directory: `${directory}/${name}`, size: 1, isSecured: false, settings }),
+);
 const user = (i) => ({ fields: [{ stringValue: `user-${String(i).padStart(4, "0")}` }] });
 const item = (i) => ({ timeline: user(i), message: { fields: { text: { stringValue: "an apple a day" } } } });
 const range = (length) => Array.from({ length }, (_, i) => i);
@@ -29,7 +30,9 @@ async function inParallel(jobs, run) {
 }
 
 /** Makes a store whose first timeline has the entries, and returns the addresses to open, by name. */
-async function fill(store, partitions, entries) {
+async function fill(cluster, partitions, entries) {
+  const store = "chat";
+  await cluster.start();
   const identifierSchema = [{ name: "user", type: "IDENTIFIER_TYPE_STRING" }];
   const splitPoints = range(Math.ceil(partitions / 2))
     .slice(1)
@@ -56,35 +59,33 @@ async function fill(store, partitions, entries) {
   };
 }
 
-async function open(page, address) {
+async function open(page, cluster, address) {
   await page.goto("about:blank");
   if (!address) return;
-  await page.goto(`${node.url}/console/#/${address}`);
+  await page.goto(`${cluster.nodes[0].url}/console/#/${address}`);
   await loaded(page);
   if (await page.getByText("That did not work").count()) throw new Error(await page.locator("main").innerText());
 }
 
-/** The median time from the navigation until nothing is loading. */
-async function openMillis(page, addresses) {
-  const medians = {};
-  for (const [name, address] of Object.entries(addresses)) {
-    const times = [];
-    for (let round = 0; round < ROUNDS; round++) {
-      await open(page, address);
-      times.push(await page.evaluate(() => performance.now()));
+/** The median times from the navigation until nothing is loading. The visits take turns. */
+async function openMillis(page, visits) {
+  const times = visits.map(() => []);
+  for (let round = 0; round < ROUNDS; round++) {
+    for (const [i, [cluster, address]] of visits.entries()) {
+      await open(page, cluster, address);
+      times[i].push(await page.evaluate(() => performance.now()));
     }
-    medians[name] = Math.round(times.sort((a, b) => a - b)[ROUNDS >> 1]);
   }
-  return medians;
+  return times.map((all) => Math.round(all.sort((a, b) => a - b)[ROUNDS >> 1]));
 }
 
 async function percentOfCore(page, address) {
   // User and system time, in hundredths of a second.
   const ticks = () => {
-    const fields = readFileSync(`/proc/${node.process.pid}/stat`, "utf8").split(" ");
+    const fields = readFileSync(`/proc/${large.nodes[0].process.pid}/stat`, "utf8").split(" ");
     return Number(fields[13]) + Number(fields[14]);
   };
-  await open(page, address);
+  await open(page, large, address);
   const before = ticks();
   await sleep(IDLE_SECONDS * 1_000);
   return (ticks() - before) / IDLE_SECONDS;
@@ -92,13 +93,15 @@ async function percentOfCore(page, address) {
 
 const browser = await launch();
 try {
-  await cluster.start();
   const page = await newPage(browser, []);
-  const small = await openMillis(page, await fill("small", 1, 1_000));
-  const addresses = await fill("large", PARTITIONS, ENTRIES);
-  const large = await openMillis(page, addresses);
-  for (const name of Object.keys(small)) {
-    console.log(`${name}: ${small[name]} ms, large ${large[name]} ms, ${(large[name] / small[name]).toFixed(2)} x`);
+  const few = await fill(small, 1, 1_000);
+  const addresses = await fill(large, PARTITIONS, ENTRIES);
+  for (const name of Object.keys(few)) {
+    const [little, much] = await openMillis(page, [
+      [small, few[name]],
+      [large, addresses[name]],
+    ]);
+    console.log(`${name}: small ${little} ms, large ${much} ms, ${(much / little).toFixed(2)} x`);
   }
   const { health, stores, partitions, "heat map": heat, "newest entries": entries } = addresses;
   for (const address of ["", health, stores, partitions, heat, `${entries}&live=1`, ""]) {
@@ -106,6 +109,6 @@ try {
   }
 } finally {
   await browser.close();
-  await cluster.stop();
+  await Promise.all([small.stop(), large.stop()]);
   rmSync(directory, { recursive: true });
 }

@@ -13,7 +13,7 @@ export default function (test, cluster) {
         await loaded(page);
         assert.equal(await page.locator("h1").count(), 1);
         assert.equal(await page.getByText("That did not work").count(), 0, await link.innerText());
-        assert.equal(await page.getByText("This node is open").count(), cluster.isSecured ? 0 : 1);
+        assert.equal(await page.locator(".mode", { hasText: "This node is open" }).count(), cluster.isSecured ? 0 : 1);
       }
     });
   }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { byKeyboard, loaded } from "../browser.mjs";
+import { byKeyboard } from "../browser.mjs";
 import { Cluster, until } from "../cluster.mjs";
 
 const MARKUP = "<img src=x onerror=alert(1)>";
@@ -90,9 +90,10 @@ function changes(test, cluster) {
     await inspect(page, "stores-split");
     assert.equal((await placement(cluster, "halved")).length, 1);
 
-    await page.route("**/SplitPartition", (route) => route.abort(), { times: 1 });
-    await page.keyboard.press("Enter");
+    await page.route("**/SplitPartition", (route) => route.abort());
+    await byKeyboard(button(dialog, "Split"));
     await dialog.getByText("The outcome is unknown").waitFor();
+    await page.unroute("**/SplitPartition");
 
     await byKeyboard(dialog.getByRole("textbox"), "m");
     await page.keyboard.press("Enter");
@@ -131,14 +132,14 @@ function changes(test, cluster) {
 }
 
 function rights(test, cluster) {
-  test("only an operator is offered changes, and only a reader hot timelines", async ({ open }) => {
+  test("only an operator is offered changes, and only a reader hot timelines", async ({ open, inspect }) => {
     const [{ partitionId }] = await createStore(cluster, "guarded");
     const address = `stores?store=guarded&partition=${partitionId}`;
     await button(await open(address), "Split…").waitFor();
 
     const viewer = await open(address, { as: "viewer" });
     await viewer.getByText("you need the right read").waitFor();
-    await loaded(viewer);
+    await inspect(viewer, "stores-partition");
     assert.deepEqual(await viewer.locator("main").getByRole("button").allInnerTexts(), ["Find"]);
     await byKeyboard(viewer.getByRole("link", { name: "All stores" }));
     await region(viewer, "Nodes and their shares").waitFor();

@@ -21,7 +21,10 @@ final class ConsoleIT {
 
   private static final Path PROGRAM = Path.of("src", "test", "console");
   private static final String PAGES = System.getProperty("tideline.console.pages", "");
-  private static final Duration PATIENCE = Duration.ofMinutes(15);
+
+  /** Just below the limit at which the watchdog ends this JVM. */
+  private static final Duration PATIENCE = Duration.ofMinutes(19);
+
   private static final int NODE_JS_VERSION_MIN = 20;
   private static final int TESTS_MIN = PAGES.isEmpty() ? 10 : 1;
   private static final int CHAT_LINES = 1_000;
@@ -54,15 +57,24 @@ final class ConsoleIT {
     }
     programs.passNodeTests(
         Map.of(
-            "MODE", mode,
-            "NODES", System.getProperty("tideline.console.nodes", "3"),
-            "PAGES", PAGES,
-            "PORTS", freePorts(),
-            "CHAT_LOGS", chatLogs(),
-            "CHROMIUM", chromium,
-            "TIDELINE", Launcher.ofThisCheckout(directory).script().toString(),
-            "TIDELINE_NO_BUILD", "1",
-            "TIDELINE_JAVA_OPTS", "-Xmx512m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC"),
+            "MODE",
+            mode,
+            "NODES",
+            System.getProperty("tideline.console.nodes", "3"),
+            "PAGES",
+            PAGES,
+            "PORTS",
+            freePorts(),
+            "CHAT_LOGS",
+            chatLogs(),
+            "CHROMIUM",
+            chromium,
+            "TIDELINE",
+            Launcher.ofThisCheckout(directory).script().toString(),
+            "TIDELINE_NO_BUILD",
+            "1",
+            "TIDELINE_JAVA_OPTS",
+            "-Xmx512m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC"),
         TESTS_MIN,
         "console.test.mjs");
   }

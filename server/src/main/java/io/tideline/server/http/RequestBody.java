@@ -10,8 +10,10 @@ import io.tideline.server.access.UserPermit;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.Limits;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -71,19 +73,45 @@ final class RequestBody {
    * @throws IOException if the caller has gone
    */
   byte[] read() throws IOException {
-    byte[] body = readAsSent();
+    requireNotAnnouncedTooLarge();
+    byte[] body = receive(Content.Source.asInputStream(request));
     return Gzip.isNamed(request.getHeaders().get(Headers.ENCODING)) ? inflate(body) : body;
   }
 
-  /** As {@link #read}, whatever its encoding. */
+  /** As {@link #read}, whatever its encoding. Most have come whole, and need no timer. */
   byte[] readAsSent() throws IOException {
+    requireNotAnnouncedTooLarge();
+    byte[] first = readArrived();
+    return first.length == request.getLength()
+        ? first
+        : receive(
+            new SequenceInputStream(
+                new ByteArrayInputStream(first), Content.Source.asInputStream(request)));
+  }
+
+  private void requireNotAnnouncedTooLarge() {
     if (request.getLength() > bytesMax) {
       throw tooLarge("");
     }
-    return receive();
   }
 
-  private byte[] receive() throws IOException {
+  /** One buffer at most. Jetty tells the next read of a failure again. */
+  private byte[] readArrived() {
+    Content.Chunk chunk = request.read();
+    if (chunk == null) {
+      return new byte[0];
+    }
+    try {
+      reserve(chunk.remaining());
+      byte[] bytes = new byte[chunk.remaining()];
+      chunk.getByteBuffer().get(bytes);
+      return bytes;
+    } finally {
+      chunk.release();
+    }
+  }
+
+  private byte[] receive(InputStream in) throws IOException {
     // By a timer: bytes that are not the body's, such as trailers, keep a read from timing out.
     Scheduler.Task late =
         request
@@ -94,7 +122,7 @@ final class RequestBody {
                 SECONDS_MAX,
                 TimeUnit.SECONDS);
     try {
-      return readAll(Content.Source.asInputStream(request), "");
+      return readAll(in, "");
     } catch (FailureException | AccessRefusal refused) {
       throw refused;
     } catch (IOException | RuntimeException e) {

@@ -177,6 +177,7 @@ final class ArchitectureTest {
                         SERVER + ".metrics",
                         // Helpers without state.
                         SERVER + ".clock",
+                        SERVER + ".identifier",
                         SERVER + ".json",
                         SERVER + ".text")))
         .because("its requests must pass the checks of every other call")

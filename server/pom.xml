@@ -14,6 +14,11 @@
   <name>Tideline server</name>
   <description>A node: services, replicas (Raft over the engine), search, heartbeats.</description>
 
+  <properties>
+    <!-- As in the parent, but without `serial`, which the code that protoc generates does not pass. -->
+    <tideline.lint>-Xlint:all,-processing,-path,-serial</tideline.lint>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.tideline</groupId>

@@ -15,8 +15,8 @@
   <description>A node: services, replicas (Raft over the engine), search, heartbeats.</description>
 
   <properties>
-    <!-- As in the parent, but without `serial`, which the code that protoc generates does not pass. -->
-    <tideline.lint>-Xlint:all,-processing,-path,-serial</tideline.lint>
+    <!-- As in the parent, but without two that generated code fails. Error Prone checks fall-through in the rest. -->
+    <tideline.lint>-Xlint:all,-processing,-path,-serial,-fallthrough</tideline.lint>
   </properties>
 
   <dependencies>

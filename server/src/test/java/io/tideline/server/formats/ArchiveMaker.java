@@ -121,7 +121,7 @@ final class ArchiveMaker {
   /** Returns the partition of the store "dense". */
   private long createStores() throws IOException {
     create("monotonic", "sequence_mode: SEQUENCE_MODE_MONOTONIC retention_max_bytes: 600");
-    create("manual", "sequence_mode: SEQUENCE_MODE_MANUAL");
+    create("manual", "sequence_mode: SEQUENCE_MODE_MANUAL annotations " + annotations("created"));
     create("brief", "sequence_mode: SEQUENCE_MODE_DENSE ttl_ms: " + PAUSE.toMillis() / 2);
     create("dropped", "sequence_mode: SEQUENCE_MODE_DENSE");
     create("purged", "sequence_mode: SEQUENCE_MODE_DENSE");
@@ -151,6 +151,19 @@ final class ArchiveMaker {
     call(
         "AlterStore",
         "name: 'brief' options { retention_max_entries: 4 } update_fields: 'retention_max_entries'");
+    // The store with the id 1 is the first that was created.
+    for (String value : List.of("first", "second")) {
+      call(
+          "AlterStore",
+          "name: 'monotonic' store_id: 1 options { annotations ? } update_fields: 'annotations'"
+              + " expected_annotations ?",
+          annotations(value),
+          value.equals("first") ? "{}" : annotations("first"));
+    }
+  }
+
+  private static String annotations(String value) {
+    return "{ values { key: 'note' value: '" + value + "\\377' } }";
   }
 
   private void restore(Path backups, String name) throws IOException {
@@ -247,6 +260,9 @@ final class ArchiveMaker {
 
   private void ask() throws IOException {
     call("ListStores", "include_dropped: true");
+    for (String store : List.of("manual", "monotonic")) {
+      call("DescribeStore", "name: '?' without_partitions: true", store);
+    }
     call("ListAccounts", "");
     call("ListIssuers", "");
     for (String store : STORES) {

@@ -138,12 +138,20 @@ final class UpgradeTest {
     String count =
         ArchiveMaker.at("dense", "new")
             + " create_if_absent: true operations { key: 'n' value { increment { int64_value: 1 } } }";
+    String annotations = " options { annotations { values { key: 'a' value: 'b' } } }";
+    String create =
+        "name: 'noted' identifier_schema { name: 'n' type: IDENTIFIER_TYPE_INT64 }" + annotations;
+    String alter = "name: 'dense' update_fields: 'annotations'" + annotations;
     try (SampleNode node =
         new SampleNode(
             directory.resolve(DATA),
             directory.resolve("certs"),
             InstantSource.fixed(NOW),
             "cluster.auto_finalize=false")) {
+      assertThatThrownBy(() -> node.call(SampleNode.ADMIN, "CreateStore", create))
+          .hasMessageContaining("annotating a store needs cluster version 0.4");
+      assertThatThrownBy(() -> node.call(SampleNode.ADMIN, "AlterStore", alter))
+          .hasMessageContaining("annotating a store needs cluster version 0.4");
       assertThatThrownBy(() -> node.call(SampleNode.ADMIN, "UpdateMeta", count))
           .hasMessageContaining("needs cluster version 0.4, but 0.3 is active");
       assertThatThrownBy(() -> node.call(SampleNode.ADMIN, "CreateAccessKey", "account: 'log'"))

@@ -141,7 +141,10 @@ class ArchitectureTest {
   void everyPackageIsNullMarked() {
     classes()
         .that()
-        .resideOutsideOfPackages("io.tideline.proto.v1..", "io.tideline.proto.internal..")
+        .resideOutsideOfPackages(
+            "io.tideline.proto.v1..",
+            "io.tideline.proto.internal..",
+            "io.tideline.server.tablestore.proto")
         .should(be(areNullMarked()))
         .because("NullAway checks marked packages only")
         .check(MAIN);

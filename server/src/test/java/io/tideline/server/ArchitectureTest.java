@@ -19,6 +19,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.tideline.server.node.TidelineServer;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -209,12 +210,13 @@ final class ArchitectureTest {
 
   @Test
   void noPackageHasTooManySourceFiles() {
-    sourceFilesByPackage()
-        .forEach(
-            (name, files) ->
-                assertThat(files.size())
-                    .as("source files of %s", name)
-                    .isLessThanOrEqualTo(PACKAGE_FILES_MAX));
+    Map<String, Set<String>> written = new HashMap<>(sourceFilesByPackage());
+    written.remove(SERVER + ".tablestore.proto"); // generated
+    written.forEach(
+        (name, files) ->
+            assertThat(files.size())
+                .as("source files of %s", name)
+                .isLessThanOrEqualTo(PACKAGE_FILES_MAX));
   }
 
   @Test

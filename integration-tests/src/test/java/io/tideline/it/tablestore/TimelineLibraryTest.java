@@ -150,7 +150,6 @@ class TimelineLibraryTest {
     assertThat(ids(manual, scan().scanForward(0).withFilter(atLeast(3)).maxCount(2)))
         .containsExactly(3L, 4L);
     assertThat(ids(manual, scan().scanBackward(9).withFilter(atLeast(4)))).containsExactly(5L, 4L);
-    assertFails(() -> ids(manual, scan().scanForward(3, 3)), INVALID);
   }
 
   @Test

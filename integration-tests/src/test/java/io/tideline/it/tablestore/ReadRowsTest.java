@@ -4,6 +4,7 @@ import static io.tideline.it.tablestore.GatewayNodes.assertRefused;
 import static io.tideline.server.node.TestNode.timeline;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.alicloud.openservices.tablestore.ClientConfiguration;
 import com.alicloud.openservices.tablestore.SyncClient;
 import com.alicloud.openservices.tablestore.core.protocol.OTSProtocolBuilder;
 import com.alicloud.openservices.tablestore.model.BatchGetRowRequest;
@@ -11,6 +12,7 @@ import com.alicloud.openservices.tablestore.model.BatchGetRowResponse;
 import com.alicloud.openservices.tablestore.model.Column;
 import com.alicloud.openservices.tablestore.model.ColumnValue;
 import com.alicloud.openservices.tablestore.model.CreateTableRequest;
+import com.alicloud.openservices.tablestore.model.DefaultRetryStrategy;
 import com.alicloud.openservices.tablestore.model.Direction;
 import com.alicloud.openservices.tablestore.model.GetRangeRequest;
 import com.alicloud.openservices.tablestore.model.GetRangeResponse;
@@ -22,6 +24,7 @@ import com.alicloud.openservices.tablestore.model.PrimaryKeyType;
 import com.alicloud.openservices.tablestore.model.PrimaryKeyValue;
 import com.alicloud.openservices.tablestore.model.PutRowRequest;
 import com.alicloud.openservices.tablestore.model.RangeRowQueryCriteria;
+import com.alicloud.openservices.tablestore.model.RetryStrategy;
 import com.alicloud.openservices.tablestore.model.Row;
 import com.alicloud.openservices.tablestore.model.RowPutChange;
 import com.alicloud.openservices.tablestore.model.SingleRowQueryCriteria;
@@ -40,8 +43,10 @@ import com.alicloud.openservices.tablestore.model.filter.SingleColumnValueFilter
 import com.alicloud.openservices.tablestore.model.filter.SingleColumnValueRegexFilter;
 import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.GetRequest;
+import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.RecallRequest;
 import io.tideline.proto.v1.TrimRequest;
+import io.tideline.proto.v1.Value;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -68,10 +73,27 @@ final class ReadRowsTest {
   private static GatewayNodes nodes;
   private static SyncClient client;
 
+  /** It does not ask again. */
+  private static SyncClient impatient;
+
   @BeforeAll
   static void start() throws Exception {
-    nodes = GatewayNodes.start(directory, 1);
+    nodes = GatewayNodes.start(directory, 1, "memory.call_bytes=8MiB");
     client = nodes.client();
+    ClientConfiguration once = GatewayNodes.configuration();
+    once.setRetryStrategy(
+        new DefaultRetryStrategy() {
+          @Override
+          public RetryStrategy clone() {
+            return this;
+          }
+
+          @Override
+          public long nextPause(String action, Exception failure) {
+            return 0;
+          }
+        });
+    impatient = nodes.newClient(0, GatewayNodes.INSTANCE, once);
     create("wide");
     put(
         "wide",
@@ -175,6 +197,27 @@ final class ReadRowsTest {
             passes(
                 extracts("(|)".repeat(60) + "!", CastType.VT_STRING, ColumnValue.fromString(""))))
         .isFalse();
+  }
+
+  @Test
+  void aLongValueDoesNotStopARangeWithARegularExpression() {
+    create("texts");
+    put("texts", "t", Map.of("e", ColumnValue.fromString("x".repeat(200_000) + "id:42")));
+    RangeRowQueryCriteria range = range("texts", Direction.FORWARD, FIRST, LAST);
+    range.setFilter(extracts("id:(\\d{1,400})", CastType.VT_INTEGER, ColumnValue.fromLong(42)));
+    assertThat(page(range).getRows()).hasSize(1);
+  }
+
+  @Test
+  void theMemoryOfFiltersIsCounted() {
+    ColumnValueFilter one = extracts("a", CastType.VT_STRING, ColumnValue.fromString("a"));
+    BatchGetRowRequest request = new BatchGetRowRequest();
+    for (int i = 0; i < 20; i++) {
+      MultiRowQueryCriteria table = keys("absent" + i, 1);
+      table.setFilter(of(LogicOperator.OR, Collections.nCopies(32, one)));
+      request.addMultiRowQueryCriteria(table);
+    }
+    assertRefused(() -> impatient.batchGetRow(request), "OTSServerBusy", "bytes");
   }
 
   @Test
@@ -290,6 +333,54 @@ final class ReadRowsTest {
   }
 
   @Test
+  void aBatchKeepsOnlyTheColumnsAskedFor() {
+    create("bulky");
+    put("bulky", "t", Map.of("v", ColumnValue.fromBinary(new byte[200_000])));
+    MultiRowQueryCriteria onlyKeys = keys("bulky", 0);
+    Collections.nCopies(100, key("t", 1)).forEach(onlyKeys::addRow);
+    onlyKeys.addColumnsToGet("id");
+    BatchGetRowRequest request = new BatchGetRowRequest();
+    request.addMultiRowQueryCriteria(onlyKeys);
+    assertThat(impatient.batchGetRow(request).getSucceedRows()).hasSize(100);
+  }
+
+  @Test
+  void rowsOfManyColumnsNeedNoMoreMemoryThanAPage() {
+    create("columns");
+    Message.Builder row = Message.newBuilder();
+    for (int i = 0; i < 1_000; i++) {
+      row.putFields("c" + i, Value.newBuilder().setBoolValue(true).build());
+    }
+    BatchAppendRequest.Builder appends = BatchAppendRequest.newBuilder().setStore("test-columns");
+    for (int i = 0; i < 50; i++) {
+      appends.addItemsBuilder().setTimeline(timeline("t")).setMessage(row);
+    }
+    for (int i = 0; i < 7; i++) {
+      var _ = nodes.node().timelines().batchAppend(appends.build());
+    }
+    assertThat(
+            pages(range("columns", Direction.FORWARD, FIRST, LAST)).stream().flatMap(List::stream))
+        .hasSize(350);
+  }
+
+  @Test
+  void aRangeGoesOnAtANativeNameThatIsTooLongForAKey() {
+    create("names");
+    List<String> names = List.of("a", "b".repeat(2_000), "c");
+    names.forEach(name -> nodes.node().append("test-names", name, "hello"));
+    List<PrimaryKey> keys = names.stream().map(name -> key(name, 1)).toList();
+    for (boolean isForward : List.of(true, false)) {
+      RangeRowQueryCriteria range =
+          isForward
+              ? range("names", Direction.FORWARD, FIRST, LAST)
+              : range("names", Direction.BACKWARD, LAST, FIRST);
+      range.setLimit(1);
+      assertThat(pages(range).stream().flatMap(List::stream).map(Row::getPrimaryKey))
+          .isEqualTo(isForward ? keys : keys.reversed());
+    }
+  }
+
+  @Test
   void emptyPagesLeadOnThroughManyTimelinesAndRows() {
     create("sparse");
     for (int batch = 0; batch < 7; batch++) {
@@ -399,7 +490,7 @@ final class ReadRowsTest {
     return filter;
   }
 
-  private static Filter extracts(String regex, CastType type, ColumnValue value) {
+  private static ColumnValueFilter extracts(String regex, CastType type, ColumnValue value) {
     return new SingleColumnValueRegexFilter(
         "e", new RegexRule(regex, type), SingleColumnValueRegexFilter.CompareOperator.EQUAL, value);
   }

@@ -246,6 +246,9 @@ final class LocalCallsTest {
       for (LocalRequest request : List.of(late, gone)) {
         assertThat(request.remainingMillis()).isZero();
         assertFails(ERROR_REASON_DEADLINE_EXCEEDED, () -> append(request, "late"));
+        try (LocalCalls.Scope scope = request.scope()) {
+          assertFails(ERROR_REASON_DEADLINE_EXCEEDED, () -> scope.work(1 << 20));
+        }
       }
     }
     assertThat(node.scanned("im", "late")).isZero();

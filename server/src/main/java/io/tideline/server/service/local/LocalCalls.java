@@ -20,6 +20,15 @@ public interface LocalCalls {
 
   /** Calls whose replies, and whatever else they reserve, count only until it is closed. */
   interface Scope extends LocalCalls, AutoCloseable {
+    /**
+     * Notes work of the adapter itself, so that much of it takes turns with that of calls. One
+     * thread does such work in a scope, after the scope's calls, and then closes it.
+     *
+     * @param bytes that are looked at, or what takes as long
+     * @throws FailureException DEADLINE_EXCEEDED once nobody waits for the answer
+     */
+    void work(long bytes);
+
     @Override
     void close();
   }

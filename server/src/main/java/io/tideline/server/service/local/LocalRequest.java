@@ -15,6 +15,7 @@ import io.tideline.server.access.MethodRule;
 import io.tideline.server.access.Permit;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.call.RequestMemory;
 import io.tideline.server.service.error.CallErrors;
 import io.tideline.server.trace.Trace;
@@ -123,6 +124,16 @@ public final class LocalRequest implements LocalCalls, AutoCloseable {
     memory.close();
   }
 
+  /** Its context only tells when the request is over; no call is made with it. */
+  private Pace newPace() {
+    Context before = lifetime.attach();
+    try {
+      return new Pace(door.runner.newContext(deadline, Permit.OPEN));
+    } finally {
+      lifetime.detach(before);
+    }
+  }
+
   private CallContext admit(MethodRule rule) {
     // While it starts, the node's accounts are those of the last flush.
     door.runner.requireServing();
@@ -153,6 +164,22 @@ public final class LocalRequest implements LocalCalls, AutoCloseable {
   /** Holds the memory of its replies. */
   private final class Part implements Scope {
     private final RequestMemory.Part held = memory.newPart();
+
+    /** Null until there is work. */
+    private @Nullable Pace pace;
+
+    @Override
+    public void work(long bytes) {
+      if (pace == null) {
+        pace = newPace();
+      }
+      try {
+        pace.work(bytes);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw CallErrors.toFailure(e).toException();
+      }
+    }
 
     @Override
     public <Q extends Message, R extends Message> R call(MethodDescriptor<Q, R> method, Q request) {
@@ -204,6 +231,9 @@ public final class LocalRequest implements LocalCalls, AutoCloseable {
 
     @Override
     public void close() {
+      if (pace != null) {
+        pace.close();
+      }
       held.release();
     }
   }

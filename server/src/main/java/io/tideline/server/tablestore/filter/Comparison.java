@@ -8,12 +8,13 @@ import io.tideline.server.tablestore.wire.PlainBuffer;
 import io.tideline.server.tablestore.wire.Row;
 import io.tideline.server.tablestore.wire.Variant;
 import java.util.List;
+import java.util.function.BiPredicate;
 import java.util.function.IntPredicate;
-import java.util.function.Predicate;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Compares one column with a constant. Values of different types are unequal and unordered. */
-final class Comparison implements Predicate<Row> {
+final class Comparison implements BiPredicate<Row, LongConsumer> {
 
   private final String column;
   private final SingleFilter.Comparator comparator;
@@ -33,13 +34,13 @@ final class Comparison implements Predicate<Row> {
   }
 
   @Override
-  public boolean test(Row row) {
+  public boolean test(Row row, LongConsumer work) {
     Variant value = find(row.columns());
     if (value == null) {
       value = find(row.key());
     }
     if (value != null && extraction != null) {
-      value = extraction.from(column, value);
+      value = extraction.from(value, work);
     }
     return switch (comparator) {
       case EXIST -> value != null;

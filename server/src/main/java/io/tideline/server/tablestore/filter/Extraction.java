@@ -7,6 +7,7 @@ import com.google.re2j.PatternSyntaxException;
 import io.tideline.server.tablestore.proto.SingleFilter;
 import io.tideline.server.tablestore.wire.OtsException;
 import io.tideline.server.tablestore.wire.Variant;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,8 +25,8 @@ final class Extraction {
   /** Its matcher recurses along a program, so the size of one must fit the stack. */
   private static final int PROGRAM_SIZE_MAX = 1_000;
 
-  /** About a second. */
-  private static final long STEPS_MAX = 1L << 26;
+  /** A step of a program takes as long as to look at so many bytes. */
+  private static final long STEP_BYTES = 4;
 
   private static final Pattern COUNT = Pattern.compile("(\\)|\\\\E)?\\{(?:\\d+,)?(\\d{1,9}),?\\}");
   private static final Pattern DECIMAL =
@@ -45,26 +46,53 @@ final class Extraction {
   }
 
   /** Null unless the value is a string that matches, and the match is of the type to cast to. */
-  @Nullable Variant from(String column, Variant value) {
+  @Nullable Variant from(Variant value, LongConsumer work) {
     if (!(value instanceof Variant.Text(ByteString utf8))) {
       return null;
     }
-    long bytesMax = STEPS_MAX / pattern.programSize();
-    if (utf8.size() > bytesMax) {
-      throw OtsException.invalid(
-          "The column %s has %d bytes; the limit for this regular expression is %d."
-              .formatted(column, utf8.size(), bytesMax));
-    }
-    Matcher matcher = pattern.matcher(utf8.toStringUtf8());
+    Matcher matcher = matcher(pattern, utf8.toStringUtf8(), work);
     String found = matcher.find() ? matcher.group(Math.min(1, pattern.groupCount())) : null;
     if (found == null) {
       return null;
     }
     return switch (cast) {
       case STRING -> Variant.Text.of(found);
-      case DOUBLE -> DECIMAL.matches(found) ? new Variant.Real(Double.parseDouble(found)) : null;
+      case DOUBLE ->
+          matcher(DECIMAL, found, work).matches()
+              ? new Variant.Real(Double.parseDouble(found))
+              : null;
       case INTEGER -> integer(found);
     };
+  }
+
+  private static Matcher matcher(Pattern pattern, String text, LongConsumer work) {
+    return pattern.matcher(new PacedText(text, STEP_BYTES * pattern.programSize(), work));
+  }
+
+  /** A matcher cannot be interrupted, but it asks for each character. */
+  private record PacedText(String text, long characterBytes, LongConsumer work)
+      implements CharSequence {
+
+    @Override
+    public char charAt(int index) {
+      work.accept(characterBytes);
+      return text.charAt(index);
+    }
+
+    @Override
+    public int length() {
+      return text.length();
+    }
+
+    @Override
+    public CharSequence subSequence(int start, int end) {
+      return text.substring(start, end);
+    }
+
+    @Override
+    public String toString() {
+      return text;
+    }
   }
 
   private static @Nullable Variant integer(String text) {

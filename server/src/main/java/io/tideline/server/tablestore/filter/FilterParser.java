@@ -14,7 +14,8 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Predicate;
+import java.util.function.BiPredicate;
+import java.util.function.LongConsumer;
 
 /** Reads one filter, within the limits of its size. */
 final class FilterParser {
@@ -53,7 +54,7 @@ final class FilterParser {
           "A column pagination needs an offset of 0 or more and a limit of 1 or more, not %d and %d."
               .formatted(page.getOffset(), page.getLimit()));
     }
-    return new RowFilter(row -> true, page.getOffset(), page.getLimit(), Set.of(), 0);
+    return new RowFilter((_, _) -> true, page.getOffset(), page.getLimit(), Set.of(), 0);
   }
 
   RowFilter condition(ByteString bytes) {
@@ -61,11 +62,11 @@ final class FilterParser {
   }
 
   private RowFilter ofRows(ColumnFilter filter) {
-    Predicate<Row> predicate = predicate(filter, 1);
+    BiPredicate<Row, LongConsumer> predicate = predicate(filter, 1);
     return new RowFilter(predicate, 0, Integer.MAX_VALUE, columns, heapBytes);
   }
 
-  private Predicate<Row> predicate(ColumnFilter filter, int depth) {
+  private BiPredicate<Row, LongConsumer> predicate(ColumnFilter filter, int depth) {
     if (depth > DEPTH_MAX) {
       throw OtsException.invalid("The filter is nested more than " + DEPTH_MAX + " deep.");
     }
@@ -87,7 +88,7 @@ final class FilterParser {
     };
   }
 
-  private Predicate<Row> composite(CompositeFilter filter, int depth) {
+  private BiPredicate<Row, LongConsumer> composite(CompositeFilter filter, int depth) {
     boolean isNot = filter.getOperator() == CompositeFilter.Operator.NOT;
     int count = filter.getFiltersCount();
     if (isNot ? count != 1 : count < 2) {
@@ -95,14 +96,14 @@ final class FilterParser {
           "The operator %s needs %s, not %d."
               .formatted(filter.getOperator(), isNot ? "1 filter" : "2 filters or more", count));
     }
-    List<Predicate<Row>> operands = new ArrayList<>();
+    List<BiPredicate<Row, LongConsumer>> operands = new ArrayList<>();
     for (ColumnFilter operand : filter.getFiltersList()) {
       operands.add(predicate(operand, depth + 1));
     }
     return switch (filter.getOperator()) {
       case NOT -> operands.getFirst().negate();
-      case AND -> operands.stream().reduce(Predicate::and).orElseThrow();
-      case OR -> operands.stream().reduce(Predicate::or).orElseThrow();
+      case AND -> operands.stream().reduce(BiPredicate::and).orElseThrow();
+      case OR -> operands.stream().reduce(BiPredicate::or).orElseThrow();
     };
   }
 

@@ -6,23 +6,24 @@ import io.tideline.server.tablestore.wire.OtsException;
 import io.tideline.server.tablestore.wire.Row;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Predicate;
+import java.util.function.BiPredicate;
+import java.util.function.LongConsumer;
 
 /** Says which rows pass, or which of their columns. It is immutable. */
 public final class RowFilter {
 
   /** Lets everything pass. */
   public static final RowFilter NONE =
-      new RowFilter(row -> true, 0, Integer.MAX_VALUE, Set.of(), 0);
+      new RowFilter((_, _) -> true, 0, Integer.MAX_VALUE, Set.of(), 0);
 
-  private final Predicate<Row> predicate;
+  private final BiPredicate<Row, LongConsumer> predicate;
   private final int columnOffset;
   private final int columnLimit;
   private final Set<String> columns;
   private final long heapBytes;
 
   RowFilter(
-      Predicate<Row> predicate,
+      BiPredicate<Row, LongConsumer> predicate,
       int columnOffset,
       int columnLimit,
       Set<String> columns,
@@ -55,10 +56,10 @@ public final class RowFilter {
   /**
    * A filter sees key columns too. For a row that is absent, pass one without any cell.
    *
-   * @throws OtsException if a value is too long for a regular expression
+   * @param work told of what regular expressions cost, in bytes; may wait, and may throw to end it
    */
-  public boolean matches(Row row) {
-    return predicate.test(row);
+  public boolean matches(Row row, LongConsumer work) {
+    return predicate.test(row, work);
   }
 
   /** The names of those that it compares. */

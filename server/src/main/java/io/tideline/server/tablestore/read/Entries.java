@@ -24,9 +24,6 @@ final class Entries {
 
   /** Tablestore's replies have no way to say that rows which were asked for have expired. */
   static void tellTrimmed(Call call) {
-    // The rows of a batch are read by several threads.
-    synchronized (call.replyHeaders()) {
-      call.replyHeaders().put("x-tideline-coverage", "TRIMMED");
-    }
+    call.replyHeaders().put("x-tideline-coverage", "TRIMMED");
   }
 }

@@ -30,15 +30,17 @@ final class MetaRange {
       // One more, for the next key.
       request.setLimit(
           page.isFull() ? 1 : Math.min(page.rowsToFetch() + 1, Limits.PAGE_ENTRIES_MAX));
-      ListMetaResponse listed = node.call(MetaServiceGrpc.getListMetaMethod(), request.build());
-      for (Meta meta : listed.getMetasList()) {
-        RowKey key = RowKey.of(meta.getTimeline(), 0);
-        if (page.isFull()) {
-          return Optional.of(key);
+      try (LocalCalls.Scope scope = node.scope()) {
+        ListMetaResponse listed = scope.call(MetaServiceGrpc.getListMetaMethod(), request.build());
+        for (Meta meta : listed.getMetasList()) {
+          RowKey key = RowKey.of(meta.getTimeline(), 0);
+          if (page.isFull()) {
+            return Optional.of(key);
+          }
+          page.offer(key, meta.getFields(), meta.getUpdateTimeMs(), scope::work);
         }
-        page.offer(key, meta.getFields(), meta.getUpdateTimeMs());
+        request.setPageToken(listed.getNextPageToken());
       }
-      request.setPageToken(listed.getNextPageToken());
     } while (!request.getPageToken().isEmpty());
     return Optional.empty();
   }

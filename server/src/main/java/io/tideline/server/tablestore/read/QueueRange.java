@@ -14,6 +14,7 @@ import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.local.LocalCalls;
 import io.tideline.server.tablestore.call.Call;
 import io.tideline.server.tablestore.call.Failures;
 import io.tideline.server.tablestore.table.RowKey;
@@ -78,30 +79,34 @@ final class QueueRange {
     long lowest = range.lowestId(timeline);
     long highest = range.highestId(timeline);
     while (Math.max(lowest, Entries.firstId(range.table())) <= Math.min(highest, Entries.LAST_ID)) {
-      ScanResponse scanned =
-          page.isFull() ? null : unlessBusy(request(timeline, lowest, highest, read)).orElse(null);
-      if (scanned == null) {
-        return Optional.of(RowKey.of(timeline, range.isBackward() ? highest : lowest));
-      }
-      if (scanned.getCoverage().getStatus() == CoverageStatus.COVERAGE_STATUS_TRIMMED) {
-        Entries.tellTrimmed(call);
-      }
-      for (Entry entry : scanned.getEntriesList()) {
-        RowKey key = RowKey.of(timeline, entry.getSequenceId());
-        if (page.isFull()) {
-          return Optional.of(key);
-        } else if (Entries.isRow(entry)) {
-          page.offer(key, entry.getMessage(), entry.getAppendTimeMs());
-        } else {
-          page.skip(entry.getSerializedSize());
+      try (LocalCalls.Scope scope = call.node().scope()) {
+        ScanResponse scanned =
+            page.isFull()
+                ? null
+                : unlessBusy(request(timeline, lowest, highest, read), scope).orElse(null);
+        if (scanned == null) {
+          return Optional.of(RowKey.of(timeline, range.isBackward() ? highest : lowest));
         }
-      }
-      if (!scanned.getCoverage().getHasMore()) {
-        break;
-      } else if (range.isBackward()) {
-        highest = scanned.getCoverage().getNextSequenceId();
-      } else {
-        lowest = scanned.getCoverage().getNextSequenceId();
+        if (scanned.getCoverage().getStatus() == CoverageStatus.COVERAGE_STATUS_TRIMMED) {
+          Entries.tellTrimmed(call);
+        }
+        for (Entry entry : scanned.getEntriesList()) {
+          RowKey key = RowKey.of(timeline, entry.getSequenceId());
+          if (page.isFull()) {
+            return Optional.of(key);
+          } else if (Entries.isRow(entry)) {
+            page.offer(key, entry.getMessage(), entry.getAppendTimeMs(), scope::work);
+          } else {
+            page.skip(entry.getSerializedSize());
+          }
+        }
+        if (!scanned.getCoverage().getHasMore()) {
+          break;
+        } else if (range.isBackward()) {
+          highest = scanned.getCoverage().getNextSequenceId();
+        } else {
+          lowest = scanned.getCoverage().getNextSequenceId();
+        }
       }
     }
     page.endTimeline();
@@ -133,9 +138,9 @@ final class QueueRange {
    * Empty if the page is to end here. One that needs more calls or memory than its account has
    * would otherwise fail however often it is repeated.
    */
-  private Optional<ScanResponse> unlessBusy(ScanRequest request) {
+  private Optional<ScanResponse> unlessBusy(ScanRequest request, LocalCalls scope) {
     try {
-      return Optional.of(call.node().call(TimelineServiceGrpc.getScanMethod(), request));
+      return Optional.of(scope.call(TimelineServiceGrpc.getScanMethod(), request));
     } catch (FailureException e) {
       if (page.hasProgress() && Failures.of(e.failure()).code() == OtsCode.SERVER_BUSY) {
         return Optional.empty();

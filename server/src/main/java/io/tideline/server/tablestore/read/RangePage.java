@@ -9,6 +9,7 @@ import io.tideline.server.tablestore.wire.Row;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongConsumer;
 
 /**
  * The rows of one GetRange. It is full with the client's limit of rows, or once it has cost enough,
@@ -66,16 +67,17 @@ final class RangePage {
     return Math.clamp(Math.min(wanted, EXAMINED_MAX - examined), 1, Limits.PAGE_ENTRIES_MAX);
   }
 
+  /** Parsed, a reply of many small columns is twenty times as large. */
   int bytesToFetch() {
-    return Math.clamp(BYTES_MAX - bytes, 1, Limits.PAGE_BYTES_MAX);
+    return Math.clamp(BYTES_MAX - bytes, 1, Limits.PAGE_BYTES_DEFAULT);
   }
 
   /** Takes what is wanted of a row. */
-  void offer(RowKey key, Message content, long timeMillis) {
+  void offer(RowKey key, Message content, long timeMillis, LongConsumer work) {
     long size = RowSizes.wireBytes(table, key, content);
     examined++;
     bytes += size;
-    Optional<Row> row = selection.apply(key.toCells(table), content, timeMillis);
+    Optional<Row> row = selection.apply(key.toCells(table), content, timeMillis, work);
     if (row.isPresent()) {
       rows.add(row.get());
       unreservedBytes += size;

@@ -61,7 +61,8 @@ public final class ReadActions {
   }
 
   private GetRowReply getRow(GetRowRequest request, Call call) {
-    ByteString row = row(request.getTable(), request.getKey(), Selection.of(request), call);
+    ByteString row =
+        row(request.getTable(), request.getKey(), Selection.of(request, call.node()), call);
     return GetRowReply.newBuilder().setConsumed(NOTHING_CONSUMED).setRow(row).build();
   }
 
@@ -77,7 +78,7 @@ public final class ReadActions {
       if (table.getKeysCount() == 0) {
         throw OtsException.invalid("No row is named for the table " + table.getTable() + ".");
       }
-      Selection selection = Selection.of(table);
+      Selection selection = Selection.of(table, call.node());
       for (ByteString key : table.getKeysList()) {
         reads.add(() -> result(() -> row(table.getTable(), key, selection, call), bytes));
       }
@@ -129,7 +130,7 @@ public final class ReadActions {
   }
 
   private GetRangeReply getRange(GetRangeRequest request, Call call) {
-    Selection selection = Selection.of(request);
+    Selection selection = Selection.of(request, call.node());
     int limit = request.hasLimit() ? request.getLimit() : Integer.MAX_VALUE;
     if (limit <= 0) {
       throw OtsException.invalid("The limit must be 1 or more, not " + limit + ".");

@@ -2,6 +2,7 @@ package io.tideline.server.tablestore.read;
 
 import com.google.protobuf.ByteString;
 import io.tideline.proto.v1.Message;
+import io.tideline.server.service.local.LocalCalls;
 import io.tideline.server.tablestore.filter.RowFilter;
 import io.tideline.server.tablestore.proto.BatchGetRowRequest;
 import io.tideline.server.tablestore.proto.GetRangeRequest;
@@ -14,6 +15,7 @@ import io.tideline.server.tablestore.wire.Row;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +41,8 @@ final class Selection {
       String endColumn,
       @Nullable TimeRange timeRange,
       @Nullable Integer maxVersions,
-      @Nullable ByteString filter) {
+      @Nullable ByteString filter,
+      LocalCalls node) {
     if (names.size() > COLUMNS_MAX) {
       throw OtsException.invalid(
           "The read names %d columns; the limit is %d.".formatted(names.size(), COLUMNS_MAX));
@@ -55,9 +58,10 @@ final class Selection {
     this.endColumn = endColumn;
     this.times = timeRange == null ? _ -> true : times(timeRange);
     this.filter = filter == null ? RowFilter.NONE : RowFilter.parse(filter);
+    node.reserve(this.filter.heapBytes());
   }
 
-  static Selection of(GetRowRequest request) {
+  static Selection of(GetRowRequest request, LocalCalls node) {
     refuseUnsupported(request.hasTransaction(), List.of(request.getToken()));
     return new Selection(
         request.getColumnsList(),
@@ -65,10 +69,11 @@ final class Selection {
         request.getEndColumn(),
         request.hasTimeRange() ? request.getTimeRange() : null,
         request.hasMaxVersions() ? request.getMaxVersions() : null,
-        request.hasFilter() ? request.getFilter() : null);
+        request.hasFilter() ? request.getFilter() : null,
+        node);
   }
 
-  static Selection of(GetRangeRequest request) {
+  static Selection of(GetRangeRequest request, LocalCalls node) {
     refuseUnsupported(request.hasTransaction(), List.of(request.getToken()));
     return new Selection(
         request.getColumnsList(),
@@ -76,10 +81,11 @@ final class Selection {
         request.getEndColumn(),
         request.hasTimeRange() ? request.getTimeRange() : null,
         request.hasMaxVersions() ? request.getMaxVersions() : null,
-        request.hasFilter() ? request.getFilter() : null);
+        request.hasFilter() ? request.getFilter() : null,
+        node);
   }
 
-  static Selection of(BatchGetRowRequest.TableKeys request) {
+  static Selection of(BatchGetRowRequest.TableKeys request, LocalCalls node) {
     refuseUnsupported(false, request.getTokensList());
     return new Selection(
         request.getColumnsList(),
@@ -87,7 +93,8 @@ final class Selection {
         request.getEndColumn(),
         request.hasTimeRange() ? request.getTimeRange() : null,
         request.hasMaxVersions() ? request.getMaxVersions() : null,
-        request.hasFilter() ? request.getFilter() : null);
+        request.hasFilter() ? request.getFilter() : null,
+        node);
   }
 
   private static void refuseUnsupported(boolean hasTransaction, List<ByteString> tokens) {
@@ -114,7 +121,7 @@ final class Selection {
    * What is wanted of a row. It is left out if it has columns and none is wanted, unless a key
    * column is. The filter sees the key and the wanted columns.
    */
-  Optional<Row> apply(List<Cell> key, Message content, long timeMillis) {
+  Optional<Row> apply(List<Cell> key, Message content, long timeMillis, LongConsumer work) {
     if (!times.test(timeMillis)) {
       return Optional.empty();
     }
@@ -124,7 +131,9 @@ final class Selection {
         wanted.isEmpty()
             && !(all.isEmpty() && names.isEmpty())
             && key.stream().map(Cell::name).noneMatch(names::contains);
-    return hasNothing ? Optional.empty() : Optional.of(Row.of(key, wanted)).filter(filter::matches);
+    return hasNothing
+        ? Optional.empty()
+        : Optional.of(Row.of(key, wanted)).filter(row -> filter.matches(row, work));
   }
 
   private boolean isWanted(Cell column) {

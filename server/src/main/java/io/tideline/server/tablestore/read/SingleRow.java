@@ -9,6 +9,7 @@ import io.tideline.proto.v1.Meta;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.server.service.error.FailureException;
+import io.tideline.server.service.local.LocalCalls;
 import io.tideline.server.tablestore.call.Call;
 import io.tideline.server.tablestore.table.RowKey;
 import io.tideline.server.tablestore.table.Table;
@@ -30,8 +31,11 @@ record SingleRow(Table table, Selection selection, Call call) {
     if (cells.stream().anyMatch(Bound::isEmpty)) {
       return ByteString.EMPTY;
     }
-    try {
-      return table.kind() == Table.Kind.ROWS ? meta(key) : entry(key);
+    // A batch keeps only what is wanted of each row.
+    try (LocalCalls.Scope scope = call.node().scope()) {
+      ByteString row = table.kind() == Table.Kind.ROWS ? meta(key, scope) : entry(key, scope);
+      call.node().reserve(row.size());
+      return row;
     } catch (FailureException e) {
       return switch (e.failure().reason()) {
         case ERROR_REASON_ENTRY_NOT_FOUND, ERROR_REASON_META_NOT_FOUND -> ByteString.EMPTY;
@@ -44,14 +48,14 @@ record SingleRow(Table table, Selection selection, Call call) {
     }
   }
 
-  private ByteString meta(RowKey key) {
+  private ByteString meta(RowKey key, LocalCalls.Scope scope) {
     GetMetaRequest request =
         GetMetaRequest.newBuilder().setStore(table.storeName()).setTimeline(key.timeline()).build();
-    Meta meta = call.node().call(MetaServiceGrpc.getGetMetaMethod(), request).getMeta();
-    return row(key, meta.getFields(), meta.getUpdateTimeMs());
+    Meta meta = scope.call(MetaServiceGrpc.getGetMetaMethod(), request).getMeta();
+    return row(key, meta.getFields(), meta.getUpdateTimeMs(), scope);
   }
 
-  private ByteString entry(RowKey key) {
+  private ByteString entry(RowKey key, LocalCalls.Scope scope) {
     if (key.sequenceId() < Entries.firstId(table) || key.sequenceId() > Entries.LAST_ID) {
       return ByteString.EMPTY;
     }
@@ -61,16 +65,16 @@ record SingleRow(Table table, Selection selection, Call call) {
             .setTimeline(key.timeline())
             .setSequenceId(key.sequenceId())
             .build();
-    Entry entry = call.node().call(TimelineServiceGrpc.getGetMethod(), request).getEntry();
+    Entry entry = scope.call(TimelineServiceGrpc.getGetMethod(), request).getEntry();
     return Entries.isRow(entry)
-        ? row(key, entry.getMessage(), entry.getAppendTimeMs())
+        ? row(key, entry.getMessage(), entry.getAppendTimeMs(), scope)
         : ByteString.EMPTY;
   }
 
-  private ByteString row(RowKey key, Message content, long timeMillis) {
-    call.node().reserve(RowSizes.heapBytes(RowSizes.wireBytes(table, key, content)));
+  private ByteString row(RowKey key, Message content, long timeMillis, LocalCalls.Scope scope) {
+    scope.reserve(RowSizes.heapBytes(RowSizes.wireBytes(table, key, content)));
     return selection
-        .apply(key.toCells(table), content, timeMillis)
+        .apply(key.toCells(table), content, timeMillis, scope::work)
         .map(PlainBuffer::write)
         .orElse(ByteString.EMPTY);
   }

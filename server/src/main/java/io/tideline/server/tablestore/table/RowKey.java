@@ -35,7 +35,7 @@ public record RowKey(TimelineId timeline, long sequenceId, boolean isAutoIncreme
     int fields = table.store().getIdentifierSchemaCount();
     TimelineId.Builder timeline = TimelineId.newBuilder();
     for (int i = 0; i < fields; i++) {
-      timeline.addFields(field(columns.get(i), cells.get(i)));
+      timeline.addFields(sized(columns.get(i), field(columns.get(i), cells.get(i))));
     }
     if (table.kind() == Table.Kind.ROWS) {
       return of(timeline.build(), 0);
@@ -72,9 +72,9 @@ public record RowKey(TimelineId timeline, long sequenceId, boolean isAutoIncreme
       case Variant.Int(long value) when type == KeyColumn.Type.INTEGER ->
           field.setInt64Value(value).build();
       case Variant.Text(ByteString utf8) when type == KeyColumn.Type.STRING ->
-          field.setStringValue(sized(column, utf8).toStringUtf8()).build();
+          field.setStringValue(utf8.toStringUtf8()).build();
       case Variant.Blob(ByteString bytes) when type == KeyColumn.Type.BINARY ->
-          field.setBytesValue(sized(column, bytes)).build();
+          field.setBytesValue(bytes).build();
       case Variant.Placeholder placeholder ->
           throw OtsException.invalid(
               "The primary key column "
@@ -93,11 +93,13 @@ public record RowKey(TimelineId timeline, long sequenceId, boolean isAutoIncreme
     };
   }
 
-  private static ByteString sized(KeyColumn column, ByteString value) {
-    if (value.size() > VALUE_BYTES_MAX) {
+  /** Not for the bounds of ranges, which pass through longer identifiers of native writers. */
+  private static IdentifierValue sized(KeyColumn column, IdentifierValue value) {
+    int size = (value.hasBytesValue() ? value.getBytesValue() : value.getStringValueBytes()).size();
+    if (size > VALUE_BYTES_MAX) {
       throw OtsException.invalid(
           "The primary key column %s has %d bytes; the limit is %d."
-              .formatted(column.getName(), value.size(), VALUE_BYTES_MAX));
+              .formatted(column.getName(), size, VALUE_BYTES_MAX));
     }
     return value;
   }

@@ -73,7 +73,7 @@ record RowChange(
   /** Whether its conditions let it write where there is no row. */
   boolean allowsAbsent() {
     return existence != Condition.Existence.EXPECT_EXIST
-        && (condition == null || condition.matches(Row.of(List.of(), List.of())));
+        && (condition == null || condition.matches(Row.of(List.of(), List.of()), _ -> {}));
   }
 
   /** What it does to each field. Of two changes of one column, the later counts. */

@@ -84,7 +84,7 @@ final class RowUpdate {
       try (LocalCalls.Scope round = attempts.node().scope()) {
         Message present =
             new StoredRow(write, attempts.in(round)).read(condition.columns()).orElse(null);
-        if (present == null ? !mayBeAbsent : !condition.matches(toRow(present))) {
+        if (present == null ? !mayBeAbsent : !holds(condition, present)) {
           return send(Existence.EXISTENCE_REQUIRED, NEVER);
         }
         Optional<ByteString> written =
@@ -101,8 +101,11 @@ final class RowUpdate {
         "Other writes kept changing the columns of the condition. Nothing was written.");
   }
 
-  private Row toRow(Message fields) {
-    return Row.of(change.row().key(), Columns.toCells(fields, Cell.NO_TIME));
+  private boolean holds(RowFilter condition, Message fields) {
+    Row row = Row.of(change.row().key(), Columns.toCells(fields, Cell.NO_TIME));
+    try (LocalCalls.Scope matching = attempts.node().scope()) {
+      return condition.matches(row, matching::work);
+    }
   }
 
   private static Filter unchanged(Set<String> names, Message fields) {

@@ -36,7 +36,9 @@ final class TextQueries {
 
   private static final Pattern BLANKS = Pattern.compile("\\p{javaWhitespace}+");
 
-  private static final Pattern PUNCTUATION = Pattern.compile("\\p{P}+");
+  /** With signs such as "+" and "|". Some of Unicode's are emoji, which are words. */
+  private static final Pattern PUNCTUATION =
+      Pattern.compile("[\\p{P}\\p{Sm}\\p{Punct}&&[^\\p{IsExtended_Pictographic}]]+");
 
   /** A character of a wildcard, with its escape. */
   private static final Pattern WILDCARD_PART = Pattern.compile("\\\\.|.", Pattern.DOTALL);

@@ -49,6 +49,7 @@ import io.tideline.server.service.error.PartitionFailures;
 import io.tideline.server.service.routing.StoreProtos;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
+import io.tideline.server.service.validate.IndexSchemas;
 import io.tideline.server.service.validate.StoreValidator;
 import java.util.List;
 import java.util.Map;
@@ -195,6 +196,9 @@ public final class StoreCalls {
     }
     StoreOptions indexes = presentIndexes(request);
     StoreOptions options = schemas.of(settled(named(request)), indexes);
+    catalog
+        .find(request.getName())
+        .ifPresent(store -> IndexSchemas.validateIdentifiers(options, store.schema().size()));
     boolean isCountNew = request.getUpdateFieldsList().contains("replicas");
     boolean isTypeNew = request.getUpdateFieldsList().contains("storage_type");
     if (isCountNew) {

@@ -10,6 +10,7 @@ import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexFieldType;
 import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexSchema;
+import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TextAnalyzer;
 import io.tideline.proto.v1.TextFolding;
 import io.tideline.server.search.index.FieldSource;
@@ -58,6 +59,28 @@ public final class IndexSchemas {
         counted.build().getSerializedSize(),
         SearchLimits.SCHEMA_BYTES_MAX,
         "index fewer fields, or such with shorter names");
+  }
+
+  /** Refuses indexes that name a field which the store's identifier does not have. */
+  public static void validateIdentifiers(StoreOptions options, int identifierFields) {
+    FieldPath path = FieldPath.of("options");
+    validateIdentifiers(path.field("message_index"), options.getMessageIndex(), identifierFields);
+    validateIdentifiers(path.field("meta_index"), options.getMetaIndex(), identifierFields);
+  }
+
+  private static void validateIdentifiers(FieldPath path, IndexSchema schema, int count) {
+    for (int i = 0; i < schema.getFieldsCount(); i++) {
+      String name = schema.getFields(i).getName();
+      if (FieldSource.of(name) instanceof FieldSource.Identifier(int index) && index >= count) {
+        throw Check.refuse(
+            ERROR_REASON_INVALID_NAME,
+            path.field("fields").index(i).field("name"),
+            name,
+            "at most _identifier." + count,
+            "is \"%s\", but the store's identifier ends with _identifier.%d"
+                .formatted(name, count));
+      }
+    }
   }
 
   private static void validate(FieldPath path, IndexField field) {

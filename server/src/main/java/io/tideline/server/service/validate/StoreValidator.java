@@ -88,6 +88,7 @@ public final class StoreValidator {
     validateSchema(FieldPath.of("identifier_schema"), request.getIdentifierSchemaList());
     FieldPath options = FieldPath.of("options");
     validateOptions(options, request.getOptions(), ALTERABLE_FIELDS);
+    IndexSchemas.validateIdentifiers(request.getOptions(), request.getIdentifierSchemaCount());
     Check.known(
         options.field("sequence_mode"),
         request.getOptions().getSequenceMode(),

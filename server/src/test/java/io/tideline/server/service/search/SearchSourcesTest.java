@@ -34,7 +34,6 @@ final class SearchSourcesTest {
           field("text", INDEX_FIELD_TYPE_TEXT),
           field("tags", INDEX_FIELD_TYPE_KEYWORD),
           field("_identifier.1", INDEX_FIELD_TYPE_KEYWORD),
-          field("_identifier.2", INDEX_FIELD_TYPE_KEYWORD),
           field("_parsed.tags", INDEX_FIELD_TYPE_KEYWORD),
           field("_parsed.sizes", INDEX_FIELD_TYPE_DOUBLE),
           field("_parsed.at", INDEX_FIELD_TYPE_GEO_POINT));
@@ -70,7 +69,13 @@ final class SearchSourcesTest {
   @Test
   void fieldOfTheIdentifierComesFromNowhereElse() {
     assertThat(store.names(term("_identifier.1", "a"))).containsExactlyInAnyOrder("a1", "a2");
-    assertThat(store.total(Query.newBuilder().setExists("_identifier.2").build())).isZero();
+  }
+
+  @Test
+  void fieldBeyondTheIdentifierIsRefused() {
+    IndexSchema beyond = Searches.schema(field("_identifier.2", INDEX_FIELD_TYPE_KEYWORD));
+    assertRefused(ERROR_REASON_INVALID_NAME, () -> Searches.create(node, "beyond", beyond));
+    assertRefused(ERROR_REASON_INVALID_NAME, () -> store.alter(beyond));
   }
 
   @Test
@@ -111,7 +116,9 @@ final class SearchSourcesTest {
   void eachWordIsAPiece() {
     assertThat(store.names(eachWord("北京天气", 1))).containsExactlyInAnyOrder("a1", "z1");
     assertThat(store.names(eachWord("天气北京", 0))).containsExactly("a1");
-    assertThat(store.names(eachWord("world,hello", 0))).containsExactly("a2");
+    for (String sign : List.of(",", "+", "^", "～")) {
+      assertThat(store.names(eachWord("world" + sign + "hello", 0))).containsExactly("a2");
+    }
   }
 
   @Test

@@ -48,7 +48,6 @@ import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexFieldType;
-import io.tideline.proto.v1.StoreOptions;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -369,22 +368,7 @@ final class SearchTest {
   @Test
   void indexesShareTheStoresAndLeaveNativeFieldsAlone() {
     SearchTables shared = SearchTables.create(nodes.client(), "shared");
-    StoreOptions.Builder options = StoreOptions.newBuilder();
-    options
-        .getMetaIndexBuilder()
-        .addFieldsBuilder()
-        .setName("own")
-        .setType(IndexFieldType.INDEX_FIELD_TYPE_KEYWORD);
-    var _ =
-        nodes
-            .node()
-            .stores()
-            .alterStore(
-                AlterStoreRequest.newBuilder()
-                    .setName("test-shared")
-                    .setOptions(options)
-                    .addUpdateFields("meta_index")
-                    .build());
+    indexNatively("test-shared", "own", IndexFieldType.INDEX_FIELD_TYPE_KEYWORD);
     for (int id = 1; id <= 2; id++) {
       shared.put(shared.row("s", id).addColumn("own", text("x")).addColumn("both", text("y" + id)));
     }
@@ -414,6 +398,45 @@ final class SearchTest {
     assertThat(metaFields("test-shared")).containsExactly("own");
     assertThat(shared.ids("tideline_index", term("own", "x"))).containsExactly(1L, 2L);
     assertRefused(() -> shared.deleteIndex("tideline_index"), INVALID, "store's own index");
+  }
+
+  @Test
+  void fieldThatWasReplacedNativelyOutlivesItsSearchIndex() {
+    SearchTables replaced = SearchTables.create(nodes.client(), "replaced");
+    replaced.put(replaced.row("s", 1).addColumn("name", text("Blue door")));
+    replaced.createIndex("a", new FieldSchema("name", FieldType.KEYWORD));
+    indexNatively("test-replaced", "name", IndexFieldType.INDEX_FIELD_TYPE_TEXT);
+
+    assertRefused(() -> replaced.ids("a", prefix("name", "do")), INVALID, "changed natively");
+    assertThat(replaced.ids("tideline_index", match("name", "door"))).containsExactly(1L);
+    replaced.deleteIndex("a");
+    assertThat(metaFields("test-replaced")).containsExactly("name");
+  }
+
+  @Test
+  void infinityLiesBeyondTheLargestNumber() {
+    SearchTables far = SearchTables.create(nodes.client(), "far");
+    far.put(far.row("s", 1).addColumn("x", ColumnValue.fromDouble(-Double.MAX_VALUE)));
+    far.put(far.row("s", 2).addColumn("x", ColumnValue.fromDouble(Double.MAX_VALUE)));
+    far.createIndex(INDEX, new FieldSchema("x", FieldType.DOUBLE));
+
+    double infinity = Double.POSITIVE_INFINITY;
+    assertThat(far.ids(INDEX, range("x").greaterThan(-infinity).lessThan(infinity)))
+        .containsExactly(1L, 2L);
+    assertThat(far.ids(INDEX, range("x").greaterThanOrEqual(infinity))).isEmpty();
+  }
+
+  /** As the only field of the meta index. */
+  private static void indexNatively(String store, String field, IndexFieldType type) {
+    AlterStoreRequest.Builder request =
+        AlterStoreRequest.newBuilder().setName(store).addUpdateFields("meta_index");
+    request
+        .getOptionsBuilder()
+        .getMetaIndexBuilder()
+        .addFieldsBuilder()
+        .setName(field)
+        .setType(type);
+    var _ = nodes.node().stores().alterStore(request.build());
   }
 
   private static List<String> metaFields(String store) {

@@ -98,9 +98,9 @@ final class IndexCalls {
     if (timeToLive != -1 && timeToLive != timeToLive(table)) {
       throw OtsException.unsupported("a search index with another time to live than its table's");
     }
-    SearchIndex index = SearchIndex.of(table, added);
+    SearchIndex index = SearchIndex.of(SharedIndex.with(table, added), added);
     var _ = Sorts.of(index, index.schema().getSort());
-    return SharedIndex.with(table, added);
+    return index.table();
   }
 
   private static int timeToLive(Table table) {

@@ -102,6 +102,11 @@ record SearchIndex(
           "The search index %s has no indexed field '%s'. It has %s."
               .formatted(name, column, fields.keySet()));
     }
+    if (!SharedIndex.has(table, field)) {
+      throw OtsException.invalid(
+          "The field %s was dropped or changed natively. Delete the search index %s, and create it again."
+              .formatted(column, name));
+    }
     return field;
   }
 

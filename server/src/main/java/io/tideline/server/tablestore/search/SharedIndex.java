@@ -7,9 +7,10 @@ import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.tablestore.proto.TableDefinition;
 import io.tideline.server.tablestore.table.Table;
 import io.tideline.server.tablestore.wire.OtsException;
-import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The index of a table's store. It has the fields of all search indexes of the table, and those
@@ -25,9 +26,14 @@ final class SharedIndex {
         : IndexKind.INDEX_KIND_MESSAGES;
   }
 
+  /** Also those that a search index has added, and that were then replaced natively. */
   static List<IndexField> nativeFields(Table table) {
+    Set<IndexField> needed = fields(table, table.definition().getSearchIndexesList());
     return schema(table).getFieldsList().stream()
-        .filter(field -> !table.definition().getSearchFieldsList().contains(field.getName()))
+        .filter(
+            field ->
+                !table.definition().getSearchFieldsList().contains(field.getName())
+                    || !needed.contains(withoutFolding(field)))
         .toList();
   }
 
@@ -40,10 +46,16 @@ final class SharedIndex {
         .fields()
         .forEach(
             (column, field) -> {
-              if (!field.getName().equals(IndexFields.SEQUENCE_ID) && !has(table, column, field)) {
-                schema.addFields(field);
-                definition.addSearchFields(field.getName());
+              if (has(table, field)) {
+                return;
               }
+              if (named(table, field.getName()).isPresent()) {
+                throw OtsException.invalid(
+                    "The table %s has the field %s indexed with another type or analyzer. Its search indexes must agree."
+                        .formatted(table.name(), column));
+              }
+              schema.addFields(field);
+              definition.addSearchFields(field.getName());
             });
     if (index.fields().values().stream()
         .allMatch(field -> field.getName().equals(IndexFields.SEQUENCE_ID))) {
@@ -54,40 +66,49 @@ final class SharedIndex {
     return with(table, schema.build()).with(definition.build());
   }
 
-  private static boolean has(Table table, String column, IndexField wanted) {
-    for (IndexField present : schema(table).getFieldsList()) {
-      if (present.getName().equals(wanted.getName())) {
-        if (!present.toBuilder().clearFolding().build().equals(wanted)) {
-          throw OtsException.invalid(
-              "The table %s has the field %s indexed with another type or analyzer. Its search indexes must agree."
-                  .formatted(table.name(), column));
-        }
-        return true;
-      }
-    }
-    return false;
+  static boolean has(Table table, IndexField wanted) {
+    return wanted.getName().equals(IndexFields.SEQUENCE_ID)
+        || named(table, wanted.getName())
+            .filter(present -> withoutFolding(present).equals(withoutFolding(wanted)))
+            .isPresent();
+  }
+
+  private static Optional<IndexField> named(Table table, String name) {
+    return schema(table).getFieldsList().stream()
+        .filter(field -> field.getName().equals(name))
+        .findFirst();
   }
 
   /** The table without that search index, and without the fields that only it has needed. */
   static Table without(Table table, String name) {
+    List<TableDefinition.SearchIndex> others =
+        table.definition().getSearchIndexesList().stream()
+            .filter(other -> !other.getName().equals(name))
+            .toList();
     TableDefinition.Builder definition =
         table.definition().toBuilder().clearSearchIndexes().clearSearchFields();
-    Set<String> unused = new HashSet<>(table.definition().getSearchFieldsList());
-    for (TableDefinition.SearchIndex other : table.definition().getSearchIndexesList()) {
-      if (!other.getName().equals(name)) {
-        definition.addSearchIndexes(other);
-        for (IndexField field : SearchIndex.of(table, other).fields().values()) {
-          if (unused.remove(field.getName())) {
-            definition.addSearchFields(field.getName());
-          }
-        }
+    Set<IndexField> needed = fields(table, others);
+    List<IndexField> natives = nativeFields(table);
+    IndexSchema.Builder schema = schema(table).toBuilder().clearFields();
+    for (IndexField field : schema(table).getFieldsList()) {
+      if (natives.contains(field)) {
+        schema.addFields(field);
+      } else if (needed.contains(withoutFolding(field))) {
+        schema.addFields(field);
+        definition.addSearchFields(field.getName());
       }
     }
-    IndexSchema.Builder schema = schema(table).toBuilder().clearFields();
-    schema(table).getFieldsList().stream()
-        .filter(field -> !unused.contains(field.getName()))
-        .forEach(schema::addFields);
-    return with(table, schema.build()).with(definition.build());
+    return with(table, schema.build()).with(definition.addAllSearchIndexes(others).build());
+  }
+
+  private static Set<IndexField> fields(Table table, List<TableDefinition.SearchIndex> indexes) {
+    return indexes.stream()
+        .flatMap(index -> SearchIndex.of(table, index).fields().values().stream())
+        .collect(Collectors.toSet());
+  }
+
+  private static IndexField withoutFolding(IndexField field) {
+    return field.toBuilder().clearFolding().build();
   }
 
   private static IndexSchema schema(Table table) {

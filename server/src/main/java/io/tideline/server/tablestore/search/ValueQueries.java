@@ -93,7 +93,7 @@ final class ValueQueries {
   private static Value fit(IndexField field, BigDecimal number, RoundingMode rounding) {
     return isLong(field)
         ? of(number.setScale(0, rounding).max(LONG_MIN).min(LONG_MAX).longValueExact())
-        : Value.newBuilder().setDoubleValue(number.doubleValue()).build();
+        : Value.newBuilder().setDoubleValue(finite(number.doubleValue())).build();
   }
 
   private static boolean isInverted(IndexField field, Value from, Value to) {
@@ -111,11 +111,18 @@ final class ValueQueries {
     return value.hasInt64Value() || value.hasDoubleValue();
   }
 
-  /** An infinity counts as the last finite number. */
+  /** An infinity counts as a number beyond all doubles. */
   private static BigDecimal exact(Value number) {
-    return number.hasInt64Value()
-        ? BigDecimal.valueOf(number.getInt64Value())
-        : new BigDecimal(Math.clamp(number.getDoubleValue(), -Double.MAX_VALUE, Double.MAX_VALUE));
+    if (number.hasInt64Value()) {
+      return BigDecimal.valueOf(number.getInt64Value());
+    }
+    double real = number.getDoubleValue();
+    BigDecimal nearest = new BigDecimal(finite(real));
+    return Double.isInfinite(real) ? nearest.add(nearest) : nearest;
+  }
+
+  private static double finite(double number) {
+    return Math.clamp(number, -Double.MAX_VALUE, Double.MAX_VALUE);
   }
 
   private static boolean isLong(IndexField field) {

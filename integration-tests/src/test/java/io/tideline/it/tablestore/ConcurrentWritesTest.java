@@ -14,9 +14,13 @@ import com.alicloud.openservices.tablestore.ClientConfiguration;
 import com.alicloud.openservices.tablestore.SyncClient;
 import com.alicloud.openservices.tablestore.TableStoreException;
 import com.alicloud.openservices.tablestore.model.AlwaysRetryStrategy;
+import com.alicloud.openservices.tablestore.model.CreateTableRequest;
+import com.alicloud.openservices.tablestore.model.PrimaryKeyType;
 import com.alicloud.openservices.tablestore.model.ReturnType;
 import com.alicloud.openservices.tablestore.model.RowChange;
 import com.alicloud.openservices.tablestore.model.RowPutChange;
+import com.alicloud.openservices.tablestore.model.TableMeta;
+import com.alicloud.openservices.tablestore.model.TableOptions;
 import com.alicloud.openservices.tablestore.model.condition.ColumnCondition;
 import com.alicloud.openservices.tablestore.model.condition.SingleColumnValueCondition;
 import io.tideline.it.tablestore.WrittenTable.Kind;
@@ -45,6 +49,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Writes through three nodes that are repeated, or that meet others. */
 @Tag("slow")
@@ -158,6 +163,56 @@ class ConcurrentWritesTest {
 
       assertThat(table.fields(k)).isEqualTo(Map.of("n", 7L));
     }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"MANUAL", "ROWS"})
+  void aRowThatFailedDoesNotUndoLaterRowsOfItsRepeatedBatch(Kind kind) {
+    WrittenTable table = table(kind);
+    List<RowChange> changes =
+        List.of(
+            when(EXPECT_EXIST, null, table.delete("order")),
+            table.put("order").addColumn("n", fromLong(1)),
+            when(IGNORE, is("n", fromLong(3)), table.increment("order", 10)),
+            table.increment("order", 2));
+
+    var results = repeated(table, () -> {}, lossy -> lossy.batch(changes));
+
+    assertThat(table.fields("order")).isEqualTo(Map.of("n", 3L));
+    assertThat(results)
+        .map(WrittenTable::outcome)
+        .containsExactly("OTSConditionCheckFail", "ok", "OTSConditionCheckFail", "ok");
+    assertThat(n(results.getLast().getRow())).isEqualTo(3);
+  }
+
+  /** As the instances of an application do when they start together. */
+  @ParameterizedTest
+  @ValueSource(strings = {"raced1", "raced2", "raced3", "raced4"})
+  void whoIsToldThatATableExistsCanUseIt(String name) throws Exception {
+    TableMeta meta = new TableMeta(name);
+    meta.addPrimaryKeyColumn("k", PrimaryKeyType.STRING);
+    WrittenTable table = new WrittenTable(name, Kind.ROWS, nodes.client(), nodes.node());
+    List<Callable<String>> starts = new ArrayList<>();
+    for (SyncClient client : clients) {
+      starts.add(
+          () -> {
+            String outcome = "created";
+            try {
+              client.createTable(new CreateTableRequest(meta, new TableOptions(-1, 1)));
+            } catch (TableStoreException refused) {
+              outcome = refused.getErrorCode();
+            }
+            table.through(client).write(table.increment("starts", 1));
+            return outcome;
+          });
+    }
+
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      assertThat(threads.invokeAll(starts))
+          .map(Future::get)
+          .containsExactlyInAnyOrder("created", "OTSObjectAlreadyExist", "OTSObjectAlreadyExist");
+    }
+    assertThat(table.fields("starts")).isEqualTo(Map.of("n", 3L));
   }
 
   /** Loses the answer to a call, so that the SDK repeats it through another node. */

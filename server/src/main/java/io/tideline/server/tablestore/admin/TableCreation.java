@@ -28,7 +28,10 @@ record TableCreation(Tables tables, Call call, String table) {
     tables.holderOf(call, table).ifPresent(this::refuseFor);
     purgeDropped(request.getName());
     if (!tryToCreate(request)) {
-      throw exists(); // Somebody else is creating or restoring it.
+      // The client asks again, until it can use the table or make it.
+      throw new OtsException(
+          OtsCode.SERVER_BUSY,
+          "The table " + table + " is being created, restored or purged. Retry soon.");
     }
   }
 
@@ -48,7 +51,8 @@ record TableCreation(Tables tables, Call call, String table) {
   /** Applications go on after OTSObjectAlreadyExist, so it must mean that they have their table. */
   private void refuseFor(Table holder) {
     throw holder.name().equals(table)
-        ? exists()
+        ? new OtsException(
+            OtsCode.OBJECT_ALREADY_EXIST, "Requested table already exists: " + table + ".")
         : OtsException.unsupported(
             "two tables whose names differ only in case: %s exists, so %s cannot"
                 .formatted(holder.name(), table));
@@ -79,10 +83,5 @@ record TableCreation(Tables tables, Call call, String table) {
         throw e;
       }
     }
-  }
-
-  private OtsException exists() {
-    return new OtsException(
-        OtsCode.OBJECT_ALREADY_EXIST, "Requested table already exists: " + table + ".");
   }
 }

@@ -3,6 +3,7 @@ package io.tideline.server.tablestore.write;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.common.hash.Hashing;
+import com.google.protobuf.ByteString;
 import io.tideline.server.service.error.CallErrors;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.local.LocalCalls;
@@ -24,6 +25,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -179,11 +181,33 @@ final class BatchWrite {
       if (first.key().isAutoIncrement()) {
         RowAppends.append(lane, attempts);
       } else {
-        updateInOrder(lane, attempts);
+        if (lane.stream().limit(lane.size() - 1).anyMatch(row -> row.write().change().mayFail())) {
+          repeatAnswers(lane, new Attempts(node, first.table(), true));
+        }
+        updateInOrder(lane.stream().filter(BatchRow::isOpen).toList(), attempts);
       }
-    } catch (RuntimeException defect) {
-      OtsException error = Failures.of(CallErrors.toFailure(defect));
+    } catch (RuntimeException e) {
+      OtsException error =
+          e instanceof OtsException told ? told : Failures.of(CallErrors.toFailure(e));
       lane.stream().filter(BatchRow::isOpen).forEach(row -> row.fail(error));
+    }
+  }
+
+  /**
+   * Answers the rows up to the last one that an earlier copy of the request has written. A row that
+   * failed then is not remembered, and must not be written now, after its successors.
+   */
+  private static void repeatAnswers(List<BatchRow> lane, Attempts attempts) {
+    List<Optional<ByteString>> answers =
+        lane.stream().map(row -> new RowUpdate(row.write(), attempts).firstAnswer()).toList();
+    boolean isOvertaken = false;
+    for (int i = lane.size() - 1; i >= 0; i--) {
+      if (answers.get(i).isPresent()) {
+        lane.get(i).succeed(answers.get(i).get());
+        isOvertaken = true;
+      } else if (isOvertaken) {
+        lane.get(i).fail(Failures.conditionFailed());
+      }
     }
   }
 

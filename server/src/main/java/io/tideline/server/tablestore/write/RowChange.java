@@ -76,6 +76,11 @@ record RowChange(
         && (condition == null || condition.matches(Row.of(List.of(), List.of()), _ -> {}));
   }
 
+  /** Whether what the row holds can make it fail. */
+  boolean mayFail() {
+    return type == Type.UPDATE || existence != Condition.Existence.IGNORE || condition != null;
+  }
+
   /** What it does to each field. Of two changes of one column, the later counts. */
   Map<String, FieldOperation> operations() {
     Map<String, FieldOperation> operations = new HashMap<>();

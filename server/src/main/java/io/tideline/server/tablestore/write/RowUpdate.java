@@ -79,6 +79,19 @@ final class RowUpdate {
     return written.orElseThrow(Failures::conditionFailed);
   }
 
+  /** The row of the reply, if an earlier copy of the request has written. It writes nothing. */
+  Optional<ByteString> firstAnswer() {
+    try {
+      return send(Existence.EXISTENCE_REQUIRED, NEVER);
+    } catch (FailureException e) {
+      OtsCode code = Failures.of(e.failure()).code();
+      if (code != OtsCode.PARAMETER_INVALID && code != OtsCode.NO_PERMISSION) {
+        throw e;
+      }
+      return Optional.empty(); // That copy was refused too.
+    }
+  }
+
   private Optional<ByteString> sendIf(RowFilter condition, boolean mayBeAbsent) {
     do {
       try (LocalCalls.Scope round = attempts.node().scope()) {

@@ -58,6 +58,17 @@ public final class FieldUpdates {
         && view.record(RecordTables.DEDUP, key(timeline, sequenceId, requestId)).isPresent();
   }
 
+  /** Whether it would create its entry if that were absent. */
+  public static boolean mayCreateEntry(Command.UpdateFields command) {
+    UpdateMode mode;
+    try {
+      mode = FieldUpdate.parseFrom(command.update()).getMode();
+    } catch (InvalidProtocolBufferException _) {
+      return false; // Applying it tells.
+    }
+    return command.sequenceId().isPresent() && UpdateModes.creates(mode);
+  }
+
   static CommandResult apply(ApplyContext context, Command.UpdateFields command)
       throws IOException {
     return new CommandResult.FieldsUpdated(new FieldUpdates(context, command).apply());

@@ -19,6 +19,10 @@ public final class UpdateModes {
     return mode.getExistence() == UpdateMode.Existence.EXISTENCE_OPTIONAL || needsAbsent(mode);
   }
 
+  public static boolean creates(UpdateMode mode) {
+    return allowsAbsent(mode) && !deletes(mode);
+  }
+
   public static boolean needsAbsent(UpdateMode mode) {
     return mode.getExistence() == UpdateMode.Existence.EXISTENCE_FORBIDDEN;
   }

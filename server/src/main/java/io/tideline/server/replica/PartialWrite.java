@@ -56,6 +56,7 @@ final class PartialWrite {
     return switch (command) {
       case Command.Append c -> refused.containsKey(c.timeline()) ? null : c;
       case Command.Put c -> refused.containsKey(c.timeline()) ? null : c;
+      case Command.UpdateFields c -> refused.containsKey(c.timeline()) ? null : c;
       case Command.FanOut c -> {
         List<byte[]> left =
             c.timelines().stream().filter(timeline -> !refused.containsKey(timeline)).toList();
@@ -105,7 +106,7 @@ final class PartialWrite {
           && refused.containsKey(append.timeline())) {
         all.add(Objects.requireNonNull(refused.get(append.timeline())));
       } else {
-        // A put is never one of several.
+        // A put or an update is never one of several.
         all.add(written.next());
       }
     }

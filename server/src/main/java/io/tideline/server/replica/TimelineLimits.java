@@ -3,6 +3,7 @@ package io.tideline.server.replica;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
+import io.tideline.server.command.FieldUpdates;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -129,6 +130,8 @@ final class TimelineLimits {
     return switch (command) {
       case Command.Append c -> limit.isOf(c.timeline()) ? 1 : 0;
       case Command.Put c -> limit.isOf(c.timeline()) ? 1 : 0;
+      case Command.UpdateFields c ->
+          limit.isOf(c.timeline()) && FieldUpdates.mayCreateEntry(c) ? 1 : 0;
       // It names no timeline twice.
       case Command.FanOut c -> c.timelines().stream().anyMatch(limit::isOf) ? 1 : 0;
       default -> 0;

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import io.tideline.lsm.testing.Seeds;
+import io.tideline.proto.internal.v1.FieldUpdate;
+import io.tideline.proto.v1.UpdateMode.Effect;
+import io.tideline.proto.v1.UpdateMode.Existence;
 import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandResult;
@@ -131,6 +134,26 @@ class TimelineLimitsTest {
     assertThat(part.refusal().reason()).isEqualTo(Refusal.Reason.HOT_TIMELINE);
     assertThat(part.refusal().limit()).isEqualTo(MAX);
     assertThat(part.refusal().detail()).contains("partition.timeline_entries_max");
+  }
+
+  @Test
+  void anUpdateCountsIfItMayCreateItsEntry() {
+    hold("hot");
+    assertThat(refused("hot", "hot")).isTrue();
+
+    PartialWrite part = load.take(update(Effect.EFFECT_REPLACE, Existence.EXISTENCE_OPTIONAL));
+
+    assertThat(Objects.requireNonNull(part).rest()).isEmpty();
+    assertThat(load.take(update(Effect.EFFECT_MERGE, Existence.EXISTENCE_REQUIRED))).isNull();
+    assertThat(load.take(update(Effect.EFFECT_DELETE, Existence.EXISTENCE_OPTIONAL))).isNull();
+  }
+
+  private static List<Command> update(Effect effect, Existence existence) {
+    FieldUpdate.Builder update = FieldUpdate.newBuilder();
+    update.getModeBuilder().setEffect(effect).setExistence(existence);
+    return List.of(
+        new Command.UpdateFields(
+            bytes("hot"), OptionalLong.of(1), 0, update.build().toByteArray()));
   }
 
   @Test

@@ -35,8 +35,7 @@ record EditTarget(
 
   /** Throws if the mode may create the entry, but the store gives the ids. */
   void requireAllows(UpdateMode mode) {
-    if (UpdateModes.allowsAbsent(mode)
-        && !UpdateModes.deletes(mode)
+    if (UpdateModes.creates(mode)
         && store.options().getSequenceMode() != SequenceMode.SEQUENCE_MODE_MANUAL) {
       throw about(
               Failure.of(

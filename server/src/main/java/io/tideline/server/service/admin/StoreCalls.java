@@ -188,11 +188,8 @@ public final class StoreCalls {
     if (request.getUpdateFieldsList().contains("loading")) {
       gate.require(ClusterVersion.V0_3, "loading a store");
     }
-    if (request.getUpdateFieldsList().contains("annotations") || request.hasExpectedAnnotations()) {
+    if (request.getUpdateFieldsList().contains("annotations")) {
       gate.require(ClusterVersion.V0_4, "annotating a store");
-    }
-    if (request.getStoreId() != 0) {
-      gate.require(ClusterVersion.V0_4, "altering a store by its id");
     }
     StoreOptions indexes = presentIndexes(request);
     StoreOptions options = schemas.of(settled(named(request)), indexes);

@@ -148,6 +148,12 @@ public final class StoreValidator {
       }
       named.add(field);
     }
+    // An older node would ignore these two, but it refuses that name.
+    Check.required(
+        named.contains("annotations")
+            || (!request.hasExpectedAnnotations() && request.getStoreId() == 0),
+        path.index(request.getUpdateFieldsCount()),
+        "with expected_annotations or store_id, name annotations too");
     validateOptions(FieldPath.of("options"), request.getOptions(), named);
     validateExpected(FieldPath.of("expected_message_index"), request.getExpectedMessageIndex());
     validateExpected(FieldPath.of("expected_meta_index"), request.getExpectedMetaIndex());

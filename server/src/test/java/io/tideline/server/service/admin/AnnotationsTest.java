@@ -83,6 +83,18 @@ final class AnnotationsTest {
         .isEqualTo(ANA);
   }
 
+  /** An older node refuses the name of the option, but would overlook these fields. */
+  @Test
+  void anIdOrExpectedAnnotationsNeedTheAnnotationsNamed() {
+    AlterStoreRequest.Builder ttl =
+        AlterStoreRequest.newBuilder().setName("any").addUpdateFields("ttl_ms");
+
+    assertThatThrownBy(() -> alter(ttl.clone().setStoreId(1)))
+        .hasMessageContainingAll("INVALID_ARGUMENT", "update_fields", "name annotations");
+    assertThatThrownBy(() -> alter(ttl.clone().setExpectedAnnotations(NONE)))
+        .hasMessageContainingAll("INVALID_ARGUMENT", "update_fields", "name annotations");
+  }
+
   private static Annotations owner(String name) {
     return Annotations.newBuilder().putValues("owner", ByteString.copyFromUtf8(name)).build();
   }

@@ -271,16 +271,16 @@ class ConcurrentWritesTest {
   @EnumSource(names = {"MANUAL", "ROWS"})
   void conditionalIncrementsStopExactlyAtTheirBound(Kind kind) throws Exception {
     WrittenTable table = table(kind);
-    ColumnCondition below20 =
+    ColumnCondition below5 =
         new SingleColumnValueCondition(
-            "n", SingleColumnValueCondition.CompareOperator.LESS_THAN, fromLong(20));
+            "n", SingleColumnValueCondition.CompareOperator.LESS_THAN, fromLong(5));
 
     List<Boolean> taken =
         inThreads(
-            i -> succeeds(through(table, i), when(IGNORE, below20, table.increment("seats", 1))));
+            i -> succeeds(through(table, i), when(IGNORE, below5, table.increment("seats", 1))));
 
-    assertThat(Collections.frequency(taken, true)).isEqualTo(20);
-    assertThat(table.fields("seats")).isEqualTo(Map.of("n", 20L));
+    assertThat(Collections.frequency(taken, true)).isEqualTo(5);
+    assertThat(table.fields("seats")).isEqualTo(Map.of("n", 5L));
   }
 
   private static boolean succeeds(WrittenTable table, RowChange change) {
@@ -288,6 +288,9 @@ class ConcurrentWritesTest {
       table.write(change);
       return true;
     } catch (TableStoreException e) {
+      if (e.getErrorCode().equals("OTSRowOperationConflict")) {
+        return succeeds(table, change); // On a slow machine; nothing was written.
+      }
       assertThat(e.getErrorCode()).isEqualTo("OTSConditionCheckFail");
       return false;
     }

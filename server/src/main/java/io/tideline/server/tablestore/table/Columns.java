@@ -4,6 +4,8 @@ import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import com.google.protobuf.ByteString;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.Value;
+import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.error.Texts;
 import io.tideline.server.tablestore.wire.Cell;
 import io.tideline.server.tablestore.wire.OtsException;
 import io.tideline.server.tablestore.wire.Variant;
@@ -63,7 +65,9 @@ public final class Columns {
     }
     if (!isLegal) {
       throw OtsException.invalid(
-          "Invalid column name: '" + name + "'. It must match [A-Za-z_][A-Za-z0-9_]*.");
+          "Invalid column name: '"
+              + Texts.shorten(name, Limits.ERROR_VALUE_CHARS_MAX)
+              + "'. It must match [A-Za-z_][A-Za-z0-9_]*.");
     }
     return name;
   }

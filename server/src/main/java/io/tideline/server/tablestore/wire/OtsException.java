@@ -1,5 +1,6 @@
 package io.tideline.server.tablestore.wire;
 
+import io.tideline.server.service.error.Texts;
 import io.tideline.server.tablestore.proto.ErrorReply;
 
 /** The refusal of a request or of a row. It has no stack trace, because it tells of the request. */
@@ -7,10 +8,13 @@ public final class OtsException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
+  /** A message may quote the request, and a batch has one for each row. */
+  private static final int MESSAGE_CHARS_MAX = 1_000;
+
   private final OtsCode code;
 
   public OtsException(OtsCode code, String message) {
-    super(message, null, false, false);
+    super(Texts.shorten(message, MESSAGE_CHARS_MAX), null, false, false);
     this.code = code;
   }
 

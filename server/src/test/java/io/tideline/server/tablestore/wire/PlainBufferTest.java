@@ -90,6 +90,13 @@ final class PlainBufferTest {
         "more than 1024 attribute columns");
   }
 
+  @Test
+  void aRefusalIsShortWhateverItQuotes() {
+    assertThat(OtsException.invalid("\u001b".repeat(40_000)).toReply().getMessage())
+        .hasSizeLessThanOrEqualTo(1_000)
+        .doesNotContain("\u001b");
+  }
+
   private static void assertRefused(ByteString buffer, String text) {
     assertThatThrownBy(() -> PlainBuffer.readRow(buffer))
         .isInstanceOf(OtsException.class)

@@ -35,6 +35,7 @@ import io.tideline.server.tablestore.wire.PlainBuffer;
 import io.tideline.server.tablestore.wire.Row;
 import io.tideline.server.tablestore.wire.Variant;
 import java.io.IOException;
+import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -320,10 +321,16 @@ final class PortTest {
     String half = listTable().with("content-length", BODY_BYTES_MAX).head() + "x".repeat(3 << 20);
     List<RawConnection> slow = new ArrayList<>();
     try {
+      int cutOff = 0;
       for (int i = 0; i < 12; i++) {
         slow.add(new RawConnection(nodes.endpoint()));
-        slow.getLast().send(half);
+        try {
+          slow.getLast().send(half);
+        } catch (SocketException refused) {
+          cutOff++; // A refusal closes the connection, maybe before all is sent.
+        }
       }
+      assertThat(cutOff).isLessThan(slow.size());
       await().until(() -> nodes.metric(MEMORY) > PORT_MEMORY_BYTES / 4);
       await().until(() -> nodes.node().metrics().contains("code=\"OTSServerBusy\""));
 

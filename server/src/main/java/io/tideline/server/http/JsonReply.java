@@ -116,19 +116,26 @@ final class JsonReply {
     }
   }
 
-  /** The maps of the contract lead from strings to messages. */
+  /** The maps of the contract lead from strings to messages or bytes. */
   private void mapEntry(Descriptor entry, WireFields at) throws IOException {
     String key = "";
-    WireFields value = new WireFields(at.bytes(), 0, 0);
+    int start = 0;
+    int size = 0;
     for (WireFields parts = at.inner(); parts.next(); ) {
       if (parts.number() == 1) {
         key = new String(parts.bytes(), parts.valueStart(), parts.valueSize(), UTF_8);
       } else if (parts.number() == 2) {
-        value = parts.inner();
+        start = parts.valueStart();
+        size = parts.valueSize();
       }
     }
     json.writeFieldName(key);
-    message(entry.findFieldByNumber(2).getMessageType(), value);
+    FieldDescriptor field = entry.findFieldByNumber(2);
+    if (field.getType() == FieldDescriptor.Type.BYTES) {
+      json.writeBinary(at.bytes(), start, size);
+    } else {
+      message(field.getMessageType(), new WireFields(at.bytes(), start, start + size));
+    }
   }
 
   private void value(FieldDescriptor field, WireFields at) throws IOException {

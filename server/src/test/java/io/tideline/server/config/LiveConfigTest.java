@@ -96,7 +96,7 @@ final class LiveConfigTest {
     List<String> marked = new ArrayList<>();
     String section = "";
     for (String line : Files.readAllLines(Path.of("..", "conf", "tideline.yaml"))) {
-      if (line.matches("[a-z]+:")) {
+      if (line.matches("[a-z_]+:")) {
         section = line.replace(':', '.');
       } else if (line.endsWith(" # live")) {
         marked.add(section + line.substring(0, line.indexOf(':')).strip());

@@ -204,7 +204,9 @@ final class JsonTranscodingTest {
       if (type.getOptions().getMapEntry()) {
         assertThat(type.getFields())
             .extracting(FieldDescriptor::getType)
-            .containsExactly(FieldDescriptor.Type.STRING, FieldDescriptor.Type.MESSAGE);
+            .isIn(
+                List.of(FieldDescriptor.Type.STRING, FieldDescriptor.Type.MESSAGE),
+                List.of(FieldDescriptor.Type.STRING, FieldDescriptor.Type.BYTES));
       }
     }
   }

@@ -143,7 +143,8 @@ final class TidelineServerTest {
       assertThat(health.getStatus()).isEqualTo(ServingStatus.SERVING);
       assertThat(get(http + "/health/live").statusCode()).isEqualTo(200);
       assertThat(get(http + "/health/ready").statusCode()).isEqualTo(200);
-      assertThat(get(http + "/").statusCode()).isEqualTo(404);
+      assertThat(get(http + "/").statusCode()).isEqualTo(302);
+      assertThat(get(http + "/nothing").statusCode()).isEqualTo(404);
       assertThat(get(http + "/metrics").body())
           .contains(
               "tideline_rpc_duration_seconds_count{code=\"OK\",method=\"AdminService/GetNodeStatus\"")

@@ -359,6 +359,8 @@ final class HostileRequestTest {
                   ErrorReason.ERROR_REASON_REQUIRED,
                   // EnforceAccess of an open node.
                   ErrorReason.ERROR_REASON_FEATURE_NOT_ACTIVE,
+                  // StartBackup without a target.
+                  ErrorReason.ERROR_REASON_BACKUP_FAILED,
                   // Cursors of a reader without a name.
                   ErrorReason.ERROR_REASON_INVALID_NAME,
                   // A transfer of the catalog's leader, which a node on its own keeps.

@@ -77,6 +77,7 @@ public final class SlowCommand implements Callable<Integer> {
   @Option(
       names = "--min-duration",
       paramLabel = "DURATION",
+      converter = ConnectionOptions.DurationConverter.class,
       description = "Only calls that took at least so long.")
   private Duration minDuration = Duration.ZERO;
 

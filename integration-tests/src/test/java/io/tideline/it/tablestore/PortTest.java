@@ -317,6 +317,13 @@ final class PortTest {
   }
 
   @Test
+  void aCallerWhoIsStillSendingGetsTheRefusal() throws IOException {
+    String head = listTable().signedWith("guess").with("content-length", BODY_BYTES_MAX).head();
+
+    assertThat(sent(head + "x".repeat(BODY_BYTES_MAX)).outcome()).endsWith("Signature mismatch.");
+  }
+
+  @Test
   void slowSendersHoldBoundedMemoryAndLeaveRoomForOthers() throws Exception {
     String half = listTable().with("content-length", BODY_BYTES_MAX).head() + "x".repeat(3 << 20);
     List<RawConnection> slow = new ArrayList<>();

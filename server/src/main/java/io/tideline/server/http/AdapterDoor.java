@@ -50,6 +50,7 @@ final class AdapterDoor extends Handler.Abstract {
     boolean isCounted = inFlight.tryAcquire();
     try (HttpMemory.Share share = memory.new Share()) {
       Adapter.Reply reply = answer(request, exchange, share);
+      UnreadBody.discard(request, monotonic);
       if (isStopping) {
         response.getHeaders().put(HttpFields.CONNECTION_CLOSE);
       }

@@ -324,6 +324,24 @@ final class PortTest {
   }
 
   @Test
+  void aRefusedBodyTakesNoRoomWhileItsRestIsAwaited() throws Exception {
+    String chunked =
+        listTable().without("content-length").with("transfer-encoding", "chunked").head();
+    int size = BODY_BYTES_MAX + 1;
+    List<String> before = metricsOf("OTSRequestBodyTooLarge");
+    try (RawConnection connection = new RawConnection(nodes.endpoint())) {
+      connection.send(chunked + Integer.toHexString(size) + "\r\n" + "x".repeat(size));
+      await().until(() -> !metricsOf("OTSRequestBodyTooLarge").equals(before));
+
+      assertThat(nodes.metric(MEMORY)).isLessThan(1 << 20);
+    }
+  }
+
+  private static List<String> metricsOf(String code) throws Exception {
+    return nodes.node().metrics().lines().filter(line -> line.contains(code)).toList();
+  }
+
+  @Test
   void slowSendersHoldBoundedMemoryAndLeaveRoomForOthers() throws Exception {
     String half = listTable().with("content-length", BODY_BYTES_MAX).head() + "x".repeat(3 << 20);
     List<RawConnection> slow = new ArrayList<>();

@@ -59,7 +59,14 @@ public final class AdapterRequest {
    * @throws IOException if the caller has gone
    */
   public byte[] body(int bytesMax) throws IOException {
-    return new RequestBody(request, bytesMax, memory, null).readAsSent();
+    long before = memory.heldBytes();
+    try {
+      return new RequestBody(request, bytesMax, memory, null).readAsSent();
+    } catch (FailureException refused) {
+      // Its rest may take long to come, and others need the room.
+      memory.release(memory.heldBytes() - before);
+      throw refused;
+    }
   }
 
   /**

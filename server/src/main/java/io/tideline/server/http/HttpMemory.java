@@ -72,6 +72,10 @@ final class HttpMemory {
       return heldBytes == 0 ? limitBytes - kept / 2 : limitBytes;
     }
 
+    synchronized long heldBytes() {
+      return heldBytes;
+    }
+
     synchronized void release(long bytes) {
       long held = Math.min(bytes, heldBytes);
       heldBytes -= held;

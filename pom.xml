@@ -139,7 +139,7 @@
     <errorprone.nullness>-Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Mixin,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.ParentCommand,picocli.CommandLine.Spec</errorprone.nullness>
     <errorprone.threads>-Xep:DoubleCheckedLocking:ERROR -Xep:FutureReturnValueIgnored:ERROR -Xep:LockNotBeforeTry:ERROR -Xep:NonAtomicVolatileUpdate:ERROR -Xep:SynchronizeOnNonFinalField:ERROR -Xep:UnsynchronizedOverridesSynchronized:ERROR -Xep:WaitNotInLoop:ERROR</errorprone.threads>
     <errorprone.numbers>-Xep:IntLongMath:ERROR -Xep:NarrowCalculation:ERROR -Xep:OperatorPrecedence:ERROR</errorprone.numbers>
-    <errorprone.slips>-Xep:ByteBufferBackingArray:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:ClassCanBeStatic:ERROR -Xep:DefaultCharset:ERROR -Xep:FallThrough:ERROR -Xep:Finally:ERROR -Xep:MissingOverride:ERROR -Xep:ReferenceEquality:ERROR</errorprone.slips>
+    <errorprone.slips>-Xep:ByteBufferBackingArray:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:ClassCanBeStatic:ERROR -Xep:DefaultCharset:ERROR -Xep:Finally:ERROR -Xep:MissingOverride:ERROR -Xep:ReferenceEquality:ERROR</errorprone.slips>
     <errorprone.unused>-Xep:UnusedMethod:ERROR -Xep:UnusedNestedClass:ERROR -Xep:UnusedVariable:ERROR</errorprone.unused>
     <!-- Error Prone's errors are errors. Of its warnings only those above count, as errors; the rest is off, for a
          warning that does not stop the build is noise and -Werror would stop it for taste. -->

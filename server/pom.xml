@@ -14,11 +14,6 @@
   <name>Tideline server</name>
   <description>A node: services, replicas (Raft over the engine), search, heartbeats.</description>
 
-  <properties>
-    <!-- As in the parent, but without two that generated code fails. Error Prone checks fall-through in the rest. -->
-    <tideline.lint>-Xlint:all,-processing,-path,-serial,-fallthrough</tideline.lint>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.tideline</groupId>
@@ -308,21 +303,6 @@
 
   <build>
     <plugins>
-      <!-- The messages of the Tablestore gateway. They stay out of the module proto, which applications get. -->
-      <plugin>
-        <groupId>io.github.ascopes</groupId>
-        <artifactId>protobuf-maven-plugin</artifactId>
-        <configuration>
-          <protocVersion>${protobuf.version}</protocVersion>
-        </configuration>
-        <executions>
-          <execution>
-            <goals>
-              <goal>generate</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

@@ -141,10 +141,7 @@ class ArchitectureTest {
   void everyPackageIsNullMarked() {
     classes()
         .that()
-        .resideOutsideOfPackages(
-            "io.tideline.proto.v1..",
-            "io.tideline.proto.internal..",
-            "io.tideline.server.tablestore.proto")
+        .resideOutsideOfPackages("io.tideline.proto.v1..", "io.tideline.proto.internal..")
         .should(be(areNullMarked()))
         .because("NullAway checks marked packages only")
         .check(MAIN);

@@ -19,7 +19,6 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.tideline.server.node.TidelineServer;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -116,8 +115,7 @@ final class ArchitectureTest {
           .layer("filter")
           .layer("table")
           .layer("call")
-          .layer("wire")
-          .layer("proto");
+          .layer("wire");
 
   /** A package with more source files than this is to be divided. */
   private static final int PACKAGE_FILES_MAX = 50;
@@ -210,13 +208,12 @@ final class ArchitectureTest {
 
   @Test
   void noPackageHasTooManySourceFiles() {
-    Map<String, Set<String>> written = new HashMap<>(sourceFilesByPackage());
-    written.remove(SERVER + ".tablestore.proto"); // generated
-    written.forEach(
-        (name, files) ->
-            assertThat(files.size())
-                .as("source files of %s", name)
-                .isLessThanOrEqualTo(PACKAGE_FILES_MAX));
+    sourceFilesByPackage()
+        .forEach(
+            (name, files) ->
+                assertThat(files.size())
+                    .as("source files of %s", name)
+                    .isLessThanOrEqualTo(PACKAGE_FILES_MAX));
   }
 
   @Test

@@ -29,7 +29,7 @@ import com.alicloud.openservices.tablestore.model.TableMeta;
 import com.alicloud.openservices.tablestore.model.TableOptions;
 import com.google.protobuf.ByteString;
 import io.tideline.it.tablestore.RawConnection.Reply;
-import io.tideline.server.tablestore.proto.ColumnFilter;
+import io.tideline.proto.internal.tablestore.ColumnFilter;
 import io.tideline.server.tablestore.wire.Cell;
 import io.tideline.server.tablestore.wire.PlainBuffer;
 import io.tideline.server.tablestore.wire.Row;
@@ -293,7 +293,7 @@ final class PortTest {
             .setBody(ByteString.copyFromUtf8("\u0012\0".repeat(100_000)))
             .build();
     var request =
-        io.tideline.server.tablestore.proto.GetRowRequest.newBuilder()
+        io.tideline.proto.internal.tablestore.GetRowRequest.newBuilder()
             .setTable("notes")
             .setKey(
                 PlainBuffer.write(

@@ -3,7 +3,7 @@ package io.tideline.it.tablestore;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tideline.server.tablestore.proto.ErrorReply;
+import io.tideline.proto.internal.tablestore.ErrorReply;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;

@@ -65,7 +65,7 @@ import com.alicloud.openservices.tablestore.model.search.sort.SortOrder;
 import com.google.protobuf.ByteString;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.tideline.server.tablestore.proto.ErrorReply;
+import io.tideline.proto.internal.tablestore.ErrorReply;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

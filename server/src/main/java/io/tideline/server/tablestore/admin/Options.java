@@ -1,8 +1,8 @@
 package io.tideline.server.tablestore.admin;
 
-import io.tideline.server.tablestore.proto.Stream;
-import io.tideline.server.tablestore.proto.TableDefinition;
-import io.tideline.server.tablestore.proto.TableOptions;
+import io.tideline.proto.internal.tablestore.Stream;
+import io.tideline.proto.internal.tablestore.TableDefinition;
+import io.tideline.proto.internal.tablestore.TableOptions;
 import io.tideline.server.tablestore.table.Table;
 import io.tideline.server.tablestore.wire.OtsException;
 

@@ -1,6 +1,8 @@
 package io.tideline.server.tablestore.admin;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.tablestore.SplitPointsReply;
+import io.tideline.proto.internal.tablestore.SplitPointsRequest;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.DescribeStoreResponse;
 import io.tideline.proto.v1.IdentifierValue;
@@ -8,8 +10,6 @@ import io.tideline.proto.v1.PartitionDescriptor;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.tablestore.call.Call;
-import io.tideline.server.tablestore.proto.SplitPointsReply;
-import io.tideline.server.tablestore.proto.SplitPointsRequest;
 import io.tideline.server.tablestore.table.RowKey;
 import io.tideline.server.tablestore.table.Table;
 import io.tideline.server.tablestore.table.Tables;

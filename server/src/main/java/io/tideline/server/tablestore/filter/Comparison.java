@@ -1,7 +1,7 @@
 package io.tideline.server.tablestore.filter;
 
 import com.google.protobuf.ByteString;
-import io.tideline.server.tablestore.proto.SingleFilter;
+import io.tideline.proto.internal.tablestore.SingleFilter;
 import io.tideline.server.tablestore.wire.Cell;
 import io.tideline.server.tablestore.wire.OtsException;
 import io.tideline.server.tablestore.wire.PlainBuffer;

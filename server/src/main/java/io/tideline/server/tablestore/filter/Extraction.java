@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
-import io.tideline.server.tablestore.proto.SingleFilter;
+import io.tideline.proto.internal.tablestore.SingleFilter;
 import io.tideline.server.tablestore.wire.OtsException;
 import io.tideline.server.tablestore.wire.Variant;
 import java.util.function.LongConsumer;

@@ -2,11 +2,11 @@ package io.tideline.server.tablestore.filter;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import io.tideline.proto.internal.tablestore.ColumnFilter;
+import io.tideline.proto.internal.tablestore.CompositeFilter;
+import io.tideline.proto.internal.tablestore.PaginationFilter;
+import io.tideline.proto.internal.tablestore.SingleFilter;
 import io.tideline.server.tablestore.call.Protos;
-import io.tideline.server.tablestore.proto.ColumnFilter;
-import io.tideline.server.tablestore.proto.CompositeFilter;
-import io.tideline.server.tablestore.proto.PaginationFilter;
-import io.tideline.server.tablestore.proto.SingleFilter;
 import io.tideline.server.tablestore.wire.OtsException;
 import io.tideline.server.tablestore.wire.Row;
 import java.io.IOException;

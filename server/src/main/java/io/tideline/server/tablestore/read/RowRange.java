@@ -1,8 +1,8 @@
 package io.tideline.server.tablestore.read;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.tablestore.GetRangeRequest;
 import io.tideline.proto.v1.TimelineId;
-import io.tideline.server.tablestore.proto.GetRangeRequest;
 import io.tideline.server.tablestore.table.Table;
 import io.tideline.server.tablestore.wire.Cell;
 import io.tideline.server.tablestore.wire.OtsException;

@@ -1,13 +1,13 @@
 package io.tideline.server.tablestore.read;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.tablestore.BatchGetRowRequest;
+import io.tideline.proto.internal.tablestore.GetRangeRequest;
+import io.tideline.proto.internal.tablestore.GetRowRequest;
+import io.tideline.proto.internal.tablestore.TimeRange;
 import io.tideline.proto.v1.Message;
 import io.tideline.server.service.local.LocalCalls;
 import io.tideline.server.tablestore.filter.RowFilter;
-import io.tideline.server.tablestore.proto.BatchGetRowRequest;
-import io.tideline.server.tablestore.proto.GetRangeRequest;
-import io.tideline.server.tablestore.proto.GetRowRequest;
-import io.tideline.server.tablestore.proto.TimeRange;
 import io.tideline.server.tablestore.table.Columns;
 import io.tideline.server.tablestore.wire.Cell;
 import io.tideline.server.tablestore.wire.OtsException;

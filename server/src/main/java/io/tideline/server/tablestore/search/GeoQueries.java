@@ -1,11 +1,11 @@
 package io.tideline.server.tablestore.search;
 
+import io.tideline.proto.internal.tablestore.SearchQuery;
 import io.tideline.proto.v1.GeoBoxQuery;
 import io.tideline.proto.v1.GeoDistanceQuery;
 import io.tideline.proto.v1.GeoPoint;
 import io.tideline.proto.v1.GeoPolygonQuery;
 import io.tideline.proto.v1.Query;
-import io.tideline.server.tablestore.proto.SearchQuery;
 import io.tideline.server.tablestore.wire.OtsException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

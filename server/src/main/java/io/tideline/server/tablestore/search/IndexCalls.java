@@ -1,17 +1,17 @@
 package io.tideline.server.tablestore.search;
 
+import io.tideline.proto.internal.tablestore.CreateSearchIndexRequest;
+import io.tideline.proto.internal.tablestore.DescribeSearchIndexReply;
+import io.tideline.proto.internal.tablestore.Empty;
+import io.tideline.proto.internal.tablestore.ListSearchIndexReply;
+import io.tideline.proto.internal.tablestore.SearchIndexName;
+import io.tideline.proto.internal.tablestore.TableDefinition;
 import io.tideline.proto.v1.DescribeIndexesRequest;
 import io.tideline.proto.v1.IndexReplica;
 import io.tideline.proto.v1.IndexState;
 import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.tablestore.call.Call;
-import io.tideline.server.tablestore.proto.CreateSearchIndexRequest;
-import io.tideline.server.tablestore.proto.DescribeSearchIndexReply;
-import io.tideline.server.tablestore.proto.Empty;
-import io.tideline.server.tablestore.proto.ListSearchIndexReply;
-import io.tideline.server.tablestore.proto.SearchIndexName;
-import io.tideline.server.tablestore.proto.TableDefinition;
 import io.tideline.server.tablestore.table.Table;
 import io.tideline.server.tablestore.table.Tables;
 import io.tideline.server.tablestore.wire.OtsCode;

@@ -1,14 +1,14 @@
 package io.tideline.server.tablestore.search;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.tablestore.FuzzyParameter;
+import io.tideline.proto.internal.tablestore.KeyColumn;
+import io.tideline.proto.internal.tablestore.SearchField;
+import io.tideline.proto.internal.tablestore.SearchSchema;
+import io.tideline.proto.internal.tablestore.SingleWordParameter;
 import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexFieldType;
 import io.tideline.proto.v1.TextAnalyzer;
-import io.tideline.server.tablestore.proto.FuzzyParameter;
-import io.tideline.server.tablestore.proto.KeyColumn;
-import io.tideline.server.tablestore.proto.SearchField;
-import io.tideline.server.tablestore.proto.SearchSchema;
-import io.tideline.server.tablestore.proto.SingleWordParameter;
 import io.tideline.server.tablestore.table.Columns;
 import io.tideline.server.tablestore.table.Table;
 import io.tideline.server.tablestore.wire.OtsException;

@@ -1,6 +1,8 @@
 package io.tideline.server.tablestore.search;
 
 import com.google.protobuf.Parser;
+import io.tideline.proto.internal.tablestore.SearchBody;
+import io.tideline.proto.internal.tablestore.SearchQuery;
 import io.tideline.proto.v1.BoolQuery;
 import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexFieldType;
@@ -8,8 +10,6 @@ import io.tideline.proto.v1.MatchQuery;
 import io.tideline.proto.v1.PatternQuery;
 import io.tideline.proto.v1.PhraseQuery;
 import io.tideline.proto.v1.Query;
-import io.tideline.server.tablestore.proto.SearchBody;
-import io.tideline.server.tablestore.proto.SearchQuery;
 import io.tideline.server.tablestore.wire.OtsException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -1,11 +1,11 @@
 package io.tideline.server.tablestore.search;
 
+import io.tideline.proto.internal.tablestore.KeyColumn;
 import io.tideline.proto.v1.Query;
 import io.tideline.proto.v1.SearchScope;
 import io.tideline.proto.v1.TermsQuery;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.Value;
-import io.tideline.server.tablestore.proto.KeyColumn;
 import io.tideline.server.tablestore.table.Table;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package io.tideline.server.tablestore.search;
 
+import io.tideline.proto.internal.tablestore.CreateSearchIndexRequest;
+import io.tideline.proto.internal.tablestore.SearchIndexName;
+import io.tideline.proto.internal.tablestore.SearchRequest;
 import io.tideline.server.tablestore.call.Action;
-import io.tideline.server.tablestore.proto.CreateSearchIndexRequest;
-import io.tideline.server.tablestore.proto.SearchIndexName;
-import io.tideline.server.tablestore.proto.SearchRequest;
 import io.tideline.server.tablestore.table.Tables;
 import java.time.InstantSource;
 import java.util.List;

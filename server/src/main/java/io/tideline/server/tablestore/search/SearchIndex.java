@@ -1,10 +1,10 @@
 package io.tideline.server.tablestore.search;
 
+import io.tideline.proto.internal.tablestore.SearchField;
+import io.tideline.proto.internal.tablestore.SearchSchema;
+import io.tideline.proto.internal.tablestore.TableDefinition;
 import io.tideline.proto.v1.IndexField;
 import io.tideline.server.tablestore.call.Call;
-import io.tideline.server.tablestore.proto.SearchField;
-import io.tideline.server.tablestore.proto.SearchSchema;
-import io.tideline.server.tablestore.proto.TableDefinition;
 import io.tideline.server.tablestore.table.Table;
 import io.tideline.server.tablestore.table.Tables;
 import io.tideline.server.tablestore.wire.OtsException;

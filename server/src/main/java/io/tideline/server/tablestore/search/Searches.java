@@ -1,18 +1,18 @@
 package io.tideline.server.tablestore.search;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.tablestore.Capacity;
+import io.tideline.proto.internal.tablestore.SearchBody;
+import io.tideline.proto.internal.tablestore.SearchField;
+import io.tideline.proto.internal.tablestore.SearchReply;
+import io.tideline.proto.internal.tablestore.SearchRequest;
+import io.tideline.proto.internal.tablestore.SearchToken;
+import io.tideline.proto.internal.tablestore.Throughput;
 import io.tideline.proto.v1.Projection;
 import io.tideline.proto.v1.Query;
 import io.tideline.proto.v1.SearchPage;
 import io.tideline.proto.v1.SortKey;
 import io.tideline.server.tablestore.call.Call;
-import io.tideline.server.tablestore.proto.Capacity;
-import io.tideline.server.tablestore.proto.SearchBody;
-import io.tideline.server.tablestore.proto.SearchField;
-import io.tideline.server.tablestore.proto.SearchReply;
-import io.tideline.server.tablestore.proto.SearchRequest;
-import io.tideline.server.tablestore.proto.SearchToken;
-import io.tideline.server.tablestore.proto.Throughput;
 import io.tideline.server.tablestore.table.Columns;
 import io.tideline.server.tablestore.table.Table;
 import io.tideline.server.tablestore.table.Tables;

@@ -1,10 +1,10 @@
 package io.tideline.server.tablestore.search;
 
+import io.tideline.proto.internal.tablestore.TableDefinition;
 import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexSchema;
 import io.tideline.proto.v1.StoreOptions;
-import io.tideline.server.tablestore.proto.TableDefinition;
 import io.tideline.server.tablestore.table.Table;
 import io.tideline.server.tablestore.wire.OtsException;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.tideline.server.tablestore.search;
 
+import io.tideline.proto.internal.tablestore.SearchSort;
 import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexFieldType;
 import io.tideline.proto.v1.SortKey;
-import io.tideline.server.tablestore.proto.SearchSort;
 import io.tideline.server.tablestore.table.Table;
 import io.tideline.server.tablestore.wire.OtsException;
 import io.tideline.server.tablestore.wire.PlainBuffer;

@@ -1,13 +1,13 @@
 package io.tideline.server.tablestore.search;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.tablestore.SearchQuery;
 import io.tideline.proto.v1.IndexField;
 import io.tideline.proto.v1.IndexFieldType;
 import io.tideline.proto.v1.Query;
 import io.tideline.proto.v1.RangeQuery;
 import io.tideline.proto.v1.TermsQuery;
 import io.tideline.proto.v1.Value;
-import io.tideline.server.tablestore.proto.SearchQuery;
 import io.tideline.server.tablestore.table.Columns;
 import io.tideline.server.tablestore.wire.Cell;
 import io.tideline.server.tablestore.wire.OtsException;

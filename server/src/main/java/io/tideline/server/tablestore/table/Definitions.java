@@ -2,14 +2,14 @@ package io.tideline.server.tablestore.table;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.tideline.proto.internal.tablestore.KeyColumn;
+import io.tideline.proto.internal.tablestore.TableDefinition;
+import io.tideline.proto.internal.tablestore.TableMeta;
 import io.tideline.proto.v1.IdentifierField;
 import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.Store;
 import io.tideline.proto.v1.StoreOptions;
-import io.tideline.server.tablestore.proto.KeyColumn;
-import io.tideline.server.tablestore.proto.TableDefinition;
-import io.tideline.server.tablestore.proto.TableMeta;
 import io.tideline.server.tablestore.wire.OtsException;
 import java.util.List;
 

@@ -1,9 +1,9 @@
 package io.tideline.server.tablestore.table;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.tablestore.KeyColumn;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.TimelineId;
-import io.tideline.server.tablestore.proto.KeyColumn;
 import io.tideline.server.tablestore.wire.Cell;
 import io.tideline.server.tablestore.wire.OtsCode;
 import io.tideline.server.tablestore.wire.OtsException;

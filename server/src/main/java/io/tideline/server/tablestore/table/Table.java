@@ -1,9 +1,9 @@
 package io.tideline.server.tablestore.table;
 
+import io.tideline.proto.internal.tablestore.KeyColumn;
+import io.tideline.proto.internal.tablestore.TableDefinition;
 import io.tideline.proto.v1.Store;
 import io.tideline.proto.v1.StoreOptions;
-import io.tideline.server.tablestore.proto.KeyColumn;
-import io.tideline.server.tablestore.proto.TableDefinition;
 import java.util.List;
 
 /** A store, as Tablestore's clients see it. */

@@ -1,7 +1,7 @@
 package io.tideline.server.tablestore.wire;
 
+import io.tideline.proto.internal.tablestore.ErrorReply;
 import io.tideline.server.service.error.Texts;
-import io.tideline.server.tablestore.proto.ErrorReply;
 
 /** The refusal of a request or of a row. It has no stack trace, because it tells of the request. */
 public final class OtsException extends RuntimeException {

@@ -3,8 +3,8 @@ package io.tideline.server.tablestore.write;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.tablestore.BatchReply;
 import io.tideline.proto.v1.ErrorReason;
-import io.tideline.server.tablestore.proto.BatchReply;
 import io.tideline.server.tablestore.wire.OtsException;
 import org.jspecify.annotations.Nullable;
 

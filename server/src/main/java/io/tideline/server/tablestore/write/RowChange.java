@@ -1,13 +1,13 @@
 package io.tideline.server.tablestore.write;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.tablestore.BatchWriteRowRequest.Write.Type;
+import io.tideline.proto.internal.tablestore.Condition;
+import io.tideline.proto.internal.tablestore.ReturnContent;
 import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.Message;
 import io.tideline.server.service.local.LocalCalls;
 import io.tideline.server.tablestore.filter.RowFilter;
-import io.tideline.server.tablestore.proto.BatchWriteRowRequest.Write.Type;
-import io.tideline.server.tablestore.proto.Condition;
-import io.tideline.server.tablestore.proto.ReturnContent;
 import io.tideline.server.tablestore.table.Columns;
 import io.tideline.server.tablestore.wire.Cell;
 import io.tideline.server.tablestore.wire.OtsException;

@@ -1,6 +1,8 @@
 package io.tideline.server.tablestore.write;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.tablestore.BatchWriteRowRequest.Write.Type;
+import io.tideline.proto.internal.tablestore.Condition;
 import io.tideline.proto.v1.ComparisonOperator;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.FieldOperation;
@@ -16,8 +18,6 @@ import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.local.LocalCalls;
 import io.tideline.server.tablestore.call.Failures;
 import io.tideline.server.tablestore.filter.RowFilter;
-import io.tideline.server.tablestore.proto.BatchWriteRowRequest.Write.Type;
-import io.tideline.server.tablestore.proto.Condition;
 import io.tideline.server.tablestore.table.Columns;
 import io.tideline.server.tablestore.table.Table;
 import io.tideline.server.tablestore.wire.Cell;

@@ -1,11 +1,11 @@
 package io.tideline.server.tablestore.write;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.tablestore.BatchWriteRowRequest.Write.Type;
+import io.tideline.proto.internal.tablestore.ReturnContent;
 import io.tideline.proto.v1.AppendResponse;
 import io.tideline.proto.v1.Message;
 import io.tideline.server.tablestore.call.Failures;
-import io.tideline.server.tablestore.proto.BatchWriteRowRequest.Write.Type;
-import io.tideline.server.tablestore.proto.ReturnContent;
 import io.tideline.server.tablestore.table.Columns;
 import io.tideline.server.tablestore.table.RowKey;
 import io.tideline.server.tablestore.table.Table;

@@ -1,14 +1,14 @@
 package io.tideline.server.tablestore.write;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.tablestore.BatchWriteRowRequest;
+import io.tideline.proto.internal.tablestore.BatchWriteRowRequest.Write.Type;
+import io.tideline.proto.internal.tablestore.Capacity;
+import io.tideline.proto.internal.tablestore.Throughput;
+import io.tideline.proto.internal.tablestore.WriteRowReply;
+import io.tideline.proto.internal.tablestore.WriteRowRequest;
 import io.tideline.server.tablestore.call.Action;
 import io.tideline.server.tablestore.call.Call;
-import io.tideline.server.tablestore.proto.BatchWriteRowRequest;
-import io.tideline.server.tablestore.proto.BatchWriteRowRequest.Write.Type;
-import io.tideline.server.tablestore.proto.Capacity;
-import io.tideline.server.tablestore.proto.Throughput;
-import io.tideline.server.tablestore.proto.WriteRowReply;
-import io.tideline.server.tablestore.proto.WriteRowRequest;
 import io.tideline.server.tablestore.table.Tables;
 import io.tideline.server.tablestore.wire.OtsException;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.tideline.server.tablestore.filter;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tideline.server.tablestore.proto.SingleFilter;
+import io.tideline.proto.internal.tablestore.SingleFilter;
 import io.tideline.server.tablestore.wire.Variant;
 import java.util.LongSummaryStatistics;
 import org.junit.jupiter.api.Test;

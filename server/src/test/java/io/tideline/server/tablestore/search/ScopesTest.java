@@ -2,6 +2,9 @@ package io.tideline.server.tablestore.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.proto.internal.tablestore.KeyColumn;
+import io.tideline.proto.internal.tablestore.TableDefinition;
+import io.tideline.proto.internal.tablestore.TableMeta;
 import io.tideline.proto.v1.BoolQuery;
 import io.tideline.proto.v1.Query;
 import io.tideline.proto.v1.SearchScope;
@@ -9,9 +12,6 @@ import io.tideline.proto.v1.Store;
 import io.tideline.proto.v1.TermsQuery;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.Value;
-import io.tideline.server.tablestore.proto.KeyColumn;
-import io.tideline.server.tablestore.proto.TableDefinition;
-import io.tideline.server.tablestore.proto.TableMeta;
 import io.tideline.server.tablestore.table.Definitions;
 import io.tideline.server.tablestore.table.Table;
 import org.junit.jupiter.api.Test;

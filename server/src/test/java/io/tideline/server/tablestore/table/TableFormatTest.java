@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
+import io.tideline.proto.internal.tablestore.TableDefinition;
 import io.tideline.proto.v1.Store;
 import io.tideline.proto.v1.StoreOptions;
-import io.tideline.server.tablestore.proto.TableDefinition;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Map;

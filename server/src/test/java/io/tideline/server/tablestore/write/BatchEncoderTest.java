@@ -3,13 +3,13 @@ package io.tideline.server.tablestore.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.tideline.proto.internal.tablestore.BatchWriteRowRequest.Write.Type;
+import io.tideline.proto.internal.tablestore.Condition.Existence;
+import io.tideline.proto.internal.tablestore.ReturnContent;
+import io.tideline.proto.internal.tablestore.TableDefinition;
 import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.Store;
 import io.tideline.server.node.TestNode;
-import io.tideline.server.tablestore.proto.BatchWriteRowRequest.Write.Type;
-import io.tideline.server.tablestore.proto.Condition.Existence;
-import io.tideline.server.tablestore.proto.ReturnContent;
-import io.tideline.server.tablestore.proto.TableDefinition;
 import io.tideline.server.tablestore.table.RowKey;
 import io.tideline.server.tablestore.table.Table;
 import io.tideline.server.tablestore.wire.Cell;

@@ -3,8 +3,8 @@ package io.tideline.lab.bench.tablestore;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.protobuf.Message;
+import io.tideline.proto.internal.tablestore.ErrorReply;
 import io.tideline.server.access.AccessKeys;
-import io.tideline.server.tablestore.proto.ErrorReply;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.EOFException;

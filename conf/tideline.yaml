@@ -85,7 +85,7 @@ slow_log:
 
 tls:
   # This node's folder as `tideline certs create` makes it, for example certs/nodes/node-1: its certificate
-  # (tls.crt), its key (tls.key) and the CAs that it trusts (ca.crt). Relative to the working directory.
+  # (tls.crt), its key (tls.key), the CAs that it trusts (ca.crt) and master.key. Relative to the working directory.
   directory: ""
   # A folder with tls.crt and tls.key from a public CA, for phones and browsers. Clients get that certificate if
   # they call the node by one of its host names.
@@ -140,7 +140,8 @@ http:
 
 tablestore:
   # Port for programs that use a Tablestore SDK (docs/start/tablestore.md), usually 7423. Empty for none; 0 takes a
-  # free one. It has the address and the TLS of http.port, and shares memory.http_bytes with it.
+  # free one. It has the address and the TLS of http.port, shares memory.http_bytes with it, and takes half of
+  # its connections.
   port: ""
 
 limits:

@@ -17,6 +17,8 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -64,10 +66,31 @@ final class PortLifeTest {
         assertThat(secure.call(listTable()).outcome()).isEqualTo(ofDevelopmentKey);
       }
       if (mode.equals("observe")) {
-        assertThat(RawConnection.call(endpoint, listTable()).outcome()).isEqualTo("OK");
+        assertSlowSendersDelayNobody(endpoint);
       } else {
         assertThatThrownBy(() -> RawConnection.call(endpoint, listTable()))
             .isInstanceOf(IOException.class);
+      }
+    }
+  }
+
+  /** They are more than Jetty has threads. */
+  private static void assertSlowSendersDelayNobody(String endpoint) throws IOException {
+    RawRequest begun = RawRequest.deflated("ListTable", new byte[0]);
+    List<RawConnection> slow = new ArrayList<>();
+    try {
+      while (slow.size() < 20 + 3 * Runtime.getRuntime().availableProcessors()) {
+        slow.add(new RawConnection(endpoint));
+        slow.getLast().send(begun.head());
+      }
+      assertThat(RawConnection.call(endpoint, listTable()).outcome()).isEqualTo("OK");
+      for (RawConnection connection : slow) {
+        connection.send(new String(begun.body(), ISO_8859_1));
+        assertThat(connection.reply().outcome()).isEqualTo("OK");
+      }
+    } finally {
+      for (RawConnection connection : slow) {
+        connection.close();
       }
     }
   }

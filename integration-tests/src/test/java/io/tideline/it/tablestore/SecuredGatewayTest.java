@@ -69,6 +69,7 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import javax.net.SocketFactory;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -258,6 +259,32 @@ final class SecuredGatewayTest {
     var _ = access.dropAccount("leaver");
     var _ = access.createAccount("leaver", AccountKind.SERVICE, List.of());
     assertRefused(dropped::listTable, AUTH_FAILED, "does not exist");
+  }
+
+  @Test
+  void aKeyThatDoesNotCountIsRefusedWithoutItsBody() throws Exception {
+    NewAccessKey valid = key("unread", AccountKind.SERVICE);
+    NewAccessKey ended = access.createAccessKey("unread", "", Duration.ofMillis(1));
+    await().until(() -> catchThrowable(client(ended)::listTable) != null);
+    double before = failures();
+
+    assertThat(outcomeOfHead(ended, certificates.clientContext(null).getSocketFactory()))
+        .contains(AUTH_FAILED, "ended at");
+    assertThat(outcomeOfHead(valid, SocketFactory.getDefault()))
+        .contains(AUTH_FAILED, "not encrypted");
+    assertThat(failures()).isEqualTo(before + 2);
+  }
+
+  private static String outcomeOfHead(NewAccessKey key, SocketFactory sockets) throws IOException {
+    String endpoint = "http://" + node.server().tablestoreAddress().orElseThrow();
+    try (RawConnection connection = new RawConnection(endpoint, sockets)) {
+      connection.send(
+          new RawRequest("PutRow", new byte[100])
+              .with("x-ots-accesskeyid", key.info().id())
+              .signedWith(key.secret())
+              .head());
+      return connection.reply().outcome();
+    }
   }
 
   @Test

@@ -89,7 +89,7 @@ public final class AccessKeys {
   }
 
   /**
-   * A key that has ended is found too: its calls are refused when they are admitted.
+   * A key that has ended is found too: {@link #admit} refuses it.
    *
    * @return empty if there is no such key
    * @throws AccessRefusal if there is one, but this node cannot derive its secret; the message is
@@ -121,9 +121,22 @@ public final class AccessKeys {
   /**
    * Who the signer of a request counts as. Like a token, a key counts only over TLS: a node that
    * has observed still has its port open for plain text when it begins to enforce.
+   *
+   * @param method as for {@link #refused}
+   * @throws AccessRefusal if rights are enforced and the key does not count
    */
-  public static Caller counted(Caller signer, boolean isEncrypted) {
-    return isEncrypted ? signer : Credentials.PLAIN;
+  public Caller admit(
+      Caller signer, boolean isEncrypted, String method, @Nullable SocketAddress from) {
+    Caller caller = isEncrypted ? signer : Credentials.PLAIN;
+    AccessRefusal invalid = door.isEnforcing() ? door.standingOf(caller).invalid() : null;
+    if (invalid != null) {
+      door.refused(
+          new Offences.Kind(caller.name(), CheckedPermit.address(from), invalid.limit(), ""),
+          method,
+          invalid);
+      throw invalid;
+    }
+    return caller;
   }
 
   /** Of keys whose secret this node cannot derive. It is logged when it is new. */

@@ -6,6 +6,7 @@ import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import java.io.IOException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.http.HttpField;
@@ -30,6 +31,7 @@ final class AdapterDoor extends Handler.Abstract {
 
   private final Adapter adapter;
   private final HttpMemory memory;
+  private final Executor virtualThreads;
   private final MonotonicClock monotonic;
   private final Untaken untaken = new Untaken(FrontDoor.UNTAKEN_MAX);
 
@@ -38,14 +40,26 @@ final class AdapterDoor extends Handler.Abstract {
 
   private volatile boolean isStopping;
 
-  AdapterDoor(Adapter adapter, HttpMemory memory, MonotonicClock monotonic) {
+  AdapterDoor(
+      Adapter adapter, HttpMemory memory, Executor virtualThreads, MonotonicClock monotonic) {
     this.adapter = adapter;
     this.memory = memory;
+    this.virtualThreads = virtualThreads;
     this.monotonic = monotonic;
   }
 
   @Override
   public boolean handle(Request request, Response response, Callback done) {
+    if (Thread.currentThread().isVirtual() || isStopping) {
+      serve(request, response, done);
+    } else {
+      // Jetty uses its own few threads for bytes that it has read ahead, as when it looks for TLS.
+      virtualThreads.execute(() -> serve(request, response, done));
+    }
+    return true;
+  }
+
+  private void serve(Request request, Response response, Callback done) {
     Exchange exchange = new Exchange(request, response, done, null, untaken, monotonic);
     boolean isCounted = inFlight.tryAcquire();
     try (HttpMemory.Share share = memory.new Share()) {
@@ -57,12 +71,13 @@ final class AdapterDoor extends Handler.Abstract {
       send(reply, exchange);
     } catch (IOException gone) {
       exchange.failed(gone);
+    } catch (RuntimeException | Error defect) {
+      done.failed(defect);
     } finally {
       if (isCounted) {
         inFlight.release();
       }
     }
-    return true;
   }
 
   private Adapter.Reply answer(Request request, Exchange exchange, HttpMemory.Share share)

@@ -47,7 +47,7 @@ public final class AdapterPort implements AutoCloseable {
     listening.startWhenCalled(
         () ->
             JettyServer.ofAdapter(
-                opened(new AdapterDoor(adapter, memory, monotonic)),
+                opened(new AdapterDoor(adapter, memory, threads, monotonic)),
                 settings,
                 connectionsMax,
                 IDLE_MILLIS,

@@ -3,7 +3,6 @@ package io.tideline.server.tablestore.http;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Deadline;
-import io.tideline.server.access.AccessKeys;
 import io.tideline.server.access.Caller;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.http.Adapter;
@@ -33,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks a request, runs its action and signs the reply. A body is read only when the signature of
- * its headers is right, so a stranger's takes no memory.
+ * its headers is right and its key counts, so a stranger's takes no memory.
  *
  * <p>Lifetime: it refuses every request until {@link #serve}. Threading: safe for many threads.
  */
@@ -122,7 +121,7 @@ public final class OtsAdapter implements Adapter {
       Action<?> action = actions.at(path);
       actionName = action.name();
       RequestChecks.requireUnderstood(headers, clock.millis());
-      Caller caller = served.signatures().verify(claim, path, headers, request.remoteAddress());
+      Caller caller = served.signatures().verify(claim, path, headers, request);
       String instance = RequestChecks.instance(headers);
       boolean deflates = Bodies.asksForDeflate(headers, OtsHeaders.RESPONSE_COMPRESSION);
       byte[] body = Bodies.read(request, headers);
@@ -132,7 +131,7 @@ public final class OtsAdapter implements Adapter {
               .node()
               .door()
               .open(
-                  AccessKeys.counted(caller, request.isEncrypted()),
+                  caller,
                   request.remoteAddress(),
                   Deadline.after(DEADLINE_SECONDS, TimeUnit.SECONDS),
                   request.header("traceparent"))) {

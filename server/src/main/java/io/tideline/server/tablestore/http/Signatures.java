@@ -2,9 +2,9 @@ package io.tideline.server.tablestore.http;
 
 import io.tideline.server.access.AccessKeys;
 import io.tideline.server.access.Caller;
+import io.tideline.server.http.AdapterRequest;
 import io.tideline.server.tablestore.wire.OtsCode;
 import io.tideline.server.tablestore.wire.OtsException;
-import java.net.SocketAddress;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -97,16 +97,16 @@ final class Signatures {
   }
 
   /**
-   * Returns who has signed.
+   * Returns who has signed, if their key counts.
    *
    * @param path of a known action
    */
-  Caller verify(
-      @Nullable Claim claim, String path, OtsHeaders headers, @Nullable SocketAddress from) {
+  Caller verify(@Nullable Claim claim, String path, OtsHeaders headers, AdapterRequest request) {
+    String method = "Tablestore" + path;
     String signature =
         headers.require(isV4(headers) ? OtsHeaders.SIGNATURE_V4 : OtsHeaders.SIGNATURE);
     if (claim == null || !claim.signer.accepts(path, headers.all(), signature)) {
-      keys.refused("Tablestore" + path, from);
+      keys.refused(method, request.remoteAddress());
       throw new OtsException(
           OtsCode.AUTH_FAILED,
           claim == null ? "The AccessKeyID does not exist." : "Signature mismatch.");
@@ -117,7 +117,7 @@ final class Signatures {
       }
       signers.put(claim.scope, claim.signer);
     }
-    return claim.caller;
+    return keys.admit(claim.caller, request.isEncrypted(), method, request.remoteAddress());
   }
 
   private static boolean isV4(OtsHeaders headers) {

@@ -140,8 +140,8 @@ http:
 
 tablestore:
   # Port for programs that use a Tablestore SDK (docs/start/tablestore.md), usually 7423. Empty for none; 0 takes a
-  # free one. It has the address and the TLS of http.port, shares memory.http_bytes with it, and takes half of
-  # its connections.
+  # free one. It has the address and the certificates of http.port, shares memory.http_bytes with it, and takes
+  # half of its connections.
   port: ""
 
 limits:

@@ -287,6 +287,18 @@ final class SecuredGatewayTest {
     }
   }
 
+  /** In TLS 1.3 that would be a session ticket, after which the SDK reads no further. */
+  @Test
+  void theSdkGetsAReplyThatArrivesWithTheEndOfTheHandshake() throws IOException {
+    NewAccessKey key = key("bunched", AccountKind.SERVICE);
+    try (var proxy = new BunchingProxy(node.server().tablestoreAddress().orElseThrow())) {
+      var credentials = new DefaultCredentials(key.info().id(), key.secret());
+
+      assertThat(clientAt("https://" + proxy.address(), credentials).listTable().getTableNames())
+          .isEmpty();
+    }
+  }
+
   @Test
   void aNodeWithAnotherMasterKeySaysThat() throws IOException {
     SyncClient client = client(key("moved", AccountKind.SERVICE));
@@ -379,11 +391,15 @@ final class SecuredGatewayTest {
     return V4Credentials.createByServiceCredentials(credentials, "cn-hangzhou");
   }
 
+  private SyncClient client(String scheme, ServiceCredentials credentials) {
+    return clientAt(scheme + "://" + node.server().tablestoreAddress().orElseThrow(), credentials);
+  }
+
   /**
    * The SDK has no option for CAs. A client reads the JVM's trust store once, when it is made, so
    * the properties are set for that moment only.
    */
-  private SyncClient client(String scheme, ServiceCredentials credentials) {
+  private SyncClient clientAt(String endpoint, ServiceCredentials credentials) {
     ClientConfiguration configuration = GatewayNodes.configuration();
     configuration.setRetryStrategy(new NoRetries());
     Map<String, String> trust =
@@ -399,7 +415,7 @@ final class SecuredGatewayTest {
     try {
       clients.add(
           new SyncClient(
-              scheme + "://" + node.server().tablestoreAddress().orElseThrow(),
+              endpoint,
               new DefaultCredentialProvider(credentials),
               INSTANCE,
               configuration,

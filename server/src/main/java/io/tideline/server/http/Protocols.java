@@ -40,7 +40,7 @@ final class Protocols {
         : new ConnectionFactory[] {secure, choice, second, first};
   }
 
-  /** As {@link #of}, without HTTP/2. */
+  /** As {@link #of}, without HTTP/2 and TLS 1.3. */
   static ConnectionFactory[] firstOnly(HttpPort.Settings settings) {
     NodeTls tls = settings.tls();
     HttpConnectionFactory first = new FewHeaders(configuration());
@@ -48,6 +48,9 @@ final class Protocols {
       return new ConnectionFactory[] {first};
     }
     SslConnectionFactory secure = new TlsConnections(tls, first.getProtocol());
+    // In 1.3 a session ticket follows the handshake. The Apache HttpCore 4.3 in adapters' clients
+    // overlooks a reply that arrives together with it, and waits until its timeout.
+    secure.getSslContextFactory().setIncludeProtocols("TLSv1.2");
     return new ConnectionFactory[] {
       settings.takesPlainText() ? new DetectorConnectionFactory(secure) : secure, first
     };

@@ -81,6 +81,11 @@ final class DeadTables {
     }
   }
 
+  /** Notes a file that never became part of the engine, and could not be deleted. */
+  void addLeftover(Path file) {
+    leftovers.add(file);
+  }
+
   /** Tries again to delete the obsolete tables whose deletion has failed. */
   void deleteLeftovers() throws IOException {
     for (Path file : leftovers) {

@@ -120,9 +120,13 @@ final class TableOutput {
       return tables;
     } catch (Throwable e) {
       tables.forEach(deadTables::add);
-      writer.abandon(e);
+      abandon(writer, e);
       throw e;
     }
+  }
+
+  private void abandon(RunWriter writer, Throwable cause) {
+    writer.abandon(cause).forEach(deadTables::addLeftover);
   }
 
   /** Gives a part of a table a name of its own, durably; on failure the name does not stay. */
@@ -140,7 +144,8 @@ final class TableOutput {
       try {
         fileSystem.delete(link);
       } catch (IOException stays) {
-        e.addSuppressed(stays); // The next start deletes it.
+        e.addSuppressed(stays);
+        deadTables.addLeftover(link);
       }
       throw e;
     }
@@ -158,7 +163,7 @@ final class TableOutput {
    * @throws DurabilityException if that cannot be told
    */
   void install(RunWriter writer, List<Table> tables, Installation installation) throws IOException {
-    install(tables, installation, writer::abandon);
+    install(tables, installation, failure -> abandon(writer, failure));
   }
 
   /** The same for tables of {@link #link}. */

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -123,6 +124,28 @@ class EngineFaultTest {
           .isInstanceOf(IOException.class)
           .hasMessageContaining("stopped after a failure");
       assertThat(engine.flush()).isCompletedExceptionally();
+    }
+  }
+
+  @Test
+  @Timeout(60)
+  void reclaimDeletesAnAbandonedTableWhoseDeletionHadFailed() throws Exception {
+    CrashFileSystem disk = new CrashFileSystem(Order.ORDERED);
+    FaultFileSystem faulty = new FaultFileSystem(disk, 1);
+    EngineLog log = new EngineLog(1, 20, 100);
+    try (EngineResources resources = EngineResources.create(faulty, 8 << 20, 1 << 20, 1, 5);
+        Engine engine = Engine.open(DIRECTORY, OPTIONS, resources)) {
+      engine.apply(log.next());
+      faulty.arm(FaultRule.nth(1, Fault.NO_SPACE, Set.of(FaultRule.Operation.WRITE)));
+      faulty.arm(FaultRule.nth(1, Fault.NO_SPACE, Set.of(FaultRule.Operation.DELETE)));
+      engine.flush().get();
+      assertThat(faulty.faultsFired()).isEqualTo(2);
+
+      engine.reclaim(ReclaimScope.ALL);
+
+      assertThat(disk.list(DIRECTORY))
+          .filteredOn(name -> FileNames.tableId(name).isPresent())
+          .hasSize(1);
     }
   }
 

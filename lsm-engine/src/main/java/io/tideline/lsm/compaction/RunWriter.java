@@ -297,8 +297,11 @@ public final class RunWriter {
 
   /**
    * Deletes what was written, after a failure; what cannot be deleted is added to {@code cause}.
+   *
+   * @return the files that stay
    */
-  public void abandon(Throwable cause) {
+  public List<Path> abandon(Throwable cause) {
+    List<Path> left = new ArrayList<>();
     try {
       if (file != null) {
         file.close();
@@ -312,8 +315,10 @@ public final class RunWriter {
         target.fileSystem.delete(path);
       } catch (IOException e) {
         cause.addSuppressed(e);
+        left.add(path);
       }
     }
+    return left;
   }
 
   /** Rows left out because a trim mark had passed them. */

@@ -23,6 +23,7 @@ import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.slowlog.SlowLogWriter;
+import io.tideline.server.trace.Trace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,7 +58,8 @@ final class SlowTracesTest {
         new AppenderBase<>() {
           @Override
           protected void append(ILoggingEvent event) {
-            LINES.add(event.getFormattedMessage());
+            // The encoders take the id from the thread, as this does.
+            LINES.add(event.getFormattedMessage() + " " + Trace.currentId());
           }
         };
     lines.start();

@@ -125,5 +125,5 @@ function thresholds(nodes) {
 
 /** @param {Event} event */
 function submitForm(event) {
-  /** @type {HTMLSelectElement} */ (event.currentTarget).form?.requestSubmit();
+  if (event.currentTarget instanceof HTMLSelectElement) event.currentTarget.form?.requestSubmit();
 }

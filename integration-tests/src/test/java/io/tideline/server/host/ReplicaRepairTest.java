@@ -28,6 +28,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
@@ -268,7 +269,15 @@ class ReplicaRepairTest {
     int leader = withRole(CATALOG, Role.LEADER);
     replica(leader, CATALOG).flush().get(30, TimeUnit.SECONDS);
     long received = received(leader);
-    damageWhatHashingMeets(leader, largest(leader, CATALOG, ".sst"));
+    // A compaction after the flush may delete the chosen table.
+    await()
+        .atMost(LONG)
+        .ignoreException(NoSuchFileException.class)
+        .until(
+            () -> {
+              damageWhatHashingMeets(leader, largest(leader, CATALOG, ".sst"));
+              return true;
+            });
 
     await()
         .atMost(LONG)

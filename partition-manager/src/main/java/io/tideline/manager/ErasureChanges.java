@@ -44,7 +44,7 @@ final class ErasureChanges {
   }
 
   private CatalogOutcome begin(BeginErasure begin, long timeMillis) {
-    Optional<Long> repeated = find(begin.getStoreId(), begin.getRequestId());
+    Optional<Long> repeated = erasures.findRequest(begin.getStoreId(), begin.getRequestId());
     if (repeated.isPresent()) {
       return done(repeated.get());
     }
@@ -88,18 +88,6 @@ final class ErasureChanges {
     return done(id);
   }
 
-  private Optional<Long> find(long storeId, String requestId) {
-    if (requestId.isEmpty()) {
-      return Optional.empty();
-    }
-    return Stream.concat(
-            erasures.open().stream().map(ErasureChanges::ended),
-            erasures.settings().getEndedList().stream())
-        .filter(known -> known.getStoreId() == storeId && known.getRequestId().equals(requestId))
-        .map(EndedErasure::getErasureId)
-        .findFirst();
-  }
-
   /**
    * A store that has outlived its origin stands for it, also under another name. An erasure in a
    * mere copy must not cost the origin anything at its next restore.
@@ -141,7 +129,7 @@ final class ErasureChanges {
     return done(0);
   }
 
-  private static EndedErasure ended(OpenErasure open) {
+  static EndedErasure ended(OpenErasure open) {
     return EndedErasure.newBuilder()
         .setErasureId(ErasureImage.idOf(open))
         .setStoreId(open.getStoreId())

@@ -1,10 +1,12 @@
 package io.tideline.manager;
 
+import io.tideline.proto.internal.v1.EndedErasure;
 import io.tideline.proto.internal.v1.ErasureSettings;
 import io.tideline.proto.internal.v1.OpenErasure;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.pcollections.TreePMap;
 
 /**
@@ -49,6 +51,18 @@ public final class ErasureImage {
   /** Empty once it is complete. */
   public Optional<OpenErasure> find(long erasureId) {
     return Optional.ofNullable(open.get(erasureId));
+  }
+
+  /** The id of the erasure, open or lately ended, that a request has begun. */
+  public Optional<Long> findRequest(long storeId, String requestId) {
+    if (requestId.isEmpty()) {
+      return Optional.empty();
+    }
+    return Stream.concat(
+            open().stream().map(ErasureChanges::ended), settings().getEndedList().stream())
+        .filter(known -> known.getStoreId() == storeId && known.getRequestId().equals(requestId))
+        .map(EndedErasure::getErasureId)
+        .findFirst();
   }
 
   /** The image after a change. */

@@ -63,6 +63,26 @@ public final class ErasureCalls {
     StoreDescriptor store = stores.requireCurrent(request.getStore(), context);
     List<byte[]> keys = keys(request, store);
     gate.require(ClusterVersion.V0_3, "erase");
+    // A repetition must not write the keys into the catalog's log, which may be clean by now.
+    Optional<Long> known =
+        catalog.image().erasures().findRequest(store.storeId(), request.getRequestId());
+    long erasureId = known.isPresent() ? known.get() : begin(store, keys, request, context);
+    Failpoint.ERASURE_BEGUN.pass();
+    // Half, so that the answer says why it is not complete before the caller gives up.
+    Optional<Progress> open = eraser.await(store.storeId(), erasureId, context.millisLeft() / 2);
+    if (open.isPresent()) {
+      throw incomplete(open.get()).withStore(store.name()).toException();
+    }
+    return Reply.of(
+        EraseResponse.newBuilder()
+            .addAllBackupTargets(catalog.image().erasures().settings().getBackupTargetsList())
+            .addAllRelatedStores(related(store, context))
+            .build());
+  }
+
+  private long begin(
+      StoreDescriptor store, List<byte[]> keys, EraseRequest request, CallContext context)
+      throws Exception {
     CatalogOutcome begun =
         context
             .awaitApplied(eraser.begin(store.storeId(), keys, request.getRequestId()))
@@ -79,18 +99,7 @@ public final class ErasureCalls {
           .withLimit(Integer.toString(ErasureImage.OPEN_MAX))
           .toException();
     }
-    Failpoint.ERASURE_BEGUN.pass();
-    // Half, so that the answer says why it is not complete before the caller gives up.
-    Optional<Progress> open =
-        eraser.await(store.storeId(), begun.getErasureId(), context.millisLeft() / 2);
-    if (open.isPresent()) {
-      throw incomplete(open.get()).withStore(store.name()).toException();
-    }
-    return Reply.of(
-        EraseResponse.newBuilder()
-            .addAllBackupTargets(catalog.image().erasures().settings().getBackupTargetsList())
-            .addAllRelatedStores(related(store, context))
-            .build());
+    return begun.getErasureId();
   }
 
   /** That there is no such store would suggest that nothing is left to erase. */

@@ -200,7 +200,9 @@ public final class IdentifierCodec {
     return List.copyOf(fields);
   }
 
-  /** The border of a range as a timeline; empty for an open end, or bytes that are no identifier. */
+  /**
+   * The border of a range as a timeline; empty for an open end, or bytes that are no identifier.
+   */
   public static Optional<TimelineId> border(byte[] key) {
     try {
       return Optional.of(TimelineId.newBuilder().addAllFields(decode(key)).build());

@@ -354,7 +354,12 @@ public final class ManyTimelines implements AutoCloseable {
     }
     try (ExecutorService threads =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("read-", 0).factory())) {
-      for (Future<?> task : tasks.stream().map(Trace::carried).map(CallWatch.current()::wrap).map(threads::submit).toList()) {
+      for (Future<?> task :
+          tasks.stream()
+              .map(Trace::carried)
+              .map(CallWatch.current()::wrap)
+              .map(threads::submit)
+              .toList()) {
         task.get();
       }
     } catch (ExecutionException e) {

@@ -9,8 +9,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
-import io.tideline.lsm.testing.GatedFileSystem;
 import io.tideline.lsm.fs.RealFileSystem;
+import io.tideline.lsm.testing.GatedFileSystem;
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.FlushPartitionsRequest;
@@ -87,7 +87,8 @@ final class SlowCallsTest {
             .filter(one -> one.getTimeline().equals(timeline(timeline)))
             .findFirst()
             .orElseThrow();
-    assertThat(call.getPhases().getAllFields().values().stream().mapToDouble(Double.class::cast).sum())
+    assertThat(
+            call.getPhases().getAllFields().values().stream().mapToDouble(Double.class::cast).sum())
         .isCloseTo(call.getDurationMs(), within(0.01));
     return call;
   }
@@ -112,7 +113,8 @@ final class SlowCallsTest {
       Future<?> first;
       CompletableFuture<MultiplexReply> next;
       try (GatedFileSystem.Gate gate = holdTheLog()) {
-        first = TimelineServiceGrpc.newFutureStub(node.channel()).append(appending("held", "a", "m"));
+        first =
+            TimelineServiceGrpc.newFutureStub(node.channel()).append(appending("held", "a", "m"));
         await().atMost(LONG).until(gate::isHolding);
         next = stream.send(List.of(append("held", "b", "m"))).getFirst();
         assertThat(stream.call(scan("held", "first")).hasScan()).isTrue();
@@ -201,7 +203,9 @@ final class SlowCallsTest {
         cluster.config(0).dataDirectory().resolve(SlowLogWriter.DIRECTORY).resolve("calls.jsonl");
     await()
         .atMost(LONG)
-        .until(() -> Files.exists(file) && Files.readString(file).contains(":" + number + ",\"method"));
+        .until(
+            () ->
+                Files.exists(file) && Files.readString(file).contains(":" + number + ",\"method"));
     assertThat(Files.readString(file)).doesNotContain("somebody", "secret");
   }
 }

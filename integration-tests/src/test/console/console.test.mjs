@@ -22,6 +22,8 @@ let browser;
 before(async () => {
   browser = await launch();
   await cluster.start();
+  // Tests rely on where their replicas are.
+  await cluster.call("AdminService/SetBalance", { enabled: false });
   for (const log of CHAT_LOGS.split(":")) await cluster.tideline("import", log, "--index", "--inbox-cap", "3");
 });
 

@@ -53,6 +53,8 @@ export default function (test, cluster) {
 }
 
 export function disruptive(test, cluster) {
+  if (cluster.isSecured) return;
+
   if (cluster.nodes.length >= 3) {
     test("health names a killed node, says what to do, and recovers", async ({ open, inspect }) => {
       const page = await open("health");
@@ -71,19 +73,17 @@ export function disruptive(test, cluster) {
     });
   }
 
-  if (!cluster.isSecured) {
-    test("health names an overdue backup, and says what to do", async ({ open, inspect }) => {
-      const isOverdue = ({ problems = [] }) => problems.some(({ what }) => what.includes("overdue"));
-      await until(async () => isOverdue(await neglected.call("AdminService/GetHealth")));
-      const page = await open("health", { node: neglected.nodes[0] });
-      await verdict(page, "Degraded").waitFor();
-      const overdue = problem(page, "a backup is overdue");
-      await overdue.getByText("tideline backup create").waitFor();
-      await section(page, "Backups").getByText("Needs attention").waitFor();
-      await inspect(page, "health-overdue");
-      await byKeyboard(overdue.getByRole("link", { name: "Backups" }));
-      assert.match(page.url(), /#\/backups$/);
-      await neglected.stop();
-    });
-  }
+  test("health names an overdue backup, and says what to do", async ({ open, inspect }) => {
+    const isOverdue = ({ problems = [] }) => problems.some(({ what }) => what.includes("overdue"));
+    await until(async () => isOverdue(await neglected.call("AdminService/GetHealth")));
+    const page = await open("health", { node: neglected.nodes[0] });
+    await verdict(page, "Degraded").waitFor();
+    const overdue = problem(page, "a backup is overdue");
+    await overdue.getByText("tideline backup create").waitFor();
+    await section(page, "Backups").getByText("Needs attention").waitFor();
+    await inspect(page, "health-overdue");
+    await byKeyboard(overdue.getByRole("link", { name: "Backups" }));
+    assert.match(page.url(), /#\/backups$/);
+    await neglected.stop();
+  });
 }

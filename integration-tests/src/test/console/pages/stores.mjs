@@ -26,16 +26,6 @@ async function placement(cluster, name) {
   return partitions.map(({ replicas }) => replicas.map(({ nodeId }) => nodeId).join());
 }
 
-/** Otherwise the cluster could move a replica by itself. */
-async function withoutBalancing(cluster, body) {
-  await cluster.call("AdminService/SetBalance", { enabled: false });
-  try {
-    await body();
-  } finally {
-    await cluster.call("AdminService/SetBalance", { enabled: true });
-  }
-}
-
 async function agree(page, opener, action) {
   await byKeyboard(button(page, opener));
   await byKeyboard(button(page.getByRole("dialog"), action));
@@ -154,25 +144,24 @@ function rights(test, cluster) {
 export function disruptive(test, cluster) {
   if (cluster.isSecured || cluster.nodes.length < 3) return;
 
-  test("a silent node is named, and a move that waits for it can be cancelled", ({ open, inspect }) =>
-    withoutBalancing(cluster, async () => {
-      const [{ partitionId, replicas }] = await createStore(cluster, "stuck");
-      const source = cluster.nodes.find(({ id }) => id === replicas[0].nodeId);
-      const node = cluster.nodes.find((other) => other !== source);
-      await source.kill();
-      try {
-        const move = { partitionId, fromNodeId: source.id, toNodeId: node.id };
-        await until(() => cluster.call("AdminService/MoveReplica", move, node));
-        const page = await open("stores?store=stuck", { node });
-        await page.getByText(`No answer from ${source.id}`).waitFor();
-        await page.getByText(`${source.id}: unreachable`).waitFor();
-        await page.getByText(`the new copy on ${node.id} is being made`).waitFor();
-        await inspect(page, "stores-silent");
-        await agree(page, `Cancel move-${partitionId} …`, "Give up the move");
-        await page.getByText(`The move of partition ${partitionId} was cancelled`).waitFor();
-      } finally {
-        await source.start();
-      }
-      await until(async () => (await placement(cluster, "stuck"))[0] === source.id);
-    }));
+  test("a silent node is named, and a move that waits for it can be cancelled", async ({ open, inspect }) => {
+    const [{ partitionId, replicas }] = await createStore(cluster, "stuck");
+    const source = cluster.nodes.find(({ id }) => id === replicas[0].nodeId);
+    const node = cluster.nodes.find((other) => other !== source);
+    await source.kill();
+    try {
+      const move = { partitionId, fromNodeId: source.id, toNodeId: node.id };
+      await until(() => cluster.call("AdminService/MoveReplica", move, node));
+      const page = await open("stores?store=stuck", { node });
+      await page.getByText(`No answer from ${source.id}`).waitFor();
+      await page.getByText(`${source.id}: unreachable`).waitFor();
+      await page.getByText(`the new copy on ${node.id} is being made`).waitFor();
+      await inspect(page, "stores-silent");
+      await agree(page, `Cancel move-${partitionId} …`, "Give up the move");
+      await page.getByText(`The move of partition ${partitionId} was cancelled`).waitFor();
+    } finally {
+      await source.start();
+    }
+    await until(async () => (await placement(cluster, "stuck"))[0] === source.id);
+  });
 }

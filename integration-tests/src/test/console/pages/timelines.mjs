@@ -43,46 +43,6 @@ function calls(page, method) {
 }
 
 export default function (test, cluster) {
-  test("timelines are found by their beginning, and any identifier survives the address", async ({ open, inspect }) => {
-    const { store, batch } = await createStore(cluster, "tl-find", { types: ["STRING", "INT64", "BYTES"] });
-    const odd = `z,\\ +%#&=\n\u202e😀${MARKUP}`;
-    const names = [...falling(39, 10).map((n) => `room${n}`), "roo", "rooster", odd];
-    const rest = [{ int64Value: "-9223372036854775808" }, { bytesValue: "AP8=" }];
-    await batch(names.map((name) => ({ timeline: { fields: [text(name), ...rest] }, message: saying("hi") })));
-    const written = (name) => `${name},-9223372036854775808,0x00ff`;
-    const page = await open(address({ store }));
-    const find = (prefix) => submit(page, "Identifier begins with", prefix);
-
-    await find("room");
-    await shows(
-      page,
-      falling(34, 10)
-        .reverse()
-        .map((n) => written(`room${n}`)),
-    );
-    await byKeyboard(button(page, "Next page"));
-    await shows(
-      page,
-      [35, 36, 37, 38, 39].map((n) => written(`room${n}`)),
-    );
-    await inspect(page, "timelines-list");
-    await byKeyboard(button(page, "Previous page"));
-    await sees(page, written("room10"));
-    for (const prefix of ["roo,", "roo,-9223372036854775808,00"]) {
-      await find("nobody");
-      await sees(page, "No timeline with entries begins with");
-      await find(prefix);
-      await shows(page, [written("roo")]);
-    }
-    await find("roo,seven");
-    await sees(page, "field 'f1' must be a 64-bit integer, but is 'seven'");
-    await find("z\\,");
-    await byKeyboard(page.getByRole("link", { name: "⟨U+202E⟩" }));
-    await page.waitForURL(/id=/);
-    await page.reload();
-    await shows(page, [1]);
-  });
-
   test("a timeline is browsed both ways, and says what is gone or changed", async ({ open, inspect }) => {
     const { store, call, fill } = await createStore(cluster, "tl-browse");
     await fill("a", 70);
@@ -124,19 +84,6 @@ export default function (test, cluster) {
     await shows(page, [MARKUP]);
     await byKeyboard(page.getByRole("link", { name: "Entry 30" }));
     await marked(30);
-  });
-
-  test("a MANUAL store has negative and huge ids, and entries expire", async ({ open }) => {
-    const manual = await createStore(cluster, "tl-manual", { options: { sequenceMode: "SEQUENCE_MODE_MANUAL" } });
-    const brief = await createStore(cluster, "tl-brief", { options: { ttlMs: 1_000 } });
-    await brief.fill("a", 3);
-    const ids = ["9223372036854775806", "9007199254740993", "0", "-1", "-9223372036854775807"];
-    for (const sequenceId of ids) await manual.call("TimelineService/Put", "a", { sequenceId, message: saying("hi") });
-    for (const params of [{}, { at: ids[0] }, { at: "0" }, { from: ids[4] }, { live: "1" }]) {
-      await shows(await open(address({ store: manual.store, id: "a", ...params })), ids);
-    }
-    await until(async () => !(await brief.call("TimelineService/Scan", "a")).entries);
-    await sees(await open(address({ store: brief.store, id: "a" })), /ids 1 to 3 are gone: they expired/);
   });
 
   test("content is not fetched until it is asked for, and revealing it is audited", async ({ open }) => {
@@ -190,50 +137,6 @@ export default function (test, cluster) {
     await sees(viewer, "needs the right read");
     assert.equal(await button(viewer, "Show content").count(), 0);
     assert.deepEqual(await column(viewer), []);
-  });
-
-  test("values of all types, markup and a megabyte stay text", async ({ open, inspect }) => {
-    const { store, call } = await createStore(cluster, "tl-values");
-    const fields = {
-      ["__proto__"]: text("polluted"),
-      [MARKUP]: text(`${MARKUP}\u202eevil`),
-      big: { int64Value: "9223372036854775807" },
-      zero: { doubleValue: 0 },
-      no: { boolValue: false },
-      raw: { bytesValue: "AP8Q" },
-      tags: { stringListValue: { values: ["a,b", ""] } },
-      where: { geoPointValue: { longitude: 16.4 } },
-      call: { jsonValue: '{"n":12345678901234567890}' },
-      none: text(""),
-    };
-    await call("TimelineService/Append", "a", { message: { fields } });
-    await call("TimelineService/Append", "a", { message: saying(`${"x".repeat(20_000)}second${"y".repeat(1e6)}`) });
-    const page = await open(address({ store, id: "a" }));
-    await button(page, "Show content").click();
-    await sees(page, "polluted");
-
-    const shown = await page.locator("tbody tr:last-child dl > div").allInnerTexts();
-    assert.deepEqual(
-      shown.map((field) => field.replace(/\s+/g, " ").trim()),
-      [
-        `${MARKUP} ${MARKUP}⟨U+202E⟩evil`,
-        "__proto__ polluted",
-        "big 9223372036854775807 int64",
-        'call {"n":12345678901234567890} json',
-        "no false bool",
-        "none empty string",
-        "raw 0x00ff10 bytes, 3 B",
-        'tags ["a,b",""] list',
-        "where 0, 16.4 geo",
-        "zero 0 double",
-      ],
-    );
-    assert.equal(await page.locator("main img").count(), 0);
-    await inspect(page, "timelines-values");
-    await byKeyboard(button(page, "Show more (1,020,006 characters)"));
-    await byKeyboard(button(page, "Next part"));
-    await sees(page, /^secondy/);
-    assert.ok((await page.locator("main").textContent()).length < 30_000);
   });
 
   test("the live tail resumes after a break, is bounded in a flood, and ends with the page", async ({ open }) => {
@@ -299,6 +202,105 @@ export default function (test, cluster) {
     await sees(await open(address({ store: "tl-bare", view: "search" })), "tideline store index add tl-bare text:text");
   });
 
+  if (cluster.isSecured) return;
+
+  test("timelines are found by their beginning, and any identifier survives the address", async ({ open, inspect }) => {
+    const { store, batch } = await createStore(cluster, "tl-find", { types: ["STRING", "INT64", "BYTES"] });
+    const odd = `z,\\ +%#&=\n\u202e😀${MARKUP}`;
+    const names = [...falling(39, 10).map((n) => `room${n}`), "roo", "rooster", odd];
+    const rest = [{ int64Value: "-9223372036854775808" }, { bytesValue: "AP8=" }];
+    await batch(names.map((name) => ({ timeline: { fields: [text(name), ...rest] }, message: saying("hi") })));
+    const written = (name) => `${name},-9223372036854775808,0x00ff`;
+    const page = await open(address({ store }));
+    const find = (prefix) => submit(page, "Identifier begins with", prefix);
+
+    await find("room");
+    await shows(
+      page,
+      falling(34, 10)
+        .reverse()
+        .map((n) => written(`room${n}`)),
+    );
+    await byKeyboard(button(page, "Next page"));
+    await shows(
+      page,
+      [35, 36, 37, 38, 39].map((n) => written(`room${n}`)),
+    );
+    await inspect(page, "timelines-list");
+    await byKeyboard(button(page, "Previous page"));
+    await sees(page, written("room10"));
+    for (const prefix of ["roo,", "roo,-9223372036854775808,00"]) {
+      await find("nobody");
+      await sees(page, "No timeline with entries begins with");
+      await find(prefix);
+      await shows(page, [written("roo")]);
+    }
+    await find("roo,seven");
+    await sees(page, "field 'f1' must be a 64-bit integer, but is 'seven'");
+    await find("z\\,");
+    await byKeyboard(page.getByRole("link", { name: "⟨U+202E⟩" }));
+    await page.waitForURL(/id=/);
+    await page.reload();
+    await shows(page, [1]);
+  });
+
+  test("a MANUAL store has negative and huge ids, and entries expire", async ({ open }) => {
+    const manual = await createStore(cluster, "tl-manual", { options: { sequenceMode: "SEQUENCE_MODE_MANUAL" } });
+    const brief = await createStore(cluster, "tl-brief", { options: { ttlMs: 1_000 } });
+    await brief.fill("a", 3);
+    const ids = ["9223372036854775806", "9007199254740993", "0", "-1", "-9223372036854775807"];
+    for (const sequenceId of ids) await manual.call("TimelineService/Put", "a", { sequenceId, message: saying("hi") });
+    for (const params of [{}, { at: ids[0] }, { at: "0" }, { from: ids[4] }, { live: "1" }]) {
+      await shows(await open(address({ store: manual.store, id: "a", ...params })), ids);
+    }
+    await until(async () => !(await brief.call("TimelineService/Scan", "a")).entries);
+    await sees(await open(address({ store: brief.store, id: "a" })), /ids 1 to 3 are gone: they expired/);
+  });
+
+  test("values of all types, markup and a megabyte stay text", async ({ open, inspect }) => {
+    const { store, call } = await createStore(cluster, "tl-values");
+    const fields = {
+      ["__proto__"]: text("polluted"),
+      [MARKUP]: text(`${MARKUP}\u202eevil`),
+      big: { int64Value: "9223372036854775807" },
+      zero: { doubleValue: 0 },
+      no: { boolValue: false },
+      raw: { bytesValue: "AP8Q" },
+      tags: { stringListValue: { values: ["a,b", ""] } },
+      where: { geoPointValue: { longitude: 16.4 } },
+      call: { jsonValue: '{"n":12345678901234567890}' },
+      none: text(""),
+    };
+    await call("TimelineService/Append", "a", { message: { fields } });
+    await call("TimelineService/Append", "a", { message: saying(`${"x".repeat(20_000)}second${"y".repeat(1e6)}`) });
+    const page = await open(address({ store, id: "a" }));
+    await button(page, "Show content").click();
+    await sees(page, "polluted");
+
+    const shown = await page.locator("tbody tr:last-child dl > div").allInnerTexts();
+    assert.deepEqual(
+      shown.map((field) => field.replace(/\s+/g, " ").trim()),
+      [
+        `${MARKUP} ${MARKUP}⟨U+202E⟩evil`,
+        "__proto__ polluted",
+        "big 9223372036854775807 int64",
+        'call {"n":12345678901234567890} json',
+        "no false bool",
+        "none empty string",
+        "raw 0x00ff10 bytes, 3 B",
+        'tags ["a,b",""] list',
+        "where 0, 16.4 geo",
+        "zero 0 double",
+      ],
+    );
+    assert.equal(await page.locator("main img").count(), 0);
+    await inspect(page, "timelines-values");
+    await byKeyboard(button(page, "Show more (1,020,006 characters)"));
+    await byKeyboard(button(page, "Next part"));
+    await sees(page, /^secondy/);
+    assert.ok((await page.locator("main").textContent()).length < 30_000);
+  });
+
   test("a long timeline takes as few calls and rows as a short one", async ({ open }) => {
     const { store, call, fill } = await createStore(cluster, "tl-long");
     const page = await open(address({ store }));
@@ -323,23 +325,24 @@ export default function (test, cluster) {
 }
 
 export function disruptive(test, cluster) {
-  if (cluster.nodes.length < 3) return;
+  if (cluster.isSecured || cluster.nodes.length < 3) return;
   test("without a node, search says what it has missed, and a tail that it is not live", async ({ open }) => {
     const initialPartitions = { splitPoints: ["b", "c", "d", "e", "f"].map(named) };
     const options = { replicas: 1, messageIndex: INDEX };
     const { store, fill } = await createStore(cluster, "tl-partial", { options, initialPartitions });
     const { partitions } = await cluster.call("StoreService/DescribeStore", { name: store });
-    const victim = cluster.nodes[2];
-    const id = "abcdef"[partitions.findIndex((one) => JSON.stringify(one.replicas).includes(victim.id))];
+    // A node that has just come back may have got none.
+    const elsewhere = partitions.findIndex(({ replicas }) => replicas[0].nodeId !== cluster.nodes[0].id);
+    const victim = cluster.nodes.find((node) => node.id === partitions[elsewhere].replicas[0].nodeId);
+    const id = "abcdef"[elsewhere];
     for (const name of "abcdef") await fill(name, 1);
     const tail = await open(address({ store, id, live: "1" }));
     await sees(tail, "New entries appear");
+    const search = await open(address({ store, view: "search" }));
     try {
       await victim.kill();
-      await sees(
-        await open(address({ store, view: "search", q: SECRET })),
-        /\d of 6 partitions\s+could not be searched/,
-      );
+      await submit(search, "Words", SECRET);
+      await sees(search, /\d of 6 partitions\s+could not be searched/);
       await sees(tail, "Not live");
     } finally {
       await victim.start();

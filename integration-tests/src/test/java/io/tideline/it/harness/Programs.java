@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -20,6 +21,7 @@ public final class Programs {
   private static final Duration PATIENCE = Duration.ofMinutes(3);
 
   private static final Pattern PASSED = Pattern.compile("(?m)^# pass (\\d+)$");
+  private static final Pattern FAILED = Pattern.compile("(?ms)^ *not ok .*?^ +\\.\\.\\.$");
   private static final Pattern VERSION = Pattern.compile("v(\\d+)\\.");
 
   /** How a command ended, and what it printed to both streams. */
@@ -68,11 +70,12 @@ public final class Programs {
     }
   }
 
-  /** The path of the browser. */
+  /** The path of the browser. The headless shell needs much less CPU than the others. */
   public String requireChromium() {
     return require(
         "Chromium",
-        "command -v chromium || command -v chromium-browser || command -v google-chrome");
+        "command -v chromium-headless-shell || command -v chromium || command -v chromium-browser"
+            + " || command -v google-chrome");
   }
 
   /** Copies a program of Node.js here, because npm writes beside it, and gets its packages. */
@@ -90,6 +93,7 @@ public final class Programs {
     Ran tests = run("exec node --test --test-reporter=tap " + String.join(" ", files), environment);
     String output = tests.output();
     System.out.println(output);
+    assertThat(FAILED.matcher(output).results().map(MatchResult::group)).isEmpty();
     assertThat(tests.exit()).as(output).isZero();
     assertThat(output).contains("# fail 0\n", "# skipped 0\n");
     Matcher passed = PASSED.matcher(output);

@@ -1,5 +1,7 @@
 package io.tideline.server.tablestore.http;
 
+import com.google.common.hash.HashFunction;
+import com.google.common.hash.Hashing;
 import com.google.common.primitives.Ints;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.server.http.AdapterRequest;
@@ -8,8 +10,6 @@ import io.tideline.server.tablestore.wire.OtsCode;
 import io.tideline.server.tablestore.wire.OtsException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.zip.DataFormatException;
 import java.util.zip.Deflater;
@@ -25,6 +25,9 @@ final class Bodies {
 
   /** Deflate cannot do better. */
   private static final int RATIO_MAX = 1_032;
+
+  @SuppressWarnings("deprecation") // The protocol prescribes it.
+  private static final HashFunction MD5 = Hashing.md5();
 
   private Bodies() {}
 
@@ -105,11 +108,7 @@ final class Bodies {
   }
 
   static String md5(byte[] body) {
-    try {
-      return Base64.getEncoder().encodeToString(MessageDigest.getInstance("MD5").digest(body));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this Java has no MD5", e);
-    }
+    return Base64.getEncoder().encodeToString(MD5.hashBytes(body).asBytes());
   }
 
   private static OtsException notDeflate(int size) {

@@ -15,6 +15,7 @@ import io.tideline.server.tablestore.call.Action;
 import io.tideline.server.tablestore.call.Call;
 import io.tideline.server.tablestore.call.Failures;
 import io.tideline.server.tablestore.call.Protos;
+import io.tideline.server.tablestore.wire.NameForm;
 import io.tideline.server.tablestore.wire.OtsCode;
 import io.tideline.server.tablestore.wire.OtsException;
 import java.io.IOException;
@@ -27,7 +28,6 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +44,8 @@ public final class OtsAdapter implements Adapter {
   /** The port has counted so much for every request. */
   private static final int SMALL_REPLY_BYTES = 4 << 10;
 
-  private static final Pattern UUID_FORM = Pattern.compile("[0-9a-f-]{36}");
+  private static final int UUID_CHARS = 36;
+  private static final NameForm UUID_FORM = new NameForm("[0-9a-f-]", "[0-9a-f-]", UUID_CHARS);
 
   private record Serving(Backend node, Signatures signatures) {}
 
@@ -161,7 +162,8 @@ public final class OtsAdapter implements Adapter {
       return agent != null
               && agent.startsWith("ots-java-sdk")
               && traceId != null
-              && UUID_FORM.matcher(traceId).matches()
+              && traceId.length() == UUID_CHARS
+              && UUID_FORM.matches(traceId)
           ? traceId + ":" + headers.require(OtsHeaders.CONTENT_MD5)
           : id;
     }

@@ -1,16 +1,16 @@
 package io.tideline.server.tablestore.http;
 
 import io.tideline.server.http.AdapterRequest;
+import io.tideline.server.tablestore.wire.NameForm;
 import io.tideline.server.tablestore.wire.OtsCode;
 import io.tideline.server.tablestore.wire.OtsException;
 import java.util.Locale;
-import java.util.regex.Pattern;
 
 /** What a request's headers must be like, beside their signature. */
 final class RequestChecks {
 
   private static final String API_VERSION = "2015-12-31";
-  private static final Pattern INSTANCE = Pattern.compile("[A-Za-z][A-Za-z0-9-]{0,31}");
+  private static final NameForm INSTANCE = new NameForm("[A-Za-z]", "[A-Za-z0-9-]", 32);
 
   private RequestChecks() {}
 
@@ -47,7 +47,7 @@ final class RequestChecks {
   /** In lower case. Every instance with a valid name exists. */
   static String instance(OtsHeaders headers) {
     String name = headers.require(OtsHeaders.INSTANCE);
-    if (!INSTANCE.matcher(name).matches()) {
+    if (!INSTANCE.matches(name)) {
       throw new OtsException(
           OtsCode.AUTH_FAILED,
           "The instance '%s' is not found. A name has 1 to 32 letters, digits and hyphens, and begins with a letter."

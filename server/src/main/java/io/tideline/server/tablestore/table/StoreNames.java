@@ -3,10 +3,10 @@ package io.tideline.server.tablestore.table;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.common.hash.Hashing;
+import io.tideline.server.tablestore.wire.NameForm;
 import io.tideline.server.tablestore.wire.OtsException;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * Which store a table is in. Stores are found by these names, so the rule must never change.
@@ -27,8 +27,8 @@ public final class StoreNames {
   private static final int STORE_CHARS_MAX = 63;
   private static final int HASH_CHARS = 12;
 
-  private static final Pattern INSTANCE = Pattern.compile("[a-z][a-z0-9_-]{0,31}");
-  private static final Pattern NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_]{0,254}");
+  private static final NameForm INSTANCE = new NameForm("[a-z]", "[a-z0-9_-]", 32);
+  private static final NameForm NAME = new NameForm("[A-Za-z_]", "[A-Za-z0-9_]", 255);
 
   private StoreNames() {}
 
@@ -53,7 +53,7 @@ public final class StoreNames {
    * @param subject what it names
    */
   public static String requireName(String subject, String name) {
-    if (!NAME.matcher(name).matches()) {
+    if (!NAME.matches(name)) {
       throw OtsException.invalid(
           "Invalid %s name: '%.256s'. It must match %s.".formatted(subject, name, NAME));
     }
@@ -61,7 +61,7 @@ public final class StoreNames {
   }
 
   static void requireInstance(String instance) {
-    if (!INSTANCE.matcher(instance).matches()) {
+    if (!INSTANCE.matches(instance)) {
       throw OtsException.invalid(
           "Invalid instance name: '%.64s'. It must match %s.".formatted(instance, INSTANCE));
     }
@@ -74,6 +74,6 @@ public final class StoreNames {
   }
 
   static boolean isStoreOf(String store, String instance, String table) {
-    return NAME.matcher(table).matches() && of(instance, table).equals(store);
+    return NAME.matches(table) && of(instance, table).equals(store);
   }
 }

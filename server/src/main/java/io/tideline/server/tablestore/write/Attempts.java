@@ -73,6 +73,12 @@ final class Attempts {
    */
   <Q extends com.google.protobuf.Message, R extends com.google.protobuf.Message> R untilKnown(
       MethodDescriptor<Q, R> method, Q request) {
+    return untilKnown(method, request.toByteArray());
+  }
+
+  /** As above, of a request in wire form. */
+  <R extends com.google.protobuf.Message> R untilKnown(
+      MethodDescriptor<?, R> method, byte[] request) {
     boolean isInDoubt = false;
     while (true) {
       try {

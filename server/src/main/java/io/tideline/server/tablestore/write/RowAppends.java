@@ -2,7 +2,6 @@ package io.tideline.server.tablestore.write;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
-import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.BatchAppendResult;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.TimelineServiceGrpc;
@@ -20,13 +19,7 @@ final class RowAppends {
 
   /** Returns the row of the reply. */
   static ByteString append(RowWrite write, Attempts attempts) {
-    AppendRequest request =
-        AppendRequest.newBuilder()
-            .setStore(write.table().storeName())
-            .setTimeline(write.key().timeline())
-            .setMessage(write.change().fields())
-            .setMessageKey(write.id())
-            .build();
+    byte[] request = AppendEncoder.single(write);
     return write.returned(attempts.untilKnown(TimelineServiceGrpc.getAppendMethod(), request));
   }
 
@@ -41,7 +34,7 @@ final class RowAppends {
   /** Returns the rows to try again. */
   private static List<BatchRow> attempt(List<BatchRow> rows, Attempts attempts) {
     List<BatchRow> again = new ArrayList<>();
-    byte[] request = BatchEncoder.encode(Lists.transform(rows, BatchRow::write));
+    byte[] request = AppendEncoder.batch(Lists.transform(rows, BatchRow::write));
     List<BatchAppendResult> results;
     try {
       results = attempts.once(TimelineServiceGrpc.getBatchAppendMethod(), request).getResultsList();

@@ -7,6 +7,7 @@ import io.tideline.proto.internal.tablestore.BatchWriteRowRequest.Write.Type;
 import io.tideline.proto.internal.tablestore.Condition.Existence;
 import io.tideline.proto.internal.tablestore.ReturnContent;
 import io.tideline.proto.internal.tablestore.TableDefinition;
+import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.Store;
 import io.tideline.server.node.TestNode;
@@ -20,7 +21,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-final class BatchEncoderTest {
+final class AppendEncoderTest {
   private static final Table TABLE =
       new Table(Store.newBuilder().setName("chat").build(), TableDefinition.getDefaultInstance());
 
@@ -37,9 +38,17 @@ final class BatchEncoderTest {
             .setTimeline(write.key().timeline())
             .setMessage(write.change().fields())
             .setMessageKey(write.id());
+        assertThat(AppendRequest.parseFrom(AppendEncoder.single(write)))
+            .isEqualTo(
+                AppendRequest.newBuilder()
+                    .setStore("chat")
+                    .setTimeline(write.key().timeline())
+                    .setMessage(write.change().fields())
+                    .setMessageKey(write.id())
+                    .build());
       }
 
-      assertThat(BatchAppendRequest.parseFrom(BatchEncoder.encode(writes)))
+      assertThat(BatchAppendRequest.parseFrom(AppendEncoder.batch(writes)))
           .as("batch %d", batch)
           .isEqualTo(expected.build());
     }

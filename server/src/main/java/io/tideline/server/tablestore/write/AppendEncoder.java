@@ -10,6 +10,7 @@ import static com.google.protobuf.CodedOutputStream.computeUInt32SizeNoTag;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
+import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.BatchAppendItem;
 import io.tideline.proto.v1.BatchAppendRequest;
 import io.tideline.proto.v1.Message;
@@ -21,10 +22,10 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Encodes rows straight into a {@link BatchAppendRequest}, with the messages of {@link
- * Columns#toMessage}. Protobuf's maps and strings would cost about as much as the appends do.
+ * Encodes rows straight into native requests, with the messages of {@link Columns#toMessage}.
+ * Protobuf's maps and strings would cost about as much as the appends do.
  */
-final class BatchEncoder {
+final class AppendEncoder {
 
   // A map is a repeated message of these two.
   private static final int NAME = 1;
@@ -33,33 +34,67 @@ final class BatchEncoder {
   private static final List<Cell> NO_COLUMNS =
       List.of(Cell.of(Columns.EMPTY_MARK, Columns.toVariant(Columns.EMPTY_MARK_VALUE)));
 
-  private BatchEncoder() {}
+  private interface Fields {
+    void writeTo(CodedOutputStream out) throws IOException;
+  }
+
+  private AppendEncoder() {}
+
+  /** Returns an {@link AppendRequest}. */
+  static byte[] single(RowWrite write) {
+    String store = write.table().storeName();
+    int messageSize = messageSize(write);
+    return encode(
+        computeStringSize(AppendRequest.STORE_FIELD_NUMBER, store) + itemSize(write, messageSize),
+        out -> {
+          out.writeString(AppendRequest.STORE_FIELD_NUMBER, store);
+          out.writeMessage(AppendRequest.TIMELINE_FIELD_NUMBER, write.key().timeline());
+          writeMessage(AppendRequest.MESSAGE_FIELD_NUMBER, write, messageSize, out);
+          out.writeString(AppendRequest.MESSAGE_KEY_FIELD_NUMBER, write.id());
+        });
+  }
 
   /**
+   * Returns a {@link BatchAppendRequest}.
+   *
    * @param writes of one table; at least one
    */
-  static byte[] encode(List<RowWrite> writes) {
+  static byte[] batch(List<RowWrite> writes) {
     String store = writes.getFirst().table().storeName();
     int[] messageSizes = new int[writes.size()];
     int size = computeStringSize(BatchAppendRequest.STORE_FIELD_NUMBER, store);
     for (int i = 0; i < messageSizes.length; i++) {
-      for (Cell column : columns(writes.get(i))) {
-        messageSizes[i] += nested(entrySize(column, valueSize(column)));
-      }
+      messageSizes[i] = messageSize(writes.get(i));
       size += nested(itemSize(writes.get(i), messageSizes[i]));
     }
+    return encode(
+        size,
+        out -> {
+          out.writeString(BatchAppendRequest.STORE_FIELD_NUMBER, store);
+          for (int i = 0; i < messageSizes.length; i++) {
+            writeItem(writes.get(i), messageSizes[i], out);
+          }
+        });
+  }
+
+  private static byte[] encode(int size, Fields fields) {
     byte[] bytes = new byte[size];
     CodedOutputStream out = CodedOutputStream.newInstance(bytes);
     try {
-      out.writeString(BatchAppendRequest.STORE_FIELD_NUMBER, store);
-      for (int i = 0; i < messageSizes.length; i++) {
-        writeItem(writes.get(i), messageSizes[i], out);
-      }
+      fields.writeTo(out);
     } catch (IOException e) {
-      throw new IllegalStateException("a batch is larger than its computed size", e);
+      throw new IllegalStateException("a request is larger than its computed size", e);
     }
     out.checkNoSpaceLeft();
     return bytes;
+  }
+
+  private static int messageSize(RowWrite write) {
+    int size = 0;
+    for (Cell column : columns(write)) {
+      size += nested(entrySize(column, valueSize(column)));
+    }
+    return size;
   }
 
   private static List<Cell> columns(RowWrite write) {
@@ -99,7 +134,13 @@ final class BatchEncoder {
       throws IOException {
     begin(BatchAppendRequest.ITEMS_FIELD_NUMBER, itemSize(write, messageSize), out);
     out.writeMessage(BatchAppendItem.TIMELINE_FIELD_NUMBER, write.key().timeline());
-    begin(BatchAppendItem.MESSAGE_FIELD_NUMBER, messageSize, out);
+    writeMessage(BatchAppendItem.MESSAGE_FIELD_NUMBER, write, messageSize, out);
+    out.writeString(BatchAppendItem.MESSAGE_KEY_FIELD_NUMBER, write.id());
+  }
+
+  private static void writeMessage(int field, RowWrite write, int size, CodedOutputStream out)
+      throws IOException {
+    begin(field, size, out);
     // Of two entries with one name, protobuf takes the later.
     for (Cell column : columns(write)) {
       int valueSize = valueSize(column);
@@ -108,7 +149,6 @@ final class BatchEncoder {
       begin(VALUE, valueSize, out);
       writeValue(column, out);
     }
-    out.writeString(BatchAppendItem.MESSAGE_KEY_FIELD_NUMBER, write.id());
   }
 
   private static void begin(int field, int size, CodedOutputStream out) throws IOException {

@@ -44,17 +44,39 @@ record Checkpoint(
 
   /**
    * What an import writes. Store ids are never reused, so a store that was dropped and made again
-   * is another target.
+   * is another target. A cluster that was wiped can have its id and its store ids again.
    *
    * @param clusterId the cluster
    * @param conversationsStoreId id of the conversations store
    * @param inboxStoreId id of the inbox store, 0 without inboxes
    * @param inboxCap inboxes per message at most, 0 without inboxes
+   * @param createdMillis when the conversations store was created, 0 if the checkpoint does not say
    */
-  record Target(String clusterId, long conversationsStoreId, long inboxStoreId, int inboxCap) {
+  record Target(
+      String clusterId,
+      long conversationsStoreId,
+      long inboxStoreId,
+      int inboxCap,
+      long createdMillis) {
+    boolean isSameAs(Target other) {
+      return mayShareAClusterWith(other)
+          && conversationsStoreId == other.conversationsStoreId
+          && inboxStoreId == other.inboxStoreId
+          && inboxCap == other.inboxCap;
+    }
+
     boolean sharesAStoreWith(Target other) {
-      return clusterId.equals(other.clusterId)
+      return mayShareAClusterWith(other)
           && (writesTo(other.conversationsStoreId) || writesTo(other.inboxStoreId));
+    }
+
+    private boolean mayShareAClusterWith(Target other) {
+      boolean wasWiped =
+          conversationsStoreId == other.conversationsStoreId
+              && createdMillis != 0
+              && other.createdMillis != 0
+              && createdMillis != other.createdMillis;
+      return clusterId.equals(other.clusterId) && !wasWiped;
     }
 
     private boolean writesTo(long storeId) {
@@ -105,7 +127,8 @@ record Checkpoint(
             json.path("cluster_id").asText(),
             json.path("conversations_store_id").asLong(),
             json.path("inbox_store_id").asLong(),
-            json.path("inbox_cap").asInt());
+            json.path("inbox_cap").asInt(),
+            json.path("conversations_created_ms").asLong());
     long line = json.path("line").asLong();
     String chain = json.path("chain").asText();
     long since = json.path("attempted_since_ms").asLong();
@@ -163,6 +186,9 @@ record Checkpoint(
     json.put("conversations_store_id", target.conversationsStoreId());
     json.put("inbox_store_id", target.inboxStoreId());
     json.put("inbox_cap", target.inboxCap());
+    if (target.createdMillis() != 0) {
+      json.put("conversations_created_ms", target.createdMillis());
+    }
     json.put("line", line).put("chain", chain).put("end_line", endLine);
     json.put("attempted_since_ms", attemptedSinceMillis);
     json.put("line_keys_through", lineKeysThrough);

@@ -54,7 +54,7 @@ final class CheckpointFiles {
       if (found.isEmpty()) {
         continue;
       }
-      if (found.get().target().equals(target)) {
+      if (found.get().target().isSameAs(target)) {
         if (found.get().isBegun()) {
           return Optional.of(file);
         }

@@ -249,7 +249,8 @@ public final class ImportCommand implements Callable<Integer> {
               caller.clusterId(),
               conversationStore.storeId(),
               inboxStore.map(StoreInfo::storeId).orElse(0L),
-              asked.inboxCap());
+              asked.inboxCap(),
+              conversationStore.createTime().toEpochMilli());
       ImportOptions options = withCheckpointOf(target, asked, output);
       if (index) {
         ChatStores.index(patient, conversations);

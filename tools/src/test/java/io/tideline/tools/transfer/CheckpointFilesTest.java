@@ -24,8 +24,8 @@ final class CheckpointFilesTest {
   @Test
   void aCheckpointThatWasNeverUsedDoesNotHideAnotherImportIntoItsStores() throws Exception {
     Path first = directory.resolve("checkpoint");
-    Checkpoint.Target target = new Checkpoint.Target("cluster", 1, 2, 100);
-    Checkpoint.Target capped = new Checkpoint.Target("cluster", 1, 2, 50);
+    Checkpoint.Target target = new Checkpoint.Target("cluster", 1, 2, 100, 0);
+    Checkpoint.Target capped = new Checkpoint.Target("cluster", 1, 2, 50, 0);
     var _ = CheckpointFiles.of(target, first);
     Path second = CheckpointFiles.of(capped, first);
     new Checkpoint(capped, 0, "", 1, 0, TimeFormat.UNKNOWN, 0).write(second);
@@ -37,11 +37,33 @@ final class CheckpointFilesTest {
   }
 
   @Test
+  void aWipedClusterWithTheSameIdsBeginsAnew() throws Exception {
+    Path first = directory.resolve("checkpoint");
+    Checkpoint.Target before = new Checkpoint.Target("cluster", 1, 2, 100, 5_000);
+    new Checkpoint(before, 9, "abcd", 0, 0, TimeFormat.UNKNOWN, 9).write(first);
+
+    Path own = CheckpointFiles.of(new Checkpoint.Target("cluster", 1, 2, 100, 6_000), first);
+
+    assertThat(Checkpoint.read(own).orElseThrow().isBegun()).isFalse();
+    assertThat(CheckpointFiles.of(before, first)).isEqualTo(first);
+  }
+
+  @Test
+  void aCheckpointWithoutTheTimeOfItsStoreStillCounts() throws Exception {
+    Path first = directory.resolve("checkpoint");
+    Checkpoint.Target undated = new Checkpoint.Target("cluster", 1, 2, 100, 0);
+    new Checkpoint(undated, 9, "abcd", 0, 0, TimeFormat.UNKNOWN, 9).write(first);
+
+    assertThat(CheckpointFiles.of(new Checkpoint.Target("cluster", 1, 2, 100, 6_000), first))
+        .isEqualTo(first);
+  }
+
+  @Test
   void importsThatStartTogetherGetACheckpointEach() throws Exception {
     Path first = directory.resolve("checkpoint");
     List<Callable<Path>> imports = new ArrayList<>();
     for (int i = 0; i < IMPORTS; i++) {
-      Checkpoint.Target target = new Checkpoint.Target("cluster-" + i, 1, 2, 100);
+      Checkpoint.Target target = new Checkpoint.Target("cluster-" + i, 1, 2, 100, 0);
       imports.add(() -> CheckpointFiles.of(target, first));
     }
     List<Path> own = new ArrayList<>();

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CheckpointTest {
   private static final Checkpoint CHECKPOINT =
       new Checkpoint(
-          new Checkpoint.Target("c-1", 7, 8, 20),
+          new Checkpoint.Target("c-1", 7, 8, 20, 0),
           1_000,
           "abcd",
           1_234,

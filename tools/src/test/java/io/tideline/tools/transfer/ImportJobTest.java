@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ImportJobTest {
   private static final ChatTarget TARGET = new ChatTarget("conversations", Optional.of("inbox"));
-  private static final Checkpoint.Target STORES = new Checkpoint.Target("cluster", 1, 2, 20);
+  private static final Checkpoint.Target STORES = new Checkpoint.Target("cluster", 1, 2, 20, 0);
 
   @TempDir Path directory;
 

@@ -3,13 +3,13 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { launch, loaded, newPage } from "./browser.mjs";
-import { Cluster } from "./cluster.mjs";
+import { Cluster, until } from "./cluster.mjs";
 
 const PARTITIONS = 2_000;
 const ENTRIES = 4_000_000;
 const TIMELINES = 100;
 const ROUNDS = 7;
-const IDLE_SECONDS = 20;
+const IDLE_SECONDS = 40;
 
 const directory = mkdtempSync(`${tmpdir()}/tideline-console-`);
 const settings = { "partition.timeline_entries_max": 0 };
@@ -19,6 +19,7 @@ const [small, large] = ["small", "large"].map(
 const user = (i) => ({ fields: [{ stringValue: `user-${String(i).padStart(4, "0")}` }] });
 const item = (i) => ({ timeline: user(i), message: { fields: { text: { stringValue: "an apple a day" } } } });
 const range = (length) => Array.from({ length }, (_, i) => i);
+const median = (times) => Math.round(times.toSorted((a, b) => a - b)[times.length >> 1]);
 
 async function inParallel(jobs, run) {
   const queue = jobs.values();
@@ -39,9 +40,10 @@ async function fill(cluster, partitions, entries) {
     .map((i) => user(2 * i));
   const request = { name: store, identifierSchema, initialPartitions: { splitPoints } };
   const { partitions: halves } = await cluster.call("StoreService/CreateStore", request);
-  await inParallel(range(partitions - halves.length), (i) =>
-    cluster.call("AdminService/SplitPartition", { partitionId: halves[i].partitionId, splitPoint: user(2 * i + 1) }),
-  );
+  const split = (i) =>
+    cluster.call("AdminService/SplitPartition", { partitionId: halves[i].partitionId, splitPoint: user(2 * i + 1) });
+  // Until it is deleted, a partition that was split counts against the node's limit.
+  await inParallel(range(partitions - halves.length), (i) => until(() => split(i)));
   const append = (items) => cluster.call("TimelineService/BatchAppend", { store, items });
   await append(range(TIMELINES).map(item));
   await inParallel(range(entries / 1_000), () => append(Array(1_000).fill(item(0))));
@@ -76,7 +78,7 @@ async function openMillis(page, visits) {
       times[i].push(await page.evaluate(() => performance.now()));
     }
   }
-  return times.map((all) => Math.round(all.sort((a, b) => a - b)[ROUNDS >> 1]));
+  return times.map(median);
 }
 
 async function percentOfCore(page, address) {
@@ -89,6 +91,18 @@ async function percentOfCore(page, address) {
   const before = ticks();
   await sleep(IDLE_SECONDS * 1_000);
   return (ticks() - before) / IDLE_SECONDS;
+}
+
+/** The median time of a scrape, and its series. */
+async function scrape(cluster) {
+  const times = [];
+  let text;
+  for (let round = 0; round < ROUNDS; round++) {
+    const start = performance.now();
+    text = await (await fetch(`${cluster.nodes[0].url}/metrics`)).text();
+    times.push(performance.now() - start);
+  }
+  return `${median(times)} ms, ${text.match(/^\w/gm).length} series`;
 }
 
 const browser = await launch();
@@ -107,6 +121,7 @@ try {
   for (const address of ["", health, stores, partitions, heat, `${entries}&live=1`, ""]) {
     console.log(`${address || "no console"}: ${await percentOfCore(page, address)} % of a core`);
   }
+  console.log(`/metrics: small ${await scrape(small)}; large ${await scrape(large)}`);
 } finally {
   await browser.close();
   await Promise.all([small.stop(), large.stop()]);

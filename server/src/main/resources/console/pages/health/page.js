@@ -12,7 +12,7 @@ import { verdict } from "./verdict.js";
 export class HealthPage extends Page {
   #health = new Query(this, {
     load: (signal) => call("AdminService", "GetHealth", { maxAgeMs: 2_000 }, { signal }),
-    everyMs: 5_000,
+    everyMs: 10_000,
   });
 
   /** @override */

@@ -126,7 +126,7 @@ final class UserUsage {
       synchronized (UserUsage.this) {
         if (isOpen) {
           if (untakenBytes >= UNTAKEN_BYTES_MAX) {
-            throw full("replies that he has not taken", UNTAKEN_BYTES_MAX);
+            throw full("replies that they have not taken", UNTAKEN_BYTES_MAX);
           }
           untakenBytes += replyBytes;
           untaken += replyBytes;
@@ -150,7 +150,7 @@ final class UserUsage {
   private static AccessRefusal full(String what, long bytesMax) {
     return new AccessRefusal(
         ERROR_REASON_IN_FLIGHT_BYTES,
-        "the user has reached his limit of "
+        "the user has reached their limit of "
             + bytesMax
             + " bytes of "
             + what
@@ -164,9 +164,9 @@ final class UserUsage {
     refusals.increment();
     return new AccessRefusal(
         ERROR_REASON_RATE_LIMITED,
-        "the user has reached his limit of "
+        "the user has reached their limit of "
             + limit
-            + " on this node; nothing was done. Retry later; the limits are those of his issuer",
+            + " on this node; nothing was done. Retry later; the limits are those of their issuer",
         "",
         limit,
         waitMillis);

@@ -423,7 +423,7 @@ final class HostileUsersTest {
     }
 
     await().atMost(PATIENCE).until(() -> ends.size() == 2);
-    assertThat(ends).allMatch(end -> end.contains("replies that he has not taken"));
+    assertThat(ends).allMatch(end -> end.contains("replies that they have not taken"));
     closeOpened();
     await().ignoreExceptions().until(() -> timelines(user).scan(scanOf("large")) != null);
   }

@@ -186,7 +186,7 @@ public final class TokenCommands {
   public static final class Sign implements Callable<Integer> {
     private final ToolContext context;
 
-    @Parameters(paramLabel = "USER", description = "As the identifiers of timelines have him.")
+    @Parameters(paramLabel = "USER", description = "As the identifiers of timelines have them.")
     private String user;
 
     @Mixin private IssuerKeyFlags key;
@@ -243,7 +243,7 @@ public final class TokenCommands {
       description = "Make a token worthless, or all of an end user. Tails that have them end.",
       footer = {
         "",
-        "Of an end user, those signed until 30 s from now. To keep him out, also sign no more.",
+        "Of an end user, those signed until 30 s from now. To keep them out, also sign no more.",
         "",
         "Examples:",
         "  tideline token revoke 3f9a0c71be42",
@@ -259,7 +259,7 @@ public final class TokenCommands {
     @Option(names = "--issuer", paramLabel = "ISSUER", description = "Who signs the user's tokens.")
     private @Nullable String issuer;
 
-    @Option(names = "--user", paramLabel = "USER", description = "As his tokens name him.")
+    @Option(names = "--user", paramLabel = "USER", description = "As their tokens name them.")
     private @Nullable String user;
 
     public Revoke(ToolContext context) {

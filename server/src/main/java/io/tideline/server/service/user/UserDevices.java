@@ -233,9 +233,9 @@ final class UserDevices {
             ERROR_REASON_QUOTA_EXCEEDED,
             "cursors would give the user "
                 + count
-                + " devices, and he may have "
+                + " devices, and they may have "
                 + DEVICES_MAX
-                + " in a timeline; nothing was done. Use the name of a device that he has no more")
+                + " in a timeline; nothing was done. Use the name of a device that they no longer have")
         .withStore(store)
         .withField("cursors")
         .withValue(Integer.toString(count))

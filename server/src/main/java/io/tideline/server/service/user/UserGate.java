@@ -170,7 +170,10 @@ public final class UserGate {
     if (!sight.isMember()) {
       throw context
           .userPermit()
-          .deny(store, "a membership", "he has left the timeline, and may only read his entries");
+          .deny(
+              store,
+              "a membership",
+              "the user has left the timeline, and may only read their entries");
     }
     return sight;
   }
@@ -187,7 +190,7 @@ public final class UserGate {
     StoreDescriptor records = membershipStore(rule, store, permit);
     IdentifierValue user = valueOf(permit.sub(), records.schema().getFirst().getType());
     if (user == null) {
-      throw permit.deny(store.name(), "a membership", "his sub is no int64, as members are");
+      throw permit.deny(store.name(), "a membership", "the user's sub is no int64, as members are");
     }
     List<ByteString> keys = new ArrayList<>(timelines.size());
     for (List<IdentifierValue> fields : timelines) {
@@ -304,6 +307,7 @@ public final class UserGate {
     return permit.deny(
         store,
         "the timeline",
-        path + " is neither his own nor one of which he is a member, as the policy requires");
+        path
+            + " is neither the user's own nor one of which they are a member, as the policy requires");
   }
 }

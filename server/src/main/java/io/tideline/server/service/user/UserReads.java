@@ -127,7 +127,7 @@ public final class UserReads {
     return Failure.of(
             isGone ? ERROR_REASON_NOT_RETAINED : ERROR_REASON_ENTRY_NOT_FOUND,
             (isGone ? "entry " + id + " has expired or was trimmed" : "there is no entry " + id)
-                + ", as far as the user can see; his head of the timeline tells which ids are his")
+                + ", as far as the user can see; their head of the timeline tells which ids are theirs")
         .withStore(request.getStore())
         .withTimeline(request.getTimeline())
         .withField("sequence_id")

@@ -104,7 +104,7 @@ public final class IssuerValidator {
   public static void validate(RevokeUserRequest request) {
     validateName(FieldPath.of("issuer"), request.getIssuer());
     FieldPath user = FieldPath.of("user");
-    Check.required(!request.getUser().isEmpty(), user, "give the sub of his tokens");
+    Check.required(!request.getUser().isEmpty(), user, "give the sub of the user's tokens");
     if (!UserToken.isUser(request.getUser())) {
       throw Check.refuse(
           ERROR_REASON_INVALID_NAME,

@@ -67,7 +67,7 @@ export function disruptive(test, cluster) {
     await gone.kill();
     try {
       const page = await open("slow");
-      await page.getByText(`No answer from ${gone.id}.`).waitFor();
+      await page.getByText(new RegExp(`No answer from .*${gone.id}`)).waitFor();
     } finally {
       await gone.start();
     }

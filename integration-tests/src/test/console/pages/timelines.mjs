@@ -21,7 +21,13 @@ async function createStore(cluster, store, { types = ["STRING"], options, initia
   const identifierSchema = types.map((type, i) => ({ name: `f${i}`, type: `IDENTIFIER_TYPE_${type}` }));
   await cluster.call("StoreService/CreateStore", { name: store, identifierSchema, options, initialPartitions });
   const call = (method, id, request) => cluster.call(method, { store, timeline: named(id), ...request });
-  const batch = (items) => cluster.call("TimelineService/BatchAppend", { store, items });
+  async function batch(items) {
+    const { results } = await cluster.call("TimelineService/BatchAppend", { store, items });
+    assert.equal(
+      results.find(({ error }) => error),
+      undefined,
+    );
+  }
   async function fill(id, entries) {
     for (let done = 0; done < entries; done += 1_000) {
       const item = { timeline: named(id), message: saying(`a ${SECRET} a day`) };
@@ -329,10 +335,16 @@ export function disruptive(test, cluster) {
   test("without a node, search says what it has missed, and a tail that it is not live", async ({ open }) => {
     const initialPartitions = { splitPoints: ["b", "c", "d", "e", "f"].map(named) };
     const options = { replicas: 1, messageIndex: INDEX };
-    const { store, fill } = await createStore(cluster, "tl-partial", { options, initialPartitions });
-    const { partitions } = await cluster.call("StoreService/DescribeStore", { name: store });
-    // A node that has just come back may have got none.
-    const elsewhere = partitions.findIndex(({ replicas }) => replicas[0].nodeId !== cluster.nodes[0].id);
+    let attempts = 0;
+    // A node that has just come back may get no partition.
+    const { store, fill, partitions, elsewhere } = await until(async () => {
+      const made = await createStore(cluster, `tl-partial-${++attempts}`, { options, initialPartitions });
+      const { partitions } = await cluster.call("StoreService/DescribeStore", { name: made.store });
+      const elsewhere = partitions.findIndex(({ replicas }) => replicas[0].nodeId !== cluster.nodes[0].id);
+      if (elsewhere >= 0) return { ...made, partitions, elsewhere };
+      await cluster.call("StoreService/DropStore", { name: made.store });
+      return false;
+    });
     const victim = cluster.nodes.find((node) => node.id === partitions[elsewhere].replicas[0].nodeId);
     const id = "abcdef"[elsewhere];
     for (const name of "abcdef") await fill(name, 1);

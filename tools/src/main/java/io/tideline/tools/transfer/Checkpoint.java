@@ -88,6 +88,11 @@ record Checkpoint(
     return new Checkpoint(target, 0, "", 0, 0, TimeFormat.UNKNOWN, 0);
   }
 
+  Checkpoint with(Target other) {
+    return new Checkpoint(
+        other, line, chain, attemptedSinceMillis, lineKeysThrough, times, endLine);
+  }
+
   /** Whether any line may have been written. */
   boolean isBegun() {
     return line > 0 || isUnfinished();

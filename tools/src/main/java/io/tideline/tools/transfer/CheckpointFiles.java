@@ -38,11 +38,20 @@ final class CheckpointFiles {
       Path free = free(first);
       Optional<Path> own = find(target, first);
       if (own.isPresent()) {
+        complete(own.get(), target);
         return own.get();
       }
       if (claim(free, target)) {
         return free;
       }
+    }
+  }
+
+  /** Adds what an older version has not noted of the target. */
+  private static void complete(Path file, Checkpoint.Target target) throws IOException {
+    Optional<Checkpoint> found = Checkpoint.read(file);
+    if (found.isPresent() && !found.get().target().equals(target)) {
+      found.get().with(target).write(file);
     }
   }
 

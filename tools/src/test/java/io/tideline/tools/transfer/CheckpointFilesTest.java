@@ -49,13 +49,17 @@ final class CheckpointFilesTest {
   }
 
   @Test
-  void aCheckpointWithoutTheTimeOfItsStoreStillCounts() throws Exception {
+  void aCheckpointWithoutTheTimeOfItsStoreCountsAndGetsIt() throws Exception {
     Path first = directory.resolve("checkpoint");
     Checkpoint.Target undated = new Checkpoint.Target("cluster", 1, 2, 100, 0);
     new Checkpoint(undated, 9, "abcd", 0, 0, TimeFormat.UNKNOWN, 9).write(first);
 
     assertThat(CheckpointFiles.of(new Checkpoint.Target("cluster", 1, 2, 100, 6_000), first))
         .isEqualTo(first);
+    assertThat(Checkpoint.read(first).orElseThrow().line()).isEqualTo(9);
+    assertThat(CheckpointFiles.of(new Checkpoint.Target("cluster", 1, 2, 100, 7_000), first))
+        .as("after a wipe")
+        .isNotEqualTo(first);
   }
 
   @Test

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs every unary call the same way: memory budget, parse, deadline, handler, errors, metrics. A
  * handler gets a readable request and either returns a reply or throws; how that reaches the caller
- * is decided here alone.
+ * is decided here and in the listeners of calls.
  *
  * <p>Threading: gRPC calls back on virtual threads, so handlers may block. Only the beginning and
  * the end of a call, short reads from memory ({@link CallThreads}) and refusals for want of memory

@@ -153,7 +153,7 @@ export function disruptive(test, cluster) {
       const move = { partitionId, fromNodeId: source.id, toNodeId: node.id };
       await until(() => cluster.call("AdminService/MoveReplica", move, node));
       const page = await open("stores?store=stuck", { node });
-      await page.getByText(`No answer from ${source.id}`).waitFor();
+      await page.getByText(new RegExp(`No answer from .*${source.id}`)).waitFor();
       await page.getByText(`${source.id}: unreachable`).waitFor();
       await page.getByText(`the new copy on ${node.id} is being made`).waitFor();
       await inspect(page, "stores-silent");

@@ -337,7 +337,7 @@ export function disruptive(test, cluster) {
     const options = { replicas: 1, messageIndex: INDEX };
     let attempts = 0;
     // A node that has just come back may get no partition.
-    const { store, fill, partitions, elsewhere } = await until(async () => {
+    const { store, call, partitions, elsewhere } = await until(async () => {
       const made = await createStore(cluster, `tl-partial-${++attempts}`, { options, initialPartitions });
       const { partitions } = await cluster.call("StoreService/DescribeStore", { name: made.store });
       const elsewhere = partitions.findIndex(({ replicas }) => replicas[0].nodeId !== cluster.nodes[0].id);
@@ -347,7 +347,9 @@ export function disruptive(test, cluster) {
     });
     const victim = cluster.nodes.find((node) => node.id === partitions[elsewhere].replicas[0].nodeId);
     const id = "abcdef"[elsewhere];
-    for (const name of "abcdef") await fill(name, 1);
+    const append = (name, messageKey) =>
+      until(() => call("TimelineService/Append", name, { message: saying(SECRET), messageKey }));
+    for (const name of "abcdef") await append(name, "first");
     const tail = await open(address({ store, id, live: "1" }));
     await sees(tail, "New entries appear");
     const search = await open(address({ store, view: "search" }));
@@ -360,7 +362,7 @@ export function disruptive(test, cluster) {
       await victim.start();
     }
     await sees(tail, "New entries appear");
-    await fill(id, 1);
+    await append(id, "second");
     await shows(tail, [2, 1]);
   });
 }

@@ -1,13 +1,16 @@
 // A stand-in for a node, for failures that a real one does not show on demand.
 import { once } from "node:events";
 import { createServer, type Http2Server, type Http2Session } from "node:http2";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, createConnection, createServer as createTcpServer, type Socket } from "node:net";
 import type { TestContext } from "node:test";
 import { type Code, ConnectError, type HandlerContext, type ServiceImpl } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { type ClientOptions, Tideline } from "@tideline/client";
 import { ErrorDetailSchema, type ErrorReason } from "../dist/gen/tideline/v1/error_pb.js";
 import { TimelineService } from "../dist/gen/tideline/v1/timeline_pb.js";
+
+/** The HTTP/2 frame: length, type, flags, stream, last stream, no error. */
+const GOAWAY = Buffer.from("000008 07 00 00000000 7fffffff 00000000".replaceAll(" ", ""), "hex");
 
 /** Serves on loopback until the test ends, and returns its address. */
 export function fakeNode(t: TestContext, calls: Partial<ServiceImpl<typeof TimelineService>>): Promise<string> {
@@ -25,6 +28,37 @@ export function resettingProxy(t: TestContext, code: number): Promise<string> {
     stream.on("error", () => undefined).close(code);
   });
   return serve(t, server);
+}
+
+/** Passes connections on to a node. It leaves its side of each open until `drop`. */
+export async function tcpProxy(t: TestContext, node: string) {
+  const sockets: Socket[] = [];
+  const server = createTcpServer({ allowHalfOpen: true, noDelay: true }, (client) => {
+    const upstream = createConnection(Number(node.split(":")[1]), "127.0.0.1");
+    // Either side may be reset when the other is dropped.
+    for (const socket of [client, upstream]) socket.on("error", () => upstream.destroy());
+    client.on("close", () => upstream.destroy());
+    client.pipe(upstream, { end: false }).pipe(client, { end: false });
+    sockets.push(client);
+  });
+  const drop = () => {
+    for (const socket of sockets.splice(0)) socket.destroy();
+  };
+  t.after(() => {
+    server.close();
+    drop();
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return {
+    address: `127.0.0.1:${(server.address() as AddressInfo).port}`,
+    drop,
+    /** As a stopping node does. */
+    goAway() {
+      for (const socket of sockets) socket.write(GOAWAY);
+    },
+    /** Passes nothing more to the node on the present connections. Resolves when the client sends something. */
+    fallSilent: () => Promise.all(sockets.map((socket) => once(socket.unpipe().resume(), "data"))),
+  };
 }
 
 async function serve(t: TestContext, server: Http2Server): Promise<string> {

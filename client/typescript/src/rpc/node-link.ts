@@ -1,15 +1,10 @@
 import type { SecureClientSessionOptions } from "node:http2";
-import { createGrpcTransport, Http2SessionManager } from "@connectrpc/connect-node";
+import { createGrpcTransport } from "@connectrpc/connect-node";
 import { invalid } from "../errors.js";
 import type { Link, TlsOptions } from "./link.js";
+import { Sessions } from "./node-sessions.js";
 
 const ADDRESS = /^(\[[\da-f:.]+\]|[\w.-]+)(?::(\d{1,5}))?$/i;
-
-/** Finds a vanished host within 25 seconds. Nodes allow a ping every 10. */
-const KEEPALIVE = { pingIntervalMs: 15_000, pingTimeoutMs: 10_000 };
-
-/** Node.js would wait for ever for a host that vanishes during the TLS handshake. */
-const CONNECT_TIMEOUT_MS = 20_000;
 
 /** In megabytes. At Node's default of 10, three large requests at once would reset their streams. */
 const SESSION_MEMORY_MAX = 1024;
@@ -48,19 +43,14 @@ export function openLink(address: string, tls: TlsOptions | undefined): Link {
 }
 
 function openConnection(baseUrl: string, options: SecureClientSessionOptions) {
-  const sessionManager = new Http2SessionManager(baseUrl, KEEPALIVE, options);
+  const sessionManager = new Sessions(new URL(baseUrl).origin, options);
   return {
     transport: createGrpcTransport({ baseUrl, sessionManager }),
     async connect() {
-      const timer = setTimeout(() => {
-        if (sessionManager.state() === "connecting") sessionManager.abort(new Error("no answer in time"));
-      }, CONNECT_TIMEOUT_MS).unref();
-      const state = await sessionManager.connect();
-      clearTimeout(timer);
-      if (state === "error") throw sessionManager.error();
+      await sessionManager.open();
     },
     close() {
-      sessionManager.abort();
+      sessionManager.close();
     },
   };
 }

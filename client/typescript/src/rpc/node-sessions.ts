@@ -1,0 +1,49 @@
+import type { ClientHttp2Stream, OutgoingHttpHeaders, SecureClientSessionOptions } from "node:http2";
+import { Session } from "./node-session.js";
+
+/**
+ * Gives Connect an open connection for each request. Connect's own session manager stops listening to a connection that
+ * is still closing, so a request just after a node's GOAWAY would end the process with an unhandled error.
+ */
+export class Sessions {
+  /** The newest, and older ones that are finishing their streams. */
+  readonly #all = new Set<Session>();
+  #newest: Session | undefined;
+  #isClosed = false;
+
+  constructor(
+    readonly authority: string,
+    private readonly options: SecureClientSessionOptions,
+  ) {}
+
+  /** Replaces a connection that turns out to be dead, and rejects if a new one fails. */
+  async open(): Promise<Session> {
+    for (;;) {
+      if (this.#isClosed) throw new Error("the client is closed");
+      const session = this.#newest?.isOpen ? this.#newest : this.#connect();
+      const isNew = !session.wasConnected;
+      const failure = await session.check();
+      if (!failure) return session;
+      if (isNew) throw failure;
+    }
+  }
+
+  async request(method: string, path: string, headers: OutgoingHttpHeaders): Promise<ClientHttp2Stream> {
+    return (await this.open()).request({ ...headers, ":method": method, ":path": path });
+  }
+
+  notifyResponseByteRead(stream: ClientHttp2Stream): void {
+    for (const session of this.#all) if (session.carries(stream)) session.heard();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const session of this.#all) session.end(new Error("the client is closed"));
+  }
+
+  #connect(): Session {
+    const session = new Session(this.authority, this.options, () => this.#all.delete(session));
+    this.#all.add(session);
+    return (this.#newest = session);
+  }
+}

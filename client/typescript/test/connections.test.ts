@@ -1,0 +1,70 @@
+// What the Node.js client does when a connection ends or falls silent.
+import assert from "node:assert/strict";
+import { EventEmitter, once } from "node:events";
+import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
+import { connect, fakeNode, hang, tcpProxy } from "./fake-node.js";
+
+async function turnsOfEventLoop(turns: number): Promise<void> {
+  for (let i = 0; i < turns; i++) await setImmediate();
+}
+
+test("appends go on at any moment after a node's GOAWAY", async (t) => {
+  const proxy = await tcpProxy(t, await fakeNode(t, { append: () => ({ sequenceId: 7n }) }));
+  const rooms = connect(t, proxy.address).store("rooms");
+  const append = async () => (await rooms.append("team", { text: "hi" })).id;
+
+  for (let turns = 0; turns < 8; turns++) {
+    assert.equal(await append(), 7n);
+    await turnsOfEventLoop(8);
+    proxy.goAway();
+    await turnsOfEventLoop(turns);
+    assert.equal(await append(), 7n);
+    proxy.drop();
+  }
+});
+
+for (const fate of ["has vanished", "is closed during the ping"]) {
+  test(`no write is sent on an idle connection that ${fate}`, async (t) => {
+    let last = 0n;
+    const proxy = await tcpProxy(t, await fakeNode(t, { append: () => ({ sequenceId: ++last }) }));
+    const retried: string[] = [];
+    const rooms = connect(t, proxy.address, { onRetry: ({ reason }) => retried.push(reason) }).store("rooms");
+    t.mock.timers.enable({ apis: ["setTimeout", "Date"], now: Date.now() });
+    await rooms.append("team", { text: "hi" });
+    const pinged = proxy.fallSilent();
+    t.mock.timers.tick(16_000);
+
+    const appending = rooms.append("team", { text: "hi" });
+    await pinged;
+    if (fate === "has vanished") t.mock.timers.tick(10_000);
+    else proxy.drop();
+
+    assert.equal((await appending).id, 2n);
+    assert.deepEqual(retried, []);
+  });
+}
+
+test("a call ends 25 seconds after its host has vanished, and is repeated", async (t) => {
+  const events = new EventEmitter();
+  const node = await fakeNode(t, {
+    append: (_, call) => (events.emit("call") ? hang(call) : { sequenceId: 7n }),
+  });
+  const proxy = await tcpProxy(t, node);
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const retried: string[] = [];
+  const onRetry = ({ message }: Error) => {
+    retried.push(message);
+    t.mock.timers.reset();
+  };
+  const appending = connect(t, proxy.address, { onRetry }).store("rooms").append("team", { text: "hi" });
+  await once(events, "call");
+  const pinged = proxy.fallSilent();
+
+  t.mock.timers.tick(15_000);
+  await pinged;
+  t.mock.timers.tick(10_000);
+
+  assert.equal((await appending).id, 7n);
+  assert.deepEqual(retried, [`UNAVAILABLE: ${proxy.address}: no answer in time`]);
+});

@@ -24,6 +24,36 @@ test("appends go on at any moment after a node's GOAWAY", async (t) => {
   }
 });
 
+test("a slow call outlives a GOAWAY", async (t) => {
+  const events = new EventEmitter();
+  const node = await fakeNode(t, {
+    async append({ messageKey }) {
+      if (messageKey === "slow" && events.emit("call")) await once(events, "answer");
+      return { sequenceId: 7n };
+    },
+  });
+  const proxy = await tcpProxy(t, node);
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const retried: string[] = [];
+  const onRetry = ({ message }: Error) => {
+    retried.push(message);
+    t.mock.timers.reset();
+  };
+  const rooms = connect(t, proxy.address, { onRetry }).store("rooms");
+  const appending = rooms.append("team", { text: "hi" }, { key: "slow" });
+  await once(events, "call");
+  proxy.goAway();
+  await turnsOfEventLoop(8);
+  while (proxy.connections() < 2) await rooms.append("team", { text: "hi" });
+
+  t.mock.timers.tick(15_000);
+  t.mock.timers.tick(10_000);
+  events.emit("answer");
+
+  assert.equal((await appending).id, 7n);
+  assert.deepEqual(retried, []);
+});
+
 for (const fate of ["has vanished", "is closed during the ping"]) {
   test(`no write is sent on an idle connection that ${fate}`, async (t) => {
     let last = 0n;

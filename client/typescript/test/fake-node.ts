@@ -52,6 +52,7 @@ export async function tcpProxy(t: TestContext, node: string) {
   return {
     address: `127.0.0.1:${(server.address() as AddressInfo).port}`,
     drop,
+    connections: () => sockets.length,
     /** As a stopping node does. */
     goAway() {
       for (const socket of sockets) socket.write(GOAWAY);

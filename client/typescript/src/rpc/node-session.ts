@@ -29,7 +29,6 @@ export class Session {
   constructor(authority: string, options: SecureClientSessionOptions, onEnd: () => void) {
     this.#onEnd = onEnd;
     this.#http2 = connect(authority, options);
-    this.#http2.unref();
     // The listeners stay for good: Node.js reports an error long after its cause, and without one it ends the process.
     this.#http2.on("error", (error: Error) => {
       this.end(error);
@@ -41,6 +40,7 @@ export class Session {
       if (this.#streams === 0) this.end(new Error("the node has closed the connection"));
     });
     this.#http2.on("connect", () => {
+      this.#http2.unref();
       this.heard();
     });
     this.#http2.setTimeout(IDLE_TIMEOUT_MS, () => {
@@ -102,7 +102,8 @@ export class Session {
   }
 
   #ping(): void {
-    if (this.#awaited || this.#http2.destroyed) return;
+    // After a GOAWAY, Node.js sends no ping. Deadlines and heartbeats watch the remaining streams.
+    if (this.#awaited || !this.isOpen) return;
     this.#awaitAnswer(PING_TIMEOUT_MS);
     this.#http2.ping((cancelled) => {
       if (!cancelled) this.heard();

@@ -177,7 +177,7 @@ final class Api {
     HttpMemory.Share share = memory.new Share();
     share.reserve(CALL_BYTES + exchange.headerBytes());
     try {
-      threads.execute(() -> serve(method.definition(), exchange, dialect, share));
+      threads.execute(() -> serve(method.definition(), exchange, dialect, share).run());
     } catch (RejectedExecutionException e) {
       share.close();
       throw Failure.of(
@@ -197,14 +197,18 @@ final class Api {
           .withRetryAfterMillis(SCRAPE_RETRY_MILLIS)
           .toException();
     }
+    Runnable end;
     try {
-      serve(scrape, exchange, new MetricsDialect(exchange, page, pages), memory.new Share());
+      end = serve(scrape, exchange, new MetricsDialect(exchange, page, pages), memory.new Share());
     } finally {
+      // Before the page is sent: a caller who has it must not count against their own next scrape.
       scrapes.release();
     }
+    end.run();
   }
 
-  private void serve(
+  /** Returns what hands the exchange back to Jetty. */
+  private Runnable serve(
       ServerMethodDefinition<?, ?> method,
       Exchange exchange,
       Dialect dialect,
@@ -213,14 +217,12 @@ final class Api {
       new CallLoop<>(method, exchange, dialect, share).run(surroundings);
     } catch (IOException | InterruptedException e) {
       // The caller has gone, or the node stops.
-      exchange.failed(e);
-      return;
+      return () -> exchange.failed(e);
     } catch (RuntimeException | Error e) {
       log.error("a call of {} by HTTP failed", method.getMethodDescriptor().getFullMethodName(), e);
-      exchange.failed(e);
-      return;
+      return () -> exchange.failed(e);
     }
-    exchange.succeeded();
+    return exchange::succeeded;
   }
 
   /** Takes no more calls, and waits for those in flight; then cuts them off. */

@@ -136,12 +136,12 @@ final class Caller implements AutoCloseable {
 
   /** A series without labels. */
   static long metric(TestNode node, String name) throws IOException, InterruptedException {
-    return node.metrics()
-        .lines()
+    String page = node.metrics();
+    return page.lines()
         .filter(line -> line.startsWith(name + " "))
         .map(line -> (long) Double.parseDouble(line.substring(name.length())))
         .findFirst()
-        .orElseThrow();
+        .orElseThrow(() -> new AssertionError(name + " is not in: " + page));
   }
 
   @Override

@@ -200,7 +200,9 @@ public final class Tails {
         stream.close(shuttingDown());
       }
       stream.begin();
-      stream.ticksBy(ticks(stream, store.name(), store.storeId(), heartbeat));
+      if (!stopping) { // The timer ends with the node.
+        stream.ticksBy(ticks(stream, store.name(), store.storeId(), heartbeat));
+      }
     } catch (Throwable e) {
       stream.ended();
       throw e;

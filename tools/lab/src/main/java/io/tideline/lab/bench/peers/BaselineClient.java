@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * Loads {@link TidelineContender} once more, linked to the Java client of another build. So each
  * build is called by its own client, and the two share no compiled code.
  *
- * <p>Lifetime: close it after its contenders.
+ * <p>Lifetime: never closed, for the threads of a closed client still load classes while they end.
  */
 final class BaselineClient extends URLClassLoader {
 

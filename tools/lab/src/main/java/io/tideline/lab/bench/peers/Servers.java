@@ -104,7 +104,6 @@ final class Servers implements Closeable {
   Entrant startBaseline(Path toolsJar) throws IOException {
     LocalCluster nodes = startNodes(directory(BASELINE), toolsJar.toString());
     BaselineClient classes = new BaselineClient(toolsJar);
-    opened.push(classes);
     Contender client = classes.connect(nodes.endpoints(), rows, shape.timelines(), setup.keys());
     return entrant(BASELINE, nodes, client, shape);
   }

@@ -24,7 +24,7 @@ public enum PreviousRelease {
 
   /**
    * The name that a run finds is given last, so half a build is never taken for a whole one. Error
-   * Prone is left out, because it changes no class and takes much of the time.
+   * Prone and the tests are left out, because they change no class and take much of the time.
    */
   private static final String BUILD =
       """
@@ -32,6 +32,7 @@ public enum PreviousRelease {
       rm -rf source && mkdir source
       git -C "$1" archive --output "$PWD/source.tar" "$2"
       tar -xf source.tar -C source
+      rm -rf source/*/src/test
       sed -i '/<arg>-Xplugin:ErrorProne -XepDisableAllWarnings .*<.arg>/d' source/pom.xml
       (cd source && mvn -B -q -DskipTests -Dtideline.dist.keep=true package -pl tools -am)
       mv source/tools/target/dist dist

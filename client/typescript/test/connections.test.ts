@@ -1,12 +1,23 @@
 // What the Node.js client does when a connection ends or falls silent.
 import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
-import { test } from "node:test";
+import { test, type TestContext } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { connect, fakeNode, hang, tcpProxy } from "./fake-node.js";
 
 async function turnsOfEventLoop(turns: number): Promise<void> {
   for (let i = 0; i < turns; i++) await setImmediate();
+}
+
+/** The pause before a retry needs real timers. */
+function mockTimersUntilARetry(t: TestContext) {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const retried: string[] = [];
+  const onRetry = ({ message }: Error) => {
+    retried.push(message);
+    t.mock.timers.reset();
+  };
+  return { retried, onRetry };
 }
 
 test("appends go on at any moment after a node's GOAWAY", async (t) => {
@@ -33,12 +44,7 @@ test("a slow call outlives a GOAWAY", async (t) => {
     },
   });
   const proxy = await tcpProxy(t, node);
-  t.mock.timers.enable({ apis: ["setTimeout"] });
-  const retried: string[] = [];
-  const onRetry = ({ message }: Error) => {
-    retried.push(message);
-    t.mock.timers.reset();
-  };
+  const { retried, onRetry } = mockTimersUntilARetry(t);
   const rooms = connect(t, proxy.address, { onRetry }).store("rooms");
   const appending = rooms.append("team", { text: "hi" }, { key: "slow" });
   await once(events, "call");
@@ -81,12 +87,7 @@ test("a call ends 25 seconds after its host has vanished, and is repeated", asyn
     append: (_, call) => (events.emit("call") ? hang(call) : { sequenceId: 7n }),
   });
   const proxy = await tcpProxy(t, node);
-  t.mock.timers.enable({ apis: ["setTimeout"] });
-  const retried: string[] = [];
-  const onRetry = ({ message }: Error) => {
-    retried.push(message);
-    t.mock.timers.reset();
-  };
+  const { retried, onRetry } = mockTimersUntilARetry(t);
   const appending = connect(t, proxy.address, { onRetry }).store("rooms").append("team", { text: "hi" });
   await once(events, "call");
   const pinged = proxy.fallSilent();

@@ -57,10 +57,11 @@ final class ChatNodes implements AutoCloseable {
     try {
       StoreDescriptor store =
           HostFixture.done(
-              cluster
-                  .host(0)
-                  .controller()
-                  .createStore(HostFixture.creation("chat", HostFixture.THREE)));
+              () ->
+                  cluster
+                      .host(0)
+                      .controller()
+                      .createStore(HostFixture.creation("chat", HostFixture.THREE)));
       partitionId = store.partitions().getFirst().partitionId();
       // Two of three are enough to create a store; the third makes its files a moment later.
       awaitSamePosition();

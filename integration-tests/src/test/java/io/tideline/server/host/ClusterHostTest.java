@@ -1,5 +1,6 @@
 package io.tideline.server.host;
 
+import static io.tideline.server.host.HostFixture.done;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -16,6 +17,7 @@ import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.Changed;
 import io.tideline.server.command.AppendResult;
+import io.tideline.server.controller.Controller;
 import io.tideline.server.replica.Freshness;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.ReadOutcome;
@@ -210,12 +212,13 @@ class ClusterHostTest {
     create(0, "altered", "m");
     append(1, "altered", "a", "short-lived");
     done(
-        cluster
-            .host(1)
-            .controller()
-            .alterStore(
-                HostFixture.alteration(
-                    "altered", StoreOptions.newBuilder().setTtlMs(1_000).build(), "ttl_ms")));
+        () ->
+            cluster
+                .host(1)
+                .controller()
+                .alterStore(
+                    HostFixture.alteration(
+                        "altered", StoreOptions.newBuilder().setTtlMs(1_000).build(), "ttl_ms")));
     for (int i = 0; i < 3; i++) {
       int reader = i;
       await().atMost(LONG).untilAsserted(() -> assertThat(read(reader, "altered", "a")).isEmpty());
@@ -232,24 +235,23 @@ class ClusterHostTest {
     int[] leaders = new int[3];
     for (int i = 0; i < 3; i++) {
       StoreOptions limited = HostFixture.THREE.toBuilder().setRetentionMaxEntries(1).build();
+      String name = "lifted" + i;
       StoreDescriptor store =
-          done(
-              cluster
-                  .host(0)
-                  .controller()
-                  .createStore(HostFixture.creation("lifted" + i, limited)));
+          done(() -> cluster.host(0).controller().createStore(HostFixture.creation(name, limited)));
       leaders[i] = leaderOf(store.partitions().getFirst().partitionId());
     }
     for (int i = 0; i < 3; i++) {
       int through = (leaders[i] + i) % 3;
+      String name = "lifted" + i;
       assertThat(cluster.host(through).catalog().current().get(10, TimeUnit.SECONDS)).isTrue();
       done(
-          cluster
-              .host(through)
-              .controller()
-              .alterStore(
-                  HostFixture.alteration(
-                      "lifted" + i, StoreOptions.getDefaultInstance(), "retention_max_entries")));
+          () ->
+              cluster
+                  .host(through)
+                  .controller()
+                  .alterStore(
+                      HostFixture.alteration(
+                          name, StoreOptions.getDefaultInstance(), "retention_max_entries")));
     }
     // Each node looks at the catalog once a second.
     long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(1_200);
@@ -281,7 +283,8 @@ class ClusterHostTest {
     assertThat(stores).hasSize(1);
     DropStore drop = HostFixture.dropping("repeated").toBuilder().setRequestId("d1").build();
     for (int i = 0; i < 3; i++) {
-      assertThat(stores).contains(done(cluster.host(i).controller().dropStore(drop)).storeId());
+      Controller controller = cluster.host(i).controller();
+      assertThat(stores).contains(done(() -> controller.dropStore(drop)).storeId());
     }
   }
 
@@ -372,7 +375,7 @@ class ClusterHostTest {
 
   private StoreDescriptor create(int node, String name, String... splitPoints) throws Exception {
     StoreDescriptor store =
-        HostFixture.done(
+        done(
             () ->
                 cluster
                     .host(node)
@@ -385,11 +388,6 @@ class ClusterHostTest {
       }
     }
     return store;
-  }
-
-  private static StoreDescriptor done(CompletableFuture<WriteOutcome<Changed>> change)
-      throws Exception {
-    return HostFixture.done(change);
   }
 
   /**

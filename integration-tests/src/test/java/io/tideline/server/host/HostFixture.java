@@ -153,25 +153,26 @@ final class HostFixture implements AutoCloseable {
     return changed.store().orElseThrow();
   }
 
-  /**
-   * As {@link #done}, tried again as any client does while the cluster elects a leader: the last
-   * one may have been stopped.
-   */
+  /** As {@link #done}, in a cluster. */
   static StoreDescriptor done(Callable<CompletableFuture<WriteOutcome<Changed>>> change)
       throws Exception {
-    return done(
-        CompletableFuture.completedFuture(
-            await()
-                .atMost(Duration.ofMinutes(1))
-                .pollDelay(Duration.ZERO)
-                .until(
-                    () -> change.call().get(1, TimeUnit.MINUTES),
-                    outcome -> !isLeaderless(outcome))));
+    return done(onceLed(change));
+  }
+
+  /** Tries again as any client does while the leader changes, which it may at any moment. */
+  static <R> CompletableFuture<WriteOutcome<R>> onceLed(
+      Callable<CompletableFuture<WriteOutcome<R>>> write) {
+    return CompletableFuture.completedFuture(
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .pollDelay(Duration.ZERO)
+            .until(() -> write.call().get(1, TimeUnit.MINUTES), outcome -> !isLeaderless(outcome)));
   }
 
   private static boolean isLeaderless(WriteOutcome<?> outcome) {
-    return outcome instanceof WriteOutcome.Refused<?> refused
-        && refused.refusal().detail().contains("no leader at the moment");
+    return outcome instanceof WriteOutcome.Refused<?>(Refusal refusal)
+        && (refusal.reason() == Refusal.Reason.UNAVAILABLE
+            || refusal.reason() == Refusal.Reason.SHUTTING_DOWN);
   }
 
   static <R> R applied(CompletableFuture<WriteOutcome<R>> write) throws Exception {

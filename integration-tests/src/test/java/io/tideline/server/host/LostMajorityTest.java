@@ -98,11 +98,12 @@ class LostMajorityTest {
   private static StoreDescriptor create(ClusterFixture cluster, String name, int replicas)
       throws Exception {
     return HostFixture.done(
-        cluster
-            .host(0)
-            .controller()
-            .createStore(
-                HostFixture.creation(
-                    name, HostFixture.DENSE.toBuilder().setReplicas(replicas).build())));
+        () ->
+            cluster
+                .host(0)
+                .controller()
+                .createStore(
+                    HostFixture.creation(
+                        name, HostFixture.DENSE.toBuilder().setReplicas(replicas).build())));
   }
 }

@@ -100,7 +100,9 @@ class MoveTest {
             .setFrom(name(free))
             .setTo(name(dead))
             .build();
-    Changed refused = HostFixture.applied(cluster.host(0).controller().moveReplica(back));
+    Changed refused =
+        HostFixture.applied(
+            HostFixture.onceLed(() -> cluster.host(0).controller().moveReplica(back)));
     assertThat(refused.outcome().getInvalid().getProblem())
         .contains("has yet to delete an old copy; it does so once it is up");
     cluster.start(dead);
@@ -219,17 +221,20 @@ class MoveTest {
   void aDrainedNodeGivesItsCopiesAwayAndGetsNoNewOnes() throws Exception {
     start();
     int drained = leader();
-    assertThat(cluster.host(drained).controller().drain(name(drained), true).get())
+    assertThat(
+            HostFixture.onceLed(() -> cluster.host(drained).controller().drain(name(drained), true))
+                .get())
         .isInstanceOf(WriteOutcome.Applied.class);
     try (var _ = rows.keepWriting("b", "n")) {
       awaitDeletedOn(drained);
     }
     StoreDescriptor next =
         HostFixture.done(
-            cluster
-                .host(0)
-                .controller()
-                .createStore(HostFixture.creation("next", HostFixture.THREE, "h", "p")));
+            () ->
+                cluster
+                    .host(0)
+                    .controller()
+                    .createStore(HostFixture.creation("next", HostFixture.THREE, "h", "p")));
     assertThat(next.partitions()).noneMatch(part -> part.isOn(name(drained)));
     holders().forEach(rows::assertAllThere);
   }

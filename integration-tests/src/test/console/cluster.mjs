@@ -114,8 +114,19 @@ export class Cluster {
     this.tokens[name] = (await this.call("AccessService/CreateToken", { account: name })).token;
   }
 
-  /** Calls the API as the administrator. */
+  /** Calls the API as the administrator, and again while a partition is unavailable. */
   async call(method, request = {}, node = this.nodes[0]) {
+    const end = Date.now() + PATIENCE_MS;
+    for (;;) {
+      const { status, body } = await this.#post(method, request, node);
+      if (status === 200) return body;
+      const isRetried = /PARTITION_UNAVAILABLE|NOT_LEADER/.test(body.details?.[0]?.debug?.reason ?? "");
+      if (!isRetried || Date.now() > end) throw new Error(`${method}: ${JSON.stringify(body)}`);
+      await sleep(100);
+    }
+  }
+
+  async #post(method, request, node) {
     const admin = (file) => readFileSync(`${this.certs}/accounts/admin/${file}`);
     const options = {
       method: "POST",
@@ -124,9 +135,7 @@ export class Cluster {
     };
     const sent = (this.isSecured ? https : http).request(`${node.url}/tideline.v1.${method}`, options);
     const [response] = await once(sent.end(JSON.stringify(request)), "response");
-    const body = await json(response);
-    if (response.statusCode !== 200) throw new Error(`${method}: ${JSON.stringify(body)}`);
-    return body;
+    return { status: response.statusCode, body: await json(response) };
   }
 
   /** Runs a command as the administrator, and returns its output. `call` is much quicker. */

@@ -31,7 +31,7 @@ export default function (test, cluster) {
     const page = await open("health", { as: "viewer" });
     await verdict(page, "Healthy").waitFor();
     const nodes = section(page, "Nodes");
-    assert.equal(await nodes.getByText("Up", { exact: true }).count(), cluster.nodes.length);
+    await until(async () => (await nodes.getByText("Up", { exact: true }).count()) === cluster.nodes.length);
     await section(page, "Certificates")
       .getByText(cluster.isSecured ? "The first one expires in" : "not encrypted")
       .waitFor();
@@ -41,7 +41,7 @@ export default function (test, cluster) {
     await inspect(page, "health");
 
     await byKeyboard(nodes.getByRole("link", { name: "node-1" }));
-    assert.match(page.url(), /#\/stores\?node=node-1$/);
+    await page.waitForURL(/#\/stores\?node=node-1$/);
   });
 
   if (cluster.isSecured) {
@@ -63,7 +63,10 @@ export function disruptive(test, cluster) {
       await victim.kill();
       try {
         await problem(page, "node-3 does not answer").getByText("Start it again").waitFor();
-        await section(page, "Nodes").getByText("No answer").waitFor();
+        await section(page, "Nodes")
+          .getByRole("row", { name: /^node-3/ })
+          .getByText("No answer")
+          .waitFor();
         await section(page, "Traffic").getByText("no figures came from node-3").waitFor();
         await inspect(page, "health-killed");
       } finally {
@@ -83,7 +86,7 @@ export function disruptive(test, cluster) {
     await section(page, "Backups").getByText("Needs attention").waitFor();
     await inspect(page, "health-overdue");
     await byKeyboard(overdue.getByRole("link", { name: "Backups" }));
-    assert.match(page.url(), /#\/backups$/);
+    await page.waitForURL(/#\/backups$/);
     await neglected.stop();
   });
 }

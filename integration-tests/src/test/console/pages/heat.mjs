@@ -77,6 +77,10 @@ export default function (test, cluster) {
     await page.waitForURL(new RegExp(`#/stores\\?store=${STORE}&partition=${partitionId}$`));
     await loaded(page);
 
+    // A notice that comes or goes would move the map under the mouse.
+    await until(
+      async () => !(await cluster.call("AdminService/GetHeatMap", { store: STORE, hotRangesOnly: true })).hotRanges,
+    );
     await page.goto(page.url().replace(/#.*/, `#/heat?store=${STORE}&span=14d&measure=reads`));
     await page.getByText("No reads are recorded").waitFor();
     await page.getByRole("application").hover({ position: { x: 5, y: 5 } });

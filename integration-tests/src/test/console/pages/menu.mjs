@@ -1,7 +1,28 @@
 import assert from "node:assert/strict";
 import { byKeyboard, loaded } from "../browser.mjs";
 
+const ELECTION = {
+  code: "unavailable",
+  message: "this node cannot read the list of stores at the moment; retry",
+  details: [{ debug: { reason: "ERROR_REASON_PARTITION_UNAVAILABLE" } }],
+};
+
 export default function (test, cluster) {
+  if (!cluster.isSecured) {
+    test("a page outlasts an election, and tells of one that does not end", async ({ open }) => {
+      const refuse = (route) => route.fulfill({ status: 503, json: ELECTION });
+      const page = await open("backups");
+      await page.route("**/ListStores", refuse);
+      await page.evaluate(() => (location.hash = "#/timelines"));
+      await page.getByText(ELECTION.message).waitFor();
+
+      await page.unroute("**/ListStores");
+      await page.route("**/ListStores", refuse, { times: 1 });
+      await page.reload();
+      await page.getByRole("option", { name: "conversations" }).waitFor({ state: "attached" });
+    });
+  }
+
   for (const as of cluster.isSecured ? ["root", "viewer", "reader"] : ["anybody"]) {
     test(`${as} reaches every page by keyboard, and none fails`, async ({ open }) => {
       const page = await open("", { as, node: cluster.nodes.at(-1) });

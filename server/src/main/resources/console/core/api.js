@@ -9,6 +9,13 @@ const TIMEOUT_MS = 10_000;
 /** The node gets this much longer, so that its own answer to a deadline arrives first. */
 const GRACE_MS = 2_000;
 
+/** How long a call is repeated that is refused during an election. */
+const RETRY_MS = 5_000;
+const RETRY_PAUSE_MS = 250;
+
+/** Such a call has changed nothing. */
+const RETRIED_REASONS = ["ERROR_REASON_PARTITION_UNAVAILABLE", "ERROR_REASON_NOT_LEADER"];
+
 /** The code of a call that the node has not answered. */
 export const NO_ANSWER = "no_answer";
 
@@ -38,24 +45,37 @@ export class ApiError extends Error {
  * @returns {Promise<Response<S, M>>} without the fields that have their default value; int64 is a string
  */
 export async function call(service, method, request, { signal, timeoutMs = TIMEOUT_MS } = {}) {
+  const end = performance.now() + RETRY_MS;
+  for (;;) {
+    const { isOk, body } = await post(address(service, method), request, timeoutMs, signal);
+    if (isOk) return /** @type {Response<S, M>} */ (body);
+    const error = refusal(body);
+    if (!RETRIED_REASONS.includes(error.detail.reason ?? "") || performance.now() > end) throw error;
+    await new Promise((resolve) => setTimeout(resolve, RETRY_PAUSE_MS));
+  }
+}
+
+/**
+ * @param {string} url
+ * @param {unknown} request
+ * @param {number} timeoutMs
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<{isOk: boolean, body: unknown}>}
+ */
+async function post(url, request, timeoutMs, signal) {
   const timeout = AbortSignal.timeout(timeoutMs + GRACE_MS);
-  /** @type {unknown} */
-  let body;
-  let response;
   try {
-    response = await fetch(address(service, method), {
+    const response = await fetch(url, {
       method: "POST",
       headers: { "Content-Type": "application/json", "Connect-Timeout-Ms": String(timeoutMs), ...sessionHeaders() },
       body: JSON.stringify(request),
       signal: signal ? AbortSignal.any([signal, timeout]) : timeout,
     });
-    body = await response.json();
+    return { isOk: response.ok, body: await response.json() };
   } catch {
     signal?.throwIfAborted();
     throw noAnswer();
   }
-  if (!response.ok) throw refusal(body);
-  return /** @type {Response<S, M>} */ (body);
 }
 
 /**

@@ -150,11 +150,7 @@ class MergeTest {
   void aNodeThatWasAwayOrHasLostItsDiskMakesTheMergedPartitionLater() throws Exception {
     for (boolean isWiped : new boolean[] {false, true}) {
       cutLogs();
-      MergeSteps steps = MergeSteps.plan(cluster.host(0), both());
-      seal(steps, 2);
-      await().atMost(LONG).until(() -> isSealed(2, left) && isSealed(2, right));
-      cluster.stop(2);
-      steps.end();
+      MergeSteps steps = mergeAsTheThirdNodeStops();
       rows.write(1, "a", "n", "z");
       if (isWiped) {
         cluster.wipe(2);
@@ -247,8 +243,10 @@ class MergeTest {
     MergeSteps steps = MergeSteps.plan(cluster.host(0), both());
     seal(steps, 2);
     for (Partition partition : before) {
-      assertThat(isReadable(partition, Freshness.LINEARIZABLE)).isTrue();
-      assertThat(isReadable(partition, new Freshness.Applied(0))).isTrue();
+      for (Freshness freshness : List.of(Freshness.LINEARIZABLE, new Freshness.Applied(0))) {
+        // The leader of a young partition may be handing it over.
+        await().atMost(LONG).pollDelay(Duration.ZERO).until(() -> isReadable(partition, freshness));
+      }
     }
     steps.end();
     for (Partition partition : before) {
@@ -283,6 +281,24 @@ class MergeTest {
         .orElseThrow()
         .append(HostFixture.append(timeline, "", "refused"))
         .get(10, TimeUnit.SECONDS);
+  }
+
+  /** Begins again if the stop takes so long that the catalog's leader gives the merge up. */
+  private MergeSteps mergeAsTheThirdNodeStops() throws Exception {
+    for (int attempt = 1; ; attempt++) {
+      MergeSteps steps = MergeSteps.plan(cluster.host(0), both());
+      seal(steps, 2);
+      await().atMost(LONG).until(() -> isSealed(2, left) && isSealed(2, right));
+      cluster.stop(2);
+      steps.end();
+      if (partitions(0).size() == 1) {
+        return steps;
+      }
+      assertThat(attempt).as("merges given up").isLessThan(3);
+      cluster.start(2);
+      awaitTheyStay();
+      await().atMost(LONG).until(() -> !isSealed(2, left) && !isSealed(2, right));
+    }
   }
 
   private void seal(MergeSteps steps, int count) throws Exception {

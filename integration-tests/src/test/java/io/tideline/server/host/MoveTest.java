@@ -11,7 +11,6 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.BeginMove;
 import io.tideline.proto.internal.v1.MoveStage;
 import io.tideline.server.catalog.Changed;
-import io.tideline.server.catalog.LocalReplicas;
 import io.tideline.server.controller.MoveSteps;
 import io.tideline.server.replica.PartitionStatus;
 import io.tideline.server.replica.Replica;
@@ -21,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -109,11 +109,7 @@ class MoveTest {
     awaitDeletedOn(dead);
     rows.write(dead, "a", "b");
 
-    // Who saw it silent would take the copy away again for half a minute.
-    LocalReplicas leading = cluster.host(leader(0, List.of(0, 1, 2, 3))).localReplicas();
-    leading.partition(0).orElseThrow().transferLeader(Optional.of(name(dead))).get();
-    await().atMost(LONG).until(() -> leads(dead, 0));
-    cluster.awaitLeadersAnswer();
+    handTheCatalogTo(dead);
     move(free, free, dead);
     assertThat(members().incarnation(name(dead))).isGreaterThan(before);
     rows.write(dead, "a", "b");
@@ -184,6 +180,7 @@ class MoveTest {
     cluster.start(free);
     awaitDeletedOn(free);
 
+    handTheCatalogTo(free);
     move(asked, from, free);
     rows.write(asked, "a");
     holders().forEach(rows::assertAllThere);
@@ -237,6 +234,23 @@ class MoveTest {
                     .createStore(HostFixture.creation("next", HostFixture.THREE, "h", "p")));
     assertThat(next.partitions()).noneMatch(part -> part.isOn(name(drained)));
     holders().forEach(rows::assertAllThere);
+  }
+
+  /** A leader that saw the node silent would keep copies away from it for half a minute. */
+  private void handTheCatalogTo(int node) {
+    await()
+        .atMost(LONG)
+        .ignoreException(ExecutionException.class)
+        .until(
+            () -> {
+              int leader = leader(0, List.of(0, 1, 2, 3));
+              if (leader != node) {
+                Replica catalog = cluster.host(leader).localReplicas().partition(0).orElseThrow();
+                var _ = catalog.transferLeader(Optional.of(name(node))).get();
+              }
+              return leads(node, 0);
+            });
+    cluster.awaitLeadersAnswer();
   }
 
   /** Or the balancer may move a copy before the test does, to the node that has none. */

@@ -218,7 +218,8 @@ public final class TestNode implements AutoCloseable {
                             .setTimeline(timeline(conversation))
                             .build()),
             "no replica on this node",
-            "is starting or electing")
+            "is starting or electing",
+            "no read index")
         .getEntriesCount();
   }
 

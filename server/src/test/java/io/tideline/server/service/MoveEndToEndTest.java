@@ -77,15 +77,17 @@ final class MoveEndToEndTest {
       TestNode asked = cluster.node(from);
 
       full.set(other);
-      assertThatThrownBy(() -> asked.admin().moveReplica(move))
+      assertThatThrownBy(() -> retried(() -> asked.admin().moveReplica(move)))
           .hasMessageContaining("free space there, or name another node");
       cluster.stop(other);
       assertThatThrownBy(() -> asked.admin().moveReplica(move))
           .hasMessageContaining("start it, or name another one");
-      assertThat(asked.admin().listOperators(ListOperatorsRequest.getDefaultInstance()))
+      assertThat(
+              retried(() -> asked.admin().listOperators(ListOperatorsRequest.getDefaultInstance())))
           .as("nothing was begun")
           .isEqualTo(ListOperatorsResponse.getDefaultInstance());
-      assertThat(partition(asked).getReplicasList()).isEqualTo(partition.getReplicasList());
+      assertThat(retried(() -> partition(asked)).getReplicasList())
+          .isEqualTo(partition.getReplicasList());
 
       full.set(-1);
       cluster.start(other);

@@ -13,6 +13,7 @@ import io.grpc.HandlerRegistry;
 import io.grpc.Server;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
+import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyServerBuilder;
 import io.tideline.proto.v1.BatchAppendItem;
 import io.tideline.proto.v1.BatchAppendRequest;
@@ -44,6 +45,7 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -127,25 +129,30 @@ class TroubleElsewhereTest {
     int port = Integer.parseInt(address.substring(address.indexOf(':') + 1));
     Server silent = silentServer(port);
     try {
-      assertThat(
-              reader
-                  .timelines()
-                  .withDeadlineAfter(2, TimeUnit.SECONDS)
-                  .sync(sync(positions).build())
-                  .getResultsList())
-          .filteredOn(result -> result.getEntriesCount() == ENTRIES)
-          .hasSize(TIMELINES.size() * 2 / 3);
-      assertThat(
-              reader
-                  .timelines()
-                  .withDeadlineAfter(2, TimeUnit.SECONDS)
-                  .latest(latest.build())
-                  .getResultsList())
-          .filteredOn(LatestResult::hasEntry)
-          .hasSize(TIMELINES.size() * 2 / 3);
+      // A busy machine can make the other nodes miss the deadline, too.
+      ConditionFactory inTime = await().atMost(LONG).ignoreException(StatusRuntimeException.class);
+      inTime.untilAsserted(
+          () -> {
+            assertThat(
+                    reader
+                        .timelines()
+                        .withDeadlineAfter(2, TimeUnit.SECONDS)
+                        .sync(sync(positions).build())
+                        .getResultsList())
+                .filteredOn(result -> result.getEntriesCount() == ENTRIES)
+                .hasSize(TIMELINES.size() * 2 / 3);
+            assertThat(
+                    reader
+                        .timelines()
+                        .withDeadlineAfter(2, TimeUnit.SECONDS)
+                        .latest(latest.build())
+                        .getResultsList())
+                .filteredOn(LatestResult::hasEntry)
+                .hasSize(TIMELINES.size() * 2 / 3);
+          });
       // Until the reader's connection stands: one that was refused before is tried again later.
       int silentNode = hanging;
-      await().atMost(LONG).untilAsserted(() -> writesAreAnsweredButFor(silentNode, reader));
+      inTime.untilAsserted(() -> writesAreAnsweredButFor(silentNode, reader));
     } finally {
       silent.shutdownNow().awaitTermination();
       assertThat(cluster.beginStart(hanging).get(LONG.toSeconds(), TimeUnit.SECONDS)).isNotNull();

@@ -45,9 +45,11 @@ class TortureIT {
 
   @Test
   void threeNodesOfThePreviousReleaseDoWhileTheyAreUpgraded() throws IOException {
+    // Its twenty starts of nodes take minutes, unless the clients leave them some CPU.
+    int thinkMillis = "full".equals(System.getProperty("tideline.scale")) ? 0 : 300;
     Cli.Result run =
         run(
-            "--seconds 10 --faults kill,pause,split,merge --seed 56",
+            "--seconds 10 --faults kill,pause,split,merge --seed 56 --think-ms " + thinkMillis,
             "--upgrade-from",
             PreviousRelease.V0_2.distribution().toString());
 

@@ -15,4 +15,8 @@ record Pace(Workload.Crowd crowd, long restMillis, long calmMillis, boolean isFo
 
   /** A part of one processor. */
   static final Pace STEADY = new Pace(new Workload.Crowd(2, 1, 1, 1, 1, 1), 1_500, 25_000, true);
+
+  Pace withRestMillis(long millis) {
+    return new Pace(crowd, millis, calmMillis, isForHours);
+  }
 }

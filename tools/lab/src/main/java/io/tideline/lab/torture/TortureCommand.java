@@ -64,6 +64,8 @@ public final class TortureCommand extends LabCommand {
   /** Some take seconds; so many fill a day. */
   private static final int CHANGES_MAX = 50_000;
 
+  private static final int THINK_MILLIS_MAX = 10_000;
+
   private static final List<Column> COLUMNS =
       List.of(
           Column.number("ACKED", "acked"),
@@ -141,6 +143,15 @@ public final class TortureCommand extends LabCommand {
   private boolean leaseReads;
 
   @Option(
+      names = "--think-ms",
+      paramLabel = "N",
+      defaultValue = "0",
+      description =
+          "Think time that each client adds between two calls, for a machine that has other work"
+              + " (default: ${DEFAULT-VALUE}).")
+  private int thinkMillis;
+
+  @Option(
       names = "--upgrade-from",
       paramLabel = "DIR",
       description = "The unpacked tar of the previous release, for a rolling upgrade of 3 nodes.")
@@ -162,6 +173,7 @@ public final class TortureCommand extends LabCommand {
     require(nodes == 3 || nodes == 5, "--nodes " + nodes + " is neither 3 nor 5");
     requireInRange("--seconds", seconds, 1, SECONDS_MAX);
     requireInRange("--changes", changes, 0, CHANGES_MAX);
+    requireInRange("--think-ms", thinkMillis, 0, THINK_MILLIS_MAX);
     Output output = output();
     List<Fault> faults = faults(output);
     if (earlierRelease != null) {
@@ -251,7 +263,7 @@ public final class TortureCommand extends LabCommand {
             world(),
             leaseReads,
             changes,
-            Pace.FULL,
+            Pace.FULL.withRestMillis(thinkMillis),
             context.nanoClock())
         .run(faults, errand, diary, progress::update, new CountDownLatch(1));
   }
@@ -303,7 +315,7 @@ public final class TortureCommand extends LabCommand {
         network,
         faults,
         List.of("raft.election_timeout_ms=" + electionTimeout, "raft.lease_reads=" + leaseReads),
-        Pace.FULL,
+        Pace.FULL.withRestMillis(thinkMillis),
         context.nanoClock());
   }
 

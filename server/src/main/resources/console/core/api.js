@@ -9,11 +9,11 @@ const TIMEOUT_MS = 10_000;
 /** The node gets this much longer, so that its own answer to a deadline arrives first. */
 const GRACE_MS = 2_000;
 
-/** How long a call is repeated that is refused during an election. */
+/** How long a call is repeated while a partition is unavailable. */
 const RETRY_MS = 5_000;
 const RETRY_PAUSE_MS = 250;
 
-/** Such a call has changed nothing. */
+/** Such a call has changed nothing, or is a split, which may be repeated. */
 const RETRIED_REASONS = ["ERROR_REASON_PARTITION_UNAVAILABLE", "ERROR_REASON_NOT_LEADER"];
 
 /** The code of a call that the node has not answered. */

@@ -131,6 +131,9 @@ class TroubleElsewhereTest {
     try {
       // A busy machine can make the other nodes miss the deadline, too.
       ConditionFactory inTime = await().atMost(LONG).ignoreException(StatusRuntimeException.class);
+      // Until the reader's connection stands: one that was refused before is tried again later.
+      int silentNode = hanging;
+      inTime.untilAsserted(() -> writesAreAnsweredButFor(silentNode, reader));
       inTime.untilAsserted(
           () -> {
             assertThat(
@@ -150,9 +153,6 @@ class TroubleElsewhereTest {
                 .filteredOn(LatestResult::hasEntry)
                 .hasSize(TIMELINES.size() * 2 / 3);
           });
-      // Until the reader's connection stands: one that was refused before is tried again later.
-      int silentNode = hanging;
-      inTime.untilAsserted(() -> writesAreAnsweredButFor(silentNode, reader));
     } finally {
       silent.shutdownNow().awaitTermination();
       assertThat(cluster.beginStart(hanging).get(LONG.toSeconds(), TimeUnit.SECONDS)).isNotNull();

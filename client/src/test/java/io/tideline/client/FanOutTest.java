@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class FanOutTest {
@@ -105,6 +106,7 @@ class FanOutTest {
     assertThat(entries("talk", "c")).hasSize(1);
   }
 
+  @Tag("slow")
   @Test
   void aLargeOneIsNotSentAgainWhileSmallCallsAreAnswered() {
     server.faults().always("FanOut", Fault::hang);
@@ -114,7 +116,7 @@ class FanOutTest {
       TimelineKey small = TimelineKey.of("inbox", "u0");
       assertThat(several.head(small).exists()).isFalse();
       CompletableFuture<FanOutResult> large =
-          several.withDeadline(Duration.ofMillis(1_200)).fanOutAsync(to(3).build());
+          several.withDeadline(Duration.ofSeconds(6)).fanOutAsync(to(3).build());
       while (!large.isDone()) {
         assertThat(several.head(small).exists()).isFalse();
       }

@@ -110,6 +110,8 @@ class ReconnectTest {
     try (FakeServer server = FakeServer.started();
         TidelineClient client =
             TidelineClient.connect(server.address()).withDeadline(Duration.ofMillis(300))) {
+      // Connecting can take longer than the deadline.
+      assertThat(client.withDeadline(Duration.ofSeconds(30)).head(ROOM).exists()).isFalse();
       server.faults().always("Append", Fault::hang);
       TidelineException e =
           catchThrowableOfType(TidelineException.class, () -> client.append(ROOM, HELLO));

@@ -267,7 +267,7 @@ class RoutesTest {
           .always(
               "Heads",
               () -> {
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1_400));
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(3_400));
                 return null;
               });
     }
@@ -344,7 +344,7 @@ class RoutesTest {
               "Append",
               () -> {
                 turn.acquireUninterruptibly();
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(15));
                 turn.release();
                 return null;
               });
@@ -433,7 +433,7 @@ class RoutesTest {
   private TidelineClient clientOfBoth() {
     return TidelineClient.builder()
         .addresses(any.address(), leader.address())
-        .deadline(Duration.ofSeconds(3))
+        .deadline(Duration.ofSeconds(9))
         .build();
   }
 

@@ -61,9 +61,13 @@ class FinalizeTest {
       assertThat(run(endpoint, "node upgrade-check n3 --wait 60s", ExitCode.OK))
           .contains("n3 can be stopped.", "run 'tideline cluster finalize'")
           .doesNotContain("Unavailable");
-      assertThat(run(endpoint, "cluster status", ExitCode.OK))
-          .containsPattern("VERSION +0\\.2")
-          .containsPattern("n2 +up +0\\.4");
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () ->
+                  assertThat(run(endpoint, "cluster status", ExitCode.OK))
+                      .containsPattern("VERSION +0\\.2")
+                      .containsPattern("n2 +up +0\\.4"));
       await()
           .atMost(PATIENCE)
           .untilAsserted(

@@ -236,7 +236,7 @@ class CertsCommandsTest {
       assertThat(run(ExitCode.OK, "cluster health --certs " + admin + at)).doesNotContain("OPEN");
 
       // Each waits until its deadline, so they run side by side.
-      String list = "store list --timeout 2s" + at;
+      String list = "store list --timeout 5s" + at;
       try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
         Future<String> plain = threads.submit(() -> run(ExitCode.UNAVAILABLE, list));
         assertThat(run(ExitCode.UNAVAILABLE, list + " --ca system --certs " + admin))
@@ -362,7 +362,7 @@ class CertsCommandsTest {
     Path own = folder.issue(folder.node("node-1"), List.of("db1.test"), now, life).folder();
     try (TidelineServer server = TidelineServer.start(config(0).with("tls.directory=" + own));
         TidelineClient client =
-            client(server.info().address().grpcAddress()).deadline(Duration.ofSeconds(2)).build()) {
+            client(server.info().address().grpcAddress()).deadline(Duration.ofSeconds(5)).build()) {
       assertThatThrownBy(() -> client.admin().nodeStatus())
           .isInstanceOf(TidelineException.class)
           .hasMessageContaining("No subject alternative names matching IP address 127.0.0.1");

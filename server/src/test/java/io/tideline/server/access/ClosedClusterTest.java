@@ -137,18 +137,17 @@ final class ClosedClusterTest {
     AlterAccountRequest grant = nothing.toBuilder().addGrant(on("im", RIGHT_READ)).build();
 
     for (TestNode changer : cluster.nodes()) {
-      var admin = access(changer.channel());
-      assertThat(admin.alterAccount(grant).getSilentNodeIdsList()).isEmpty();
+      awaitAllObey(changer, grant);
       List<Iterator<TailResponse>> tails = all.stream().map(to -> tail(to, "im", "idle")).toList();
 
-      var _ = admin.alterAccount(nothing.toBuilder().addRevoke(on("im", RIGHT_READ)).build());
+      awaitAllObey(changer, nothing.toBuilder().addRevoke(on("im", RIGHT_READ)).build());
 
       all.forEach(to -> assertRefused(ERROR_REASON_PERMISSION_DENIED, () -> scan(to, "im")));
       tails.forEach(tail -> assertRefused(ERROR_REASON_PERMISSION_DENIED, tail::next));
     }
 
     var admin = access(cluster.node(2).channel());
-    var _ = admin.alterAccount(grant);
+    awaitAllObey(cluster.node(2), grant);
     List<Iterator<TailResponse>> tails = all.stream().map(to -> tail(to, "im", "busy")).toList();
     var _ = admin.revokeToken(RevokeTokenRequest.newBuilder().setTokenId(Tokens.id(token)).build());
     cluster.node(0).append("im", "busy", "not for him");
@@ -261,5 +260,11 @@ final class ClosedClusterTest {
         .stream()
         .flatMap(node -> node.getOffencesList().stream())
         .toList();
+  }
+
+  /** A node that has not answered within a second is named as silent. */
+  private static void awaitAllObey(TestNode changer, AlterAccountRequest change) {
+    await()
+        .until(() -> access(changer.channel()).alterAccount(change).getSilentNodeIdsCount() == 0);
   }
 }

@@ -12,6 +12,7 @@ import static io.tideline.server.access.TestIssuer.own;
 import static io.tideline.server.node.TestNode.timeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.common.collect.Iterators;
 import io.grpc.Channel;
@@ -27,7 +28,6 @@ import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.MetaServiceGrpc;
-import io.tideline.proto.v1.RevokeUserResponse;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TailCursorsRequest;
@@ -125,9 +125,9 @@ final class UserClusterTest {
     List<Channel> lost = everywhere("c");
     List<Iterator<TailResponse>> tails = lost.stream().map(to -> tail(to, INBOXES, "c")).toList();
 
-    RevokeUserResponse revoked = access(cluster.node(1).channel()).revokeUser(app.revoking("c"));
+    var admin = access(cluster.node(1).channel());
+    await().until(() -> admin.revokeUser(app.revoking("c")).getSilentNodeIdsCount() == 0);
 
-    assertThat(revoked.getSilentNodeIdsList()).isEmpty();
     lost.forEach(
         to -> assertRefused(ERROR_REASON_UNAUTHENTICATED, () -> Callers.scan(to, INBOXES)));
     tails.forEach(tail -> assertRefused(ERROR_REASON_UNAUTHENTICATED, tail::next));

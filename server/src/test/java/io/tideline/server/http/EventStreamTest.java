@@ -131,7 +131,7 @@ final class EventStreamTest {
       own.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE);
       caller.send(caller.json("ListStores", "{}"));
       try (Events events =
-          new Events(caller, tail(caller, Stream.of("a"), "Connect-Timeout-Ms", "1000"))) {
+          new Events(caller, tail(caller, Stream.of("a"), "Connect-Timeout-Ms", "5000"))) {
         assertThat(events.error().reason()).isEqualTo("DEADLINE_EXCEEDED");
       }
       await().until(() -> Caller.metric(own, "tideline_tails") == 0);

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.proto.v1.SetBalanceRequest;
 import io.tideline.proto.v1.SplitPartitionRequest;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,6 +30,8 @@ final class ColdMergeTest {
       node.createStore("split", SequenceMode.SEQUENCE_MODE_DENSE);
       node.append("split", "a", "one");
       node.append("split", "z", "one");
+      // Nothing is merged while balancing is off.
+      var _ = node.admin().setBalance(SetBalanceRequest.getDefaultInstance());
       for (String point : new String[] {"m", "t"}) {
         PartitionStatus last = node.partitions("split").getLast();
         var _ =
@@ -40,6 +43,7 @@ final class ColdMergeTest {
                         .build());
       }
       assertThat(node.partitions("split")).hasSize(3);
+      var _ = node.admin().setBalance(SetBalanceRequest.newBuilder().setEnabled(true).build());
       await().atMost(Duration.ofSeconds(60)).until(() -> node.partitions("split").size() == 1);
       // The merged partition is made at this moment.
       await()

@@ -118,7 +118,7 @@ class HotTimelinesEndToEndTest {
       BatchAppendRequest batch =
           BatchAppendRequest.newBuilder()
               .setStore("im")
-              .addAllItems(Collections.nCopies(50, item("hot")))
+              .addAllItems(Collections.nCopies(100, item("hot")))
               .addItems(item("other"))
               .build();
       AtomicLong written = new AtomicLong();
@@ -133,7 +133,7 @@ class HotTimelinesEndToEndTest {
                     return answer;
                   },
                   answer -> answer.getResults(0).hasError());
-      assertThat(refused.getResults(50).hasOk()).as("the other timeline's").isTrue();
+      assertThat(refused.getResults(100).hasOk()).as("the other timeline's").isTrue();
       ItemError error = refused.getResults(0).getError();
       assertThat(error.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED.value());
       assertThat(error.getDetail().getReason()).isEqualTo(ERROR_REASON_HOT_TIMELINE);

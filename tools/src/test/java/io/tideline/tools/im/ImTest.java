@@ -256,7 +256,7 @@ class ImTest {
       String chat = open.im.single("f1", "f2");
       long id = open.im.send(chat, "f1", "frist", Im.newKey());
       ImDevice device =
-          new ImReader(client.withDeadline(Duration.ofSeconds(1)), "f2")
+          new ImReader(client.withRetryPolicy(RetryPolicy.defaults().withMaxAttempts(5)), "f2")
               .device(InboxState.ofNewDevice());
       assertThat(device.pull().updates()).hasSize(1);
       open.im.edit(chat, id, "first");

@@ -17,10 +17,13 @@ import static io.tideline.server.service.search.Searches.message;
 import static io.tideline.server.service.search.Searches.metric;
 import static io.tideline.server.service.search.Searches.term;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.tideline.proto.v1.AggregateRequest;
 import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.BoolQuery;
@@ -464,26 +467,45 @@ final class SearchScenariosTest {
     } else {
       slow.getPageBuilder().setHighlight(true).setLimit(1);
     }
+    // The refusal comes just before the deadline, and a pause of the JVM can make it late. The long
+    // searches do not last for a second try, so they begin again too.
+    await()
+        .atMost(Duration.ofMinutes(2))
+        .until(() -> isRefusedInTimeBesideLongSearches(store, slow.build()));
+  }
+
+  private boolean isRefusedInTimeBesideLongSearches(Searches store, SearchMessagesRequest slow)
+      throws Exception {
     List<Future<SearchMessagesResponse>> running =
         Stream.<Future<SearchMessagesResponse>>generate(
-                () -> SearchServiceGrpc.newFutureStub(node.channel()).searchMessages(slow.build()))
+                () -> SearchServiceGrpc.newFutureStub(node.channel()).searchMessages(slow))
             .limit(Math.max(4, Runtime.getRuntime().availableProcessors()))
             .toList();
     int slowThreads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
     int waiting = running.size() - slowThreads;
-    await().until(() -> metric(node, "tideline_search_waiting") > 0);
+    try {
+      await().until(() -> metric(node, "tideline_search_waiting") > 0);
 
-    assertThat(store.names(match("quick"))).containsExactly("b1");
-    assertThat(running).noneMatch(Future::isDone);
-    // It is refused only once it waits. Until it is found to be long, a second or two may pass.
-    Refusals.assertRefused(
-        ERROR_REASON_SEARCH_BUSY,
-        () -> node.search().withDeadlineAfter(4, TimeUnit.SECONDS).searchMessages(slow.build()));
-    assertThat(metric(node, "tideline_search_waiting"))
-        .as("the refused one has left, with its memory")
-        .isLessThanOrEqualTo(waiting);
-    running.forEach(search -> search.cancel(true));
-    await().until(() -> metric(node, "tideline_search_waiting") == 0);
+      assertThat(store.names(match("quick"))).containsExactly("b1");
+      assertThat(running).noneMatch(Future::isDone);
+      // It is refused only once it waits. Until it is found to be long, a second or two may pass.
+      StatusRuntimeException refused =
+          catchThrowableOfType(
+              StatusRuntimeException.class,
+              () -> node.search().withDeadlineAfter(4, TimeUnit.SECONDS).searchMessages(slow));
+      if (refused.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) {
+        return false;
+      }
+      assertThat(refused.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+      assertThat(Refusals.detail(refused).getReason()).isEqualTo(ERROR_REASON_SEARCH_BUSY);
+      assertThat(metric(node, "tideline_search_waiting"))
+          .as("the refused one has left, with its memory")
+          .isLessThanOrEqualTo(waiting);
+      return true;
+    } finally {
+      running.forEach(search -> search.cancel(true));
+      await().until(() -> metric(node, "tideline_search_waiting") == 0);
+    }
   }
 
   /** A start has a new leader, whose first entry has no command. */

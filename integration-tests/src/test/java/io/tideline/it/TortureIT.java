@@ -45,7 +45,7 @@ class TortureIT {
 
   @Test
   void threeNodesOfThePreviousReleaseDoWhileTheyAreUpgraded() throws IOException {
-    // Its twenty starts of nodes take minutes, unless the clients leave them some CPU.
+    // It runs for minutes, and at full pace would starve the tests beside it.
     int thinkMillis = "full".equals(System.getProperty("tideline.scale")) ? 0 : 300;
     Cli.Result run =
         run(

@@ -6,7 +6,7 @@
 
   <groupId>io.tideline</groupId>
   <artifactId>tideline-parent</artifactId>
-  <version>0.2.0</version>
+  <version>0.5.0</version>
   <packaging>pom</packaging>
 
   <name>Tideline</name>
@@ -675,14 +675,23 @@
             </java>
           </configuration>
         </plugin>
-        <!-- Programs keep working: a module with a public API compares it with that of the jar in its src/released. -->
+        <!-- Programs keep working: a module with a public API compares it with that of each jar in its src/released. -->
         <plugin>
           <groupId>com.github.siom79.japicmp</groupId>
           <artifactId>japicmp-maven-plugin</artifactId>
           <version>${japicmp.plugin.version}</version>
+          <configuration>
+            <parameter>
+              <accessModifier>protected</accessModifier>
+              <onlyModified>true</onlyModified>
+              <ignoreMissingOldVersion>false</ignoreMissingOldVersion>
+              <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
+              <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
+            </parameter>
+          </configuration>
           <executions>
             <execution>
-              <id>released-api</id>
+              <id>api-of-0.2.0</id>
               <phase>verify</phase>
               <goals>
                 <goal>cmp</goal>
@@ -690,16 +699,23 @@
               <configuration>
                 <oldVersion>
                   <file>
-                    <path>${project.basedir}/src/released/api.jar</path>
+                    <path>${project.basedir}/src/released/0.2.0.jar</path>
                   </file>
                 </oldVersion>
-                <parameter>
-                  <accessModifier>protected</accessModifier>
-                  <onlyModified>true</onlyModified>
-                  <ignoreMissingOldVersion>false</ignoreMissingOldVersion>
-                  <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
-                  <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
-                </parameter>
+              </configuration>
+            </execution>
+            <execution>
+              <id>api-of-0.4.0</id>
+              <phase>verify</phase>
+              <goals>
+                <goal>cmp</goal>
+              </goals>
+              <configuration>
+                <oldVersion>
+                  <file>
+                    <path>${project.basedir}/src/released/0.4.0.jar</path>
+                  </file>
+                </oldVersion>
               </configuration>
             </execution>
           </executions>

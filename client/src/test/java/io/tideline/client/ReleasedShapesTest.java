@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
  */
 class ReleasedShapesTest {
 
-  private static final Path RELEASED = Path.of("src/released/api.jar");
+  private static final Path RELEASED = Path.of("src/released/0.2.0.jar");
 
   /** The types that have more subtypes or components than in the release, and how many. */
   private static final Map<String, Integer> EXCEPTIONS =

@@ -170,11 +170,10 @@
     <protobuf.plugin.version>3.10.3</protobuf.plugin.version>
     <surefire.plugin.version>3.6.1</surefire.plugin.version>
 
-    <!-- Tests: which tags run (profile `slow` turns this around) and how large the slow ones are, small or full.
+    <!-- Tests: which tier runs (the profiles `slow` and `long` choose the others), and at which size, small or full.
          -Dseed=N, which repeats a randomised run, reaches the test JVM by itself, as every -D does. -->
     <skipTests>false</skipTests>
-    <tideline.test.groups/>
-    <tideline.test.excludedGroups>slow</tideline.test.excludedGroups>
+    <tideline.test.groups>!slow &amp; !long</tideline.test.groups>
     <tideline.scale>small</tideline.scale>
     <tideline.test.heap>1g</tideline.test.heap>
     <!-- The same on every machine, unlike the order of the file system. And the long tests of lsm-engine and tools begin
@@ -758,7 +757,6 @@
             <!-- By itself Failsafe hears only of skipITs. -->
             <skipTests>${skipTests}</skipTests>
             <groups>${tideline.test.groups}</groups>
-            <excludedGroups>${tideline.test.excludedGroups}</excludedGroups>
             <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
             <argLine>${tideline.test.argLine}</argLine>
             <forkedProcessTimeoutInSeconds>${tideline.test.timeoutSeconds}</forkedProcessTimeoutInSeconds>
@@ -830,7 +828,6 @@
           <version>${surefire.plugin.version}</version>
           <configuration>
             <groups>${tideline.test.groups}</groups>
-            <excludedGroups>${tideline.test.excludedGroups}</excludedGroups>
             <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
             <argLine>${tideline.test.argLine}</argLine>
             <forkedProcessTimeoutInSeconds>${tideline.test.timeoutSeconds}</forkedProcessTimeoutInSeconds>
@@ -1029,7 +1026,7 @@
       </modules>
     </profile>
 
-    <!-- What the plain build leaves out: the tests tagged `slow`, sized by -Dtideline.scale, and the lab. What the
+    <!-- What the gate adds to the plain build: the tests tagged `slow`, and the lab, which some of them run. What the
          plain build checks is not checked again. -->
     <profile>
       <id>slow</id>
@@ -1037,12 +1034,19 @@
         <module>tools/lab</module>
       </modules>
       <properties>
-        <tideline.test.groups>slow</tideline.test.groups>
-        <tideline.test.excludedGroups/>
+        <tideline.test.groups>slow &amp; !long</tideline.test.groups>
         <tideline.test.timeoutSeconds>3600</tideline.test.timeoutSeconds>
         <japicmp.skip>true</japicmp.skip>
         <mdep.analyze.skip>true</mdep.analyze.skip>
         <spotless.check.skip>true</spotless.check.skip>
+      </properties>
+    </profile>
+
+    <!-- Together with `slow`: the tests tagged `long` instead, and those of the lab. .ci/long runs them in shards. -->
+    <profile>
+      <id>long</id>
+      <properties>
+        <tideline.test.groups>long</tideline.test.groups>
       </properties>
     </profile>
 
@@ -1115,7 +1119,7 @@
       </build>
     </profile>
 
-    <!-- Error Prone on tests, but for the files that the property matches; .ci/lint-tests sets it. -->
+    <!-- Error Prone on tests, but for the files that the property matches; .ci/common sets it. -->
     <profile>
       <id>lint-tests</id>
       <activation>

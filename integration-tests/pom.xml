@@ -172,6 +172,16 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-engine</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.assertj</groupId>
       <artifactId>assertj-core</artifactId>
       <scope>test</scope>
@@ -253,8 +263,6 @@
             <configuration>
               <!-- The long classes first, so that none runs alone at the end. -->
               <runOrder>reversealphabetical</runOrder>
-              <!-- The slow ones mostly wait for timers. -->
-              <forkCount>5</forkCount>
               <excludedGroups>tablestore-writer</excludedGroups>
             </configuration>
           </plugin>
@@ -262,7 +270,6 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
-              <forkCount>3</forkCount>
               <excludedGroups>tablestore-writer</excludedGroups>
             </configuration>
             <executions>
@@ -274,7 +281,7 @@
                   <goal>verify</goal>
                 </goals>
                 <configuration>
-                  <groups>tablestore-writer</groups>
+                  <groups>tablestore-writer &amp; (${tideline.test.groups})</groups>
                   <excludedGroups combine.self="override"/>
                   <includes>
                     <include>**/tablestore/*Test.java</include>

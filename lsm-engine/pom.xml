@@ -154,7 +154,7 @@
 
   <profiles>
     <profile>
-      <id>slow</id>
+      <id>long</id>
       <properties>
         <!-- Minutes of computation: here the second compiler pays at the small size too. -->
         <tideline.test.jit>-XX:+TieredCompilation</tideline.test.jit>

@@ -354,14 +354,6 @@
       <id>slow</id>
       <build>
         <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <!-- The slow ones mostly wait for timers. -->
-              <forkCount>5</forkCount>
-            </configuration>
-          </plugin>
           <!-- The S3 server of the tests. It stays off their class path: its jar has other versions of our libraries. -->
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>

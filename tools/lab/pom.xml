@@ -18,9 +18,7 @@
   <properties>
     <!-- Simulations and tortures take longest, and should not be left to run alone at the end. -->
     <tideline.test.order>reversealphabetical</tideline.test.order>
-    <!-- Only the profiles `slow` and `lab` have this module: they run all of its tests and checks. -->
-    <tideline.test.groups/>
-    <tideline.test.excludedGroups/>
+    <!-- Only the profiles `slow` and `lab` have this module: they run its checks. -->
     <mdep.analyze.skip>false</mdep.analyze.skip>
   </properties>
 
@@ -215,4 +213,14 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>long</id>
+      <properties>
+        <!-- The plain build lacks this module, so its tests without a tag belong here. -->
+        <tideline.test.groups>!slow</tideline.test.groups>
+      </properties>
+    </profile>
+  </profiles>
 </project>

@@ -56,7 +56,7 @@ class ReconnectTest {
     }
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aServerThatCameBackAfterLongIsFoundWithinTwoSeconds() {
     try (FakeServer server = FakeServer.started();

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The routes of many clients are wrong at once, as after a split. */
-@Tag("slow")
+@Tag("long")
 final class StaleRoutesTest {
 
   private static final int CLIENTS =

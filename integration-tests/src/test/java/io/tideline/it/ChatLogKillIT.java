@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
@@ -38,7 +37,7 @@ class ChatLogKillIT {
 
   @RegisterExtension final Nodes nodes = new Nodes();
 
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   @Test
   void theEnglishLogSurvivesKills() {
     survivesKills(sized(ChatLog.Source.UBUNTU_IRC));
@@ -49,7 +48,7 @@ class ChatLogKillIT {
     survivesKills(sized(ChatLog.Source.KDCONV));
   }
 
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   @Test
   void aSeaOfTinyConversationsSurvivesKills() {
     survivesKills(sized(ChatLog.Source.UBUNTU_PAIRS));

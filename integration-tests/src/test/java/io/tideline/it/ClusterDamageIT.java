@@ -50,7 +50,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * acknowledged stays readable, nothing else is ever read, and in the end all replicas hold the
  * same, also in their indexes.
  */
-@Tag("slow")
+@Tag("long")
 class ClusterDamageIT {
 
   private static final String STORE = "chats";

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Three nodes, each with a small disk of its own. While one of them has room writes go on; when
  * none has they are refused by name, and go on when there is space again.
  */
-@Tag("slow")
+@Tag("long")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ClusterFullDiskIT {
 

@@ -37,14 +37,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code cluster health} must not let an operator stop a node that writes cannot do without. */
-@Tag("slow")
-@EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+@Tag("long")
 class ClusterHealthTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -36,7 +36,7 @@ class ClusterIT {
 
   private record Node(String endpoint, long pid) {}
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void threeNodesServeFromAnyOfThemAndGoOnWithoutTheLeader() throws Exception {
     Path directory = nodes.directory().resolve("dev");
@@ -59,7 +59,7 @@ class ClusterIT {
     }
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void nodesEndSoonAfterTheCommandThatStartedThemIsKilled() throws Exception {
     try (ChildProcess dev =
@@ -75,7 +75,7 @@ class ClusterIT {
   }
 
   /** It runs in the command's own process, which has the machine's configuration around it. */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aSingleNodeIsConfiguredByItsOptionsAloneToo() {
     String[] command =

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * The demo when it is interrupted, and with a real log. {@code PagesIT} runs it as in the README.
  */
-@Tag("slow")
+@Tag("long")
 class DemoIT {
 
   @RegisterExtension final Nodes nodes = new Nodes();

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * A node ends, as in a power cut, while it moves its only copy, with its index, from one disk to
  * another.
  */
-@Tag("slow")
+@Tag("long")
 class DiskMoveIT {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);

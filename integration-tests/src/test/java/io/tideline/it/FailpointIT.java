@@ -53,7 +53,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * begun is carried out or undone, nobody's writes are lost, the index has them all, and nothing is
  * left lying about.
  */
-@Tag("slow")
+@Tag("long")
 class FailpointIT {
 
   private static final String STORE = "chats";

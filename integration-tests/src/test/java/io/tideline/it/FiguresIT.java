@@ -26,7 +26,6 @@ import java.util.SplittableRandom;
 import java.util.function.LongConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
@@ -34,8 +33,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * 20-entry pulls, restart after a kill. The figures go to {@code target/figures.txt}; what is
  * asserted is that the work was done, for a shared machine promises no times.
  */
-@Tag("slow")
-@EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+@Tag("long")
 class FiguresIT {
 
   private static final Path FIGURES = Path.of("target", "figures.txt");

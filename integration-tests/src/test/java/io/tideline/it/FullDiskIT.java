@@ -100,6 +100,7 @@ class FullDiskIT {
 
   /** Not only what is checked before a write: the write itself runs into the end of the disk. */
   @Test
+  @Tag("long")
   void aDiskThatOthersFillToTheLastByteIsSurvived() {
     assumeThat(disk.isOwnDisk()).as("a disk of its own to fill").isTrue();
     for (int i = 0; i < 50; i++) {

@@ -29,15 +29,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * One node grows to three and five, and shrinks to three, by the commands that an operator types.
  * An application writes all the time.
  */
-@Tag("slow")
-@EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+@Tag("long")
 class GrowthIT {
 
   private static final String STORE = "chat";

@@ -45,7 +45,7 @@ class HotTimelineIT {
 
   @RegisterExtension final Nodes nodes = new Nodes();
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void itsMessagesArriveOnceAndInOrderAndOthersDoNotWait() throws Exception {
     ServerProcess node =

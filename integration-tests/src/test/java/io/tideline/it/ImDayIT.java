@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
@@ -36,7 +35,7 @@ class ImDayIT {
     survivesKills(DaySize.whole());
   }
 
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   @Test
   void aDayWithInboxesThatExpireSurvivesKills() throws Exception {
     survivesKills(DaySize.withShortInboxes());

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * An inbox that keeps entries for two seconds, a device that pulls all the time and one that comes
  * late, while messages are sent and edited.
  */
-@Tag("slow")
+@Tag("long")
 class InboxFallbackIT {
 
   private static final Duration TTL = Duration.ofSeconds(2);

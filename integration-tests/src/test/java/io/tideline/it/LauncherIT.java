@@ -65,7 +65,7 @@ class LauncherIT {
         .contains("import", "export", "inspect", "doctor", "bench", "torture");
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aNodeThatLogsInJsonWritesNoTextToEitherOutput() throws IOException {
     Path noDirectory = Files.createFile(nodes.directory().resolve("file"));
@@ -82,7 +82,7 @@ class LauncherIT {
     assertThat(start.output().lines()).allMatch(line -> line.startsWith("{\"time\":"));
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aCheckoutHasTheLabsCommandsAndAnInstallationSaysSo() throws IOException {
     Cli.Result here = launcher.run("bench", "engine", "--help");
@@ -120,7 +120,7 @@ class LauncherIT {
   }
 
   /** Where there is none or it does not fit, the JVM says nothing and starts more slowly. */
-  @Tag("slow")
+  @Tag("long")
   @ParameterizedTest
   @CsvSource({
     "version, io.tideline.tools.data.StoreCommands$ListStores, true",
@@ -270,7 +270,7 @@ class LauncherIT {
     assertThat(checkout.run("--version").output()).contains("asked to build");
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aChangeToASourceIsCompiledWithoutMaven() throws IOException {
     Launcher checkout = launcher.inCheckoutOnMachineWith(thisJava(), commandsOnly());

@@ -47,7 +47,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node of the previous release among nodes of this program, before and after finalize. */
-@Tag("slow")
+@Tag("long")
 class MixedVersionsIT {
 
   private static final Duration PATIENCE = Duration.ofSeconds(120);

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Three nodes that come back with all ports other: they are the members they were. */
-@Tag("slow")
+@Tag("long")
 class MovedNodesIT {
 
   private static final String STORE = "chats";

@@ -152,7 +152,7 @@ class RestartIT {
     assertThat(found).isEqualTo(expected);
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void manualEntriesKeepTheirIds() {
     create(store("manual").sequenceMode(SequenceMode.MANUAL));
@@ -175,7 +175,7 @@ class RestartIT {
             e -> assertThat(e.code()).isEqualTo(ErrorCode.SEQUENCE_ID_EXISTS));
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void messageKeysAreRememberedThroughKillFlushAndStop() {
     create(store("keyed"));
@@ -210,7 +210,7 @@ class RestartIT {
     assertThat(scan(timeline)).hasSize(2);
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void partitionsAndWhatIsInThemComeBack() {
     List<PartitionInfo> created =
@@ -244,7 +244,7 @@ class RestartIT {
         .isEqualTo(Message.of("city", "北京"));
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void droppedStoresStayDropped() {
     create(store("gone"));
@@ -260,7 +260,7 @@ class RestartIT {
             e -> assertThat(e.code()).isEqualTo(ErrorCode.STORE_NOT_FOUND));
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aStoppedNodeReplaysNextToNothing() {
     create(store("calm"));

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("slow")
+@Tag("long")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs 127.0.0.3")
 class StalledCommitsTest {
 

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * Entries expire, numbers do not: what a reader from an old position is told, and what comes next.
  */
-@Tag("slow")
+@Tag("long")
 class TtlIT {
 
   private static final String STORE = "inbox";

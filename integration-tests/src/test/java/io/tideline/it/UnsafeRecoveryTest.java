@@ -141,6 +141,7 @@ class UnsafeRecoveryTest {
   }
 
   @Test
+  @Tag("long")
   void ofTwoSurvivorsTheMoreAdvancedWinsAndThenOneOfTwoVoters() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 5, null, SHORT_ELECTIONS)) {
       cluster.node(0).createStore("chat", copies(5));
@@ -193,6 +194,7 @@ class UnsafeRecoveryTest {
   }
 
   @Test
+  @Tag("long")
   void withAMajorityOfTheCatalogOnlyPartitionsWithoutOneAreTouched() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 5, null, SHORT_ELECTIONS)) {
       TestNode node = cluster.node(0);
@@ -226,6 +228,7 @@ class UnsafeRecoveryTest {
   }
 
   @Test
+  @Tag("long")
   void aNodeThatJoinedWhileTheAskedOneWasDownIsNotFenced() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 3, null, SHORT_ELECTIONS)) {
       // From the first join on, the catalog lists the nodes.
@@ -252,6 +255,7 @@ class UnsafeRecoveryTest {
 
   /** The catalog keeps the order to go on alone, and the log no longer shows that it was obeyed. */
   @Test
+  @Tag("long")
   void aRecoveredCopyThatLaterLosesItsTablesIsCopiedFromTheOthers() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 3, null, SHORT_ELECTIONS)) {
       cluster.node(0).createStore("chat", copies(3));
@@ -282,6 +286,7 @@ class UnsafeRecoveryTest {
 
   /** The catalog has two voters, and one of them is back on an empty disk. */
   @Test
+  @Tag("long")
   void oneOfTwoFoundersGoesOnWithTls() throws Exception {
     TestCertificates certificates = new TestCertificates(directory.resolve("certs"));
     try (TestCluster cluster =
@@ -304,6 +309,7 @@ class UnsafeRecoveryTest {
   }
 
   @Test
+  @Tag("long")
   void aRecoveryThatIsKilledAtEachStepIsRepeatedAndFinalizes() throws Exception {
     try (TestCluster cluster =
         TestCluster.start(directory, 3, null, SHORT_ELECTIONS, "cluster.auto_finalize=false")) {

@@ -54,13 +54,13 @@ class EngineCorruptionTest {
     }
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aFlippedBitInAnyByteOfATableIsReportedOrHarmless() throws Exception {
     sweep(table(), 7);
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void everyFlippedBitOfATableIsReportedOrHarmless() throws Exception {
     sweep(table(), 1);

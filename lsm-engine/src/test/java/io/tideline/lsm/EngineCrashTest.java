@@ -51,7 +51,7 @@ class EngineCrashTest {
     }
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void thousandsOfCrashesLeaveThePrefixThatWasDurable() throws Exception {
     long seed = Seeds.seedOr(31);

@@ -54,7 +54,7 @@ class EngineFaultTest {
         .doesNotContainKey(Outcome.DETECTED);
   }
 
-  @Tag("slow")
+  @Tag("long")
   @ParameterizedTest
   @EnumSource(
       value = Fault.class,
@@ -78,7 +78,7 @@ class EngineFaultTest {
    * page away. Nothing wrong is ever shown: it is found by a checksum, or changes nothing. A lost
    * last edit of the manifest is found by the seal behind it.
    */
-  @Tag("slow")
+  @Tag("long")
   @ParameterizedTest
   @EnumSource(
       value = Fault.class,

@@ -31,7 +31,7 @@ class EngineModelTest {
   }
 
   /** With {@code -Dtideline.worlds.seconds=N} goes on for so long, printing what it finds. */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void enginesOfLargerWorldsDoToo() throws Exception {
     long seed = Seeds.seedOr(1);

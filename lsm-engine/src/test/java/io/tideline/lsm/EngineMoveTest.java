@@ -46,7 +46,7 @@ class EngineMoveTest {
     cutEverywhere(move, Order.ARBITRARY, seed, List.of(0, 50));
   }
 
-  @Tag("slow")
+  @Tag("long")
   @ParameterizedTest
   @EnumSource(Move.class)
   void aPowerCutAtAnySyncPointOfManyRunsLeavesAllOrNothing(Move move) throws Exception {
@@ -84,14 +84,14 @@ class EngineMoveTest {
     }
   }
 
-  @Tag("slow")
+  @Tag("long")
   @ParameterizedTest
   @EnumSource(Move.class)
   void anySingleFailureLeavesWhatCanBeDoneAgain(Move move) throws Exception {
     failEach(move, Fault.LOSE_PAGES, 1, 1);
   }
 
-  @Tag("slow")
+  @Tag("long")
   @ParameterizedTest
   @EnumSource(Move.class)
   void anySingleFailureOfTheOtherKindsToo(Move move) throws Exception {

@@ -7,7 +7,6 @@ import io.tideline.lsm.testing.ChildTests;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -16,7 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * smallest set of tests that must notice it has to fail there. Without any bug they pass in the
  * ordinary build.
  */
-@Tag("slow")
+@Tag("long")
 class SeededBugTest {
 
   /** That a world fails is enough; nobody needs the fewest steps. */
@@ -52,7 +51,6 @@ class SeededBugTest {
     return List.of(test.getName());
   }
 
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
   @ParameterizedTest
   @EnumSource(SeededBug.class)
   void theTestsNotice(SeededBug bug) throws Exception {

@@ -40,7 +40,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Accounts, tokens and logins by the command line and the Java client, against a closed node. */
@@ -315,7 +314,7 @@ class AccessCommandsTest {
 
   /** An application that only tails makes one call, and may have made it long ago. */
   @Test
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void aTailThatIsStillOpenWouldBeLockedOutToo() throws Exception {
     admin(ExitCode.OK, "access observe");
     TailSpec spec = TailSpec.builder("im_inbox").fromFirst(Identifier.of("quiet")).build();

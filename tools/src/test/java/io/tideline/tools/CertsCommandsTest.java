@@ -36,7 +36,6 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -277,7 +276,7 @@ class CertsCommandsTest {
   /** Follows "After a key was stolen" in docs/operating/security.md. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void thiefOfTheCasKeyKeepsNothing(boolean keyIsGone) throws Exception {
     certs(ExitCode.OK, "create node-1=localhost");
     CertificateFolder stolen = CertificateFolder.open(certs);

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A node that cannot start with what it was given says what is wrong, where, and what to change;
  * its exit code says that trying again is useless.
  */
-@Tag("slow")
+@Tag("long")
 class BadStartIT {
 
   private static final int EX_CONFIG = 78;

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Pages with commands that fail, or that nothing would run, do not pass. */
-@Tag("slow") // Its terminal has the commands of the lab.
+@Tag("long") // Its terminal has the commands of the lab.
 class TerminalTest {
 
   @TempDir Path directory;

@@ -78,6 +78,7 @@ class InstallationIT {
           -XX:StartFlightRecording=filename=recording.jfr        | Started recording
           -agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=127.0.0.1:0 | Listening for
           """)
+  @Tag("long")
   void theToolsOfOperatorsWorkInThePackagedRuntimeAndWithTheCaches(String options, String sign) {
     Launcher packaged = checkout.at(NODES.directory().resolve("release/bin/tideline"));
     assertThat(packaged.run("--print-java-home").output()).endsWith("/runtime\n");
@@ -94,6 +95,7 @@ class InstallationIT {
 
   /** As dpkg does it. The files of another version have other names. */
   @Test
+  @Tag("long")
   void aNodeOutlivesAnUpgradeInPlace() throws IOException {
     String install = "cp -r release/lib release/runtime deb; bash deb/bin/tideline --pin\n";
     run("mkdir deb; cp -r release/bin deb\n" + install);
@@ -108,6 +110,7 @@ class InstallationIT {
   }
 
   @Test
+  @Tag("long")
   void aNodeOutlivesTheSwitchOfALinkToAnotherVersion() {
     run("ln -s release current");
     try (Node node = new Node("current/bin/tideline")) {
@@ -118,6 +121,7 @@ class InstallationIT {
   }
 
   @Test
+  @Tag("long")
   void aNodeOutlivesACleanBuildOfItsCheckout() {
     run(
         """

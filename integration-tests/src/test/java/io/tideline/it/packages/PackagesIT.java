@@ -19,15 +19,13 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Installs, starts, uses, upgrades and removes each package with the commands of the guides and of
  * the container file. CONTRIBUTING.md says what it needs.
  */
-@Tag("slow")
-@EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+@Tag("long")
 class PackagesIT {
 
   private static final Path PACKAGES = Path.of("../tools/target").toAbsolutePath();

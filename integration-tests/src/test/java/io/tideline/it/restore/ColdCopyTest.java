@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The cold copy of docs/operating/restore.md, with its commands. */
-@Tag("slow")
+@Tag("long")
 final class ColdCopyTest {
 
   private static final Path PAGE = Path.of("../docs/operating/restore.md");

@@ -111,6 +111,7 @@ final class PointInTimeTest {
   }
 
   @Test
+  @Tag("long")
   void fiveNodesShareTheReplicasAndEachHasEverything() throws Exception {
     Moment moment = MOMENTS.getLast();
     try (TestCluster cluster = TestCluster.start(directory.resolve("five"), 5);

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The process of a node ends in the middle of a restore. */
-@Tag("slow")
+@Tag("long")
 final class RestoreKillIT {
 
   @RegisterExtension final Nodes nodes = new Nodes();

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A backup and the archived log go encrypted through a real S3 server into another cluster. */
-@Tag("slow")
+@Tag("long")
 final class S3RestoreTest {
 
   private static final String TARGET = "s3://" + S3Server.BUCKET + "/chat";

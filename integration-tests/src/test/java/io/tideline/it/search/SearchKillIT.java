@@ -33,7 +33,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * A node is killed again and again while it indexes all it can, flushes and commits. Its indexes go
  * on from their last commits, and in the end have each message once.
  */
-@Tag("slow")
+@Tag("long")
 class SearchKillIT {
 
   private static final boolean FULL = "full".equals(System.getProperty("tideline.scale"));

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The Timeline library's batch writer, while one of three processes is killed. */
-@Tag("slow")
+@Tag("long")
 @Tag("tablestore-writer")
 class BatchStoreKillIT {
 

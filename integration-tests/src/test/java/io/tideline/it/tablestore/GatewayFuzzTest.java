@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Mutations of valid requests. {@code -Dfuzz.seconds=N -Dseed=N} makes it a long run. */
-@Tag("slow")
+@Tag("long")
 final class GatewayFuzzTest {
 
   /** Of one round, which begins with new tables. */

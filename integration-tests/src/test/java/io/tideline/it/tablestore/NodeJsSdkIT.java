@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The npm package {@code tablestore}, whose tests are in {@code src/test/tablestore}. */
-@Tag("slow")
+@Tag("long")
 class NodeJsSdkIT {
 
   private static final int VERSION_MIN = 18;

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The age after which tables are recompressed reaches the engines of stores whose rows stay. */
-@Tag("slow")
+@Tag("long")
 final class ColdTablesTest {
 
   private static final long COLD_AFTER_MILLIS = 60_000;

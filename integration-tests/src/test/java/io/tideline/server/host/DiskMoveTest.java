@@ -45,7 +45,7 @@ class DiskMoveTest {
     assertThat(cluster.fatal).isEmpty();
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void nothingIsLostWhenAStoreGoesToOtherDisksAndBack() throws Exception {
     try (var _ = rows.keepWriting("b", "n")) {
@@ -64,7 +64,7 @@ class DiskMoveTest {
   }
 
   /** Links do not lead from one disk to the other. */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void neighboursOnDifferentDisksAreMerged() throws Exception {
     split();
@@ -96,7 +96,7 @@ class DiskMoveTest {
     assertAllThere();
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void whatWasOnALostDiskIsCopiedFromOtherNodes() throws Exception {
     alter(StorageType.STORAGE_TYPE_HDD);

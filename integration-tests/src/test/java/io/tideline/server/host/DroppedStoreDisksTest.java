@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A dropped store stays recoverable while disks are replaced. */
-@Tag("slow")
+@Tag("long")
 class DroppedStoreDisksTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);

@@ -88,7 +88,7 @@ final class HostLoadTest {
     }
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   @Timeout(value = 3, unit = TimeUnit.MINUTES)
   void thirtyPartitionsStartQuicklyAndCostLittleWhileIdle() throws Exception {

@@ -28,7 +28,7 @@ class HotRangeTest {
 
   @TempDir Path directory;
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aHotTenthOfTheTimelinesIsDividedAmongTheNodesByItself() throws Exception {
     try (ClusterFixture cluster =

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A partition looks its callers' message keys up through its engine's record filter. */
-@Tag("slow")
+@Tag("long")
 final class KeyLookUpTest {
 
   private static final int RUNS = 10;

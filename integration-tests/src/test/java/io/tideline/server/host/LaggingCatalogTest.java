@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * An unsafe recovery from a node whose replicas are ahead of its catalog. The tests leave out the
  * catalog's changes, and so the survivor is like one that has not received them.
  */
-@Tag("slow")
+@Tag("long")
 class LaggingCatalogTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);

@@ -26,7 +26,7 @@ class LoadReportsTest {
 
   @TempDir Path directory;
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void whoeverLeadsTheCatalogHearsOfAllNodes() throws Exception {
     try (ClusterFixture cluster = new ClusterFixture(directory, 3, new RealFileSystem())) {
@@ -47,7 +47,7 @@ class LoadReportsTest {
     }
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void itHearsOfAHotTimelineAndOfACopyThatDoesNotAnswer() throws Exception {
     try (ClusterFixture cluster =

@@ -36,7 +36,7 @@ final class LostLogTest {
     assertThatThrownBy(() -> LostLog.requireOfLog(directory, damage)).isSameAs(damage);
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void nothingIsMovedWhileTheOthersAreSilent() throws Exception {
     writeData();

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two of three nodes are away, and the third goes on with partitions that only it has. */
-@Tag("slow")
+@Tag("long")
 class LostMajorityTest {
 
   private static final Duration LONG = Duration.ofSeconds(30);

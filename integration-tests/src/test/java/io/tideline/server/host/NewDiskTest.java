@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One of five nodes comes back with an empty disk, while balance is off. */
-@Tag("slow")
+@Tag("long")
 class NewDiskTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);

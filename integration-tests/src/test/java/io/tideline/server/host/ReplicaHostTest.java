@@ -53,7 +53,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node's replicas end to end: catalog, shared log, Raft, engine. */
@@ -81,9 +80,8 @@ final class ReplicaHostTest {
     node = new HostFixture(new RealFileSystem(), settings, now);
   }
 
-  @Tag("slow")
   @Test
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void aSplitThatWasLeftUnderAWrongClockGoesOn() throws Exception {
     long whole = node.create("left", HostFixture.DENSE).partitions().getFirst().partitionId();
     node.nowMillis.addAndGet(TimeUnit.DAYS.toMillis(30));

@@ -118,6 +118,7 @@ class ReplicaRepairTest {
   }
 
   @Test
+  @Tag("long")
   void aDamagedTableThatIsFoundWhenItIsSentDoesNotKeepAnEmptyMemberEmpty() throws Exception {
     nodes.cutLogs(0, 1, 2);
     int follower = withRole(chat, Role.FOLLOWER);
@@ -133,6 +134,7 @@ class ReplicaRepairTest {
 
   /** A replica that took a retry for new would have more rows than the others. */
   @Test
+  @Tag("long")
   void replicasThatGotReceiptsByRepairOrSnapshotKnowTheirKeys() throws Exception {
     await()
         .atMost(LONG)
@@ -180,6 +182,7 @@ class ReplicaRepairTest {
   }
 
   @Test
+  @Tag("long")
   void aReplicaThatCannotBeOpenedIsRepairedThoughItHasMissedATerm() throws Exception {
     int follower = withRole(chat, Role.FOLLOWER);
     nodes.cluster.stop(follower);
@@ -202,6 +205,7 @@ class ReplicaRepairTest {
 
   /** As of storage that failed for all at once: nobody can give the others files. */
   @Test
+  @Tag("long")
   void replicasThatAllCouldNotBeOpenedServeWhenTheirFilesAreWellAgain() throws Exception {
     List<Path> manifests = new ArrayList<>();
     for (int node = 0; node < 3; node++) {
@@ -227,6 +231,7 @@ class ReplicaRepairTest {
    * Its files are sound, so nothing is found but that an entry cannot be applied, time and again.
    */
   @Test
+  @Tag("long")
   void aReplicaWhoseContentIsAnotherThanTheOthersGetsTheirs() throws Exception {
     int follower = withRole(chat, Role.FOLLOWER);
     nodes.replica(follower).flush().get(30, TimeUnit.SECONDS);
@@ -292,6 +297,7 @@ class ReplicaRepairTest {
   }
 
   @Test
+  @Tag("long")
   void aCatalogThatCannotBeOpenedIsRepairedBeforeItsNodeServes() throws Exception {
     int follower = withRole(CATALOG, Role.FOLLOWER);
     keepKeysFor(follower, Duration.ofHours(1));

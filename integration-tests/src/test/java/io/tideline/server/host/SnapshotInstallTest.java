@@ -101,7 +101,7 @@ class SnapshotInstallTest {
     nodes.sameContent();
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aMemberThatWasAwayWhileTheOthersFlushedGoesOnWithTheLog() throws Exception {
     nodes.write(0, 5);
@@ -117,7 +117,7 @@ class SnapshotInstallTest {
   }
 
   /** As of a large partition, whose copy takes longer than from one flush to the next. */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aCopyDuringWhichTheOthersFlushIsGoneOnFrom() throws Exception {
     stopForLongerThanTheLogReachesBack();
@@ -137,7 +137,7 @@ class SnapshotInstallTest {
   }
 
   /** JRaft itself tells readers of entries alone, and none comes after the copy. */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aReadThatWaitsForACopyIsAnsweredWhenThatIsThere() throws Exception {
     boolean isAnswered = false;
@@ -176,7 +176,7 @@ class SnapshotInstallTest {
   }
 
   /** JRaft waits for a copy that is being taken up, and for ever if that ends by an exception. */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aNodeStopsWhileItTakesUpACopy() throws Exception {
     stopForLongerThanTheLogReachesBack();
@@ -214,7 +214,7 @@ class SnapshotInstallTest {
   }
 
   /** While files arrive, while they are linked in, and when the engine is opened on them. */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void anErrorOfTheDiskEndsOnlyTheAttempt() throws Exception {
     stopForLongerThanTheLogReachesBack();

@@ -44,7 +44,7 @@ final class ServerModelTest {
   }
 
   /** With three copies of each partition, which move between them. */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void fourNodesDoToo() throws Exception {
     check(4, LONG ? 1_000 : 150);

@@ -89,8 +89,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What end users see of a messenger's stores. */
@@ -646,7 +646,7 @@ final class EndUsersTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void tailFindsOutWithoutNewsThatHerMembershipWasWidened() {
     say("widened", 2);
     join(node, "ana", "widened", 0, 1L);

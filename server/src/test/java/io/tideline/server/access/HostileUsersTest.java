@@ -65,7 +65,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -304,7 +303,7 @@ final class HostileUsersTest {
     await().ignoreExceptions().until(() -> timelines(user).scan(scanOf("piling")) != null);
   }
 
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   @Test
   void callWhoseRequestDoesNotComeEndsAndATailDoesNot() {
     var tail = Callers.tail(as("patient"), INBOXES, "patient");
@@ -336,7 +335,7 @@ final class HostileUsersTest {
   }
 
   /** There the streams of some callers stay. */
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   @Test
   void norDoTheyKeepTheirRequestsOnAnOpenNode() throws Exception {
     try (TestNode open =
@@ -398,7 +397,7 @@ final class HostileUsersTest {
     }
   }
 
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   @Test
   void whoReadsNoRefusalsIsCutOff() throws Exception {
     String token = app.token("deaf".repeat(32));

@@ -216,7 +216,7 @@ final class RoutedPartitionTest {
     assertThat(trim()).isInstanceOf(WriteOutcome.Refused.class);
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aNodeThatWasAwayForLongIsReachedSoonAfterItIsBack() throws Exception {
     Node away = nodes.get(0);

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("slow")
+@Tag("long")
 final class SlowForwardingTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -51,7 +51,7 @@ final class HeatMapTest {
   private final HeatHistory node = new HeatHistory();
   private long now = Instant.parse("2026-01-01T00:00:00Z").toEpochMilli();
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void oneHotRangeAmongTenThousandShowsWithinAMinuteInTheSameMemory() throws Exception {
     Map<KeyRange, Traffic> few = writes(store(1, 400), 1);

@@ -25,7 +25,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
@@ -135,8 +134,7 @@ final class FrontDoorTest {
 
   /** Each byte keeps the connection from being idle, and none is one of the body. */
   @Test
-  @Tag("slow")
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void aRequestWhoseTrailersTrickleIsRefusedInTime() throws Exception {
     try (Socket socket = http.connect()) {
       String unended = "Transfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\nX: ";

@@ -153,7 +153,7 @@ final class HttpMemoryTest {
     }
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void h4TenThousandIdleTailsTakeNoMoreHeapThanIsCounted() throws Exception {
     start("256MiB");

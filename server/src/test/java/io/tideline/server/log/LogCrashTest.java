@@ -36,7 +36,7 @@ class LogCrashTest {
     }
   }
 
-  @Tag("slow")
+  @Tag("long")
   @ParameterizedTest
   @EnumSource(Order.class)
   void acknowledgedWritesSurviveAnyCrashForLong(Order order) throws IOException {

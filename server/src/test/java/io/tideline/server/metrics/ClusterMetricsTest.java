@@ -8,12 +8,12 @@ import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The metrics that alerts watch follow what happens to a cluster. */
-@EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+@Tag("long")
 final class ClusterMetricsTest {
 
   private static final String LEADERLESS = "tideline_partitions_leaderless";

@@ -58,7 +58,6 @@ import java.util.stream.Collectors;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes join a running cluster and leave it, while it serves. */
@@ -156,7 +155,7 @@ final class ClusterGrowthTest {
 
   /** One votes on the catalog, and the other one only follows it. */
   @Test
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void twoNodesStartAgainInTurnWhileNothingChanges() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 1)) {
       cluster.node(0).createStore("old", SequenceMode.SEQUENCE_MODE_DENSE);
@@ -182,7 +181,7 @@ final class ClusterGrowthTest {
 
   /** None has joined, left or said where it stands, so the catalog has no list of them at first. */
   @Test
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void fourFoundersBearTheLossOfTwoInTurnAndTakeThemBack() throws Exception {
     try (TestCluster cluster =
         TestCluster.start(directory, 4, null, "partition.replace_after_ms=1s")) {
@@ -203,7 +202,7 @@ final class ClusterGrowthTest {
 
   /** Its certificate gives it the id of the cluster that the others still are. */
   @Test
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void theFirstNodeOfAClosedClusterDoesNotFoundItAgainOnAnEmptyDisk() throws Exception {
     TestCertificates certificates = new TestCertificates(directory.resolve("certs"));
     try (TestCluster cluster = TestCluster.startSecure(directory, 1, certificates)) {
@@ -272,7 +271,7 @@ final class ClusterGrowthTest {
 
   /** Nobody can read the catalog until it has those files. */
   @Test
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void aNodeThatWasAwayMakesAMajorityWithThoseThatHaveJoinedMeanwhile() throws Exception {
     returnAfterTwoHaveJoined(0, 1);
   }
@@ -516,7 +515,7 @@ final class ClusterGrowthTest {
 
   /** The others have restarted, and so forgotten which disks they have seen it with. */
   @Test
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void aRemovedNodeDoesNotStartAgainWhenAnotherOneHasItsId() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 1)) {
       cluster.join(0);
@@ -554,7 +553,7 @@ final class ClusterGrowthTest {
 
   /** While it waits for a majority, a node believes the list of any that calls. */
   @Test
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void aRemovedNodeThatCallsDuringAStartIsForgottenAfterIt() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 3)) {
       cluster.join(0);

@@ -19,7 +19,7 @@ final class ColdMergeTest {
 
   @TempDir Path directory;
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void partsOfASplitAreMergedAgainWhenTheyAreQuietForLong() throws Exception {
     try (TestNode node =

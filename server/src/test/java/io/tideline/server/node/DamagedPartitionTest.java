@@ -45,7 +45,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -137,7 +136,7 @@ final class DamagedPartitionTest {
   /** The alteration comes while an attempt to open the partition is under way. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void limitsThatAreLiftedMeanwhileHoldWhenItOpens(boolean thatAttemptFails) throws Exception {
     Path data = directory.resolve("data");
     try (TestNode node = TestNode.start(data)) {

@@ -27,7 +27,6 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -299,7 +298,7 @@ final class MissingPartsTest {
 
   /** The others have restarted, so only the catalog knows that the first disk is the older one. */
   @Test
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void aStartOnAnOldCopyDoesNotCostTheNewestDisk() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 3)) {
       cluster.node(0).createStore("chat", StoreOptions.newBuilder().setReplicas(3).build());

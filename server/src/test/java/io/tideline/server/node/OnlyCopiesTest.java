@@ -25,7 +25,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -89,7 +88,7 @@ final class OnlyCopiesTest {
   /** Each is tried while the node is away, and when it is back; a move that it began is undone. */
   @ParameterizedTest
   @EnumSource
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void noCommandBringsItBackEmpty(Attempt attempt) throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 3)) {
       Lost lost = loseThird(cluster);
@@ -109,7 +108,7 @@ final class OnlyCopiesTest {
 
   /** The cluster grew from its first node, whose store has kept its one copy. */
   @Test
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void startsWithoutTheDiskCostNothing() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 1)) {
       cluster.node(0).createStore("chat", SequenceMode.SEQUENCE_MODE_DENSE);
@@ -138,7 +137,7 @@ final class OnlyCopiesTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void aStoreThatWasDroppedKeepsNoNodeFromStarting() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 3)) {
       loseThird(cluster);
@@ -151,7 +150,7 @@ final class OnlyCopiesTest {
 
   /** Neither option is for it, and each must tell the way that is. */
   @Test
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void aMemberWithoutItsLogIsToldHowToKeepTheRestOfTheStore() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 3)) {
       Lost lost = stopThird(cluster);

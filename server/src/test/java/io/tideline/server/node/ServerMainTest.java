@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The process of a node from outside: its log, exit codes and signals. */
-@Tag("slow")
+@Tag("long")
 final class ServerMainTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(120);

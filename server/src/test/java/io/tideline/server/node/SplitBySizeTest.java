@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Partitions with more than {@code partition.split_bytes} in their files. */
-@Tag("slow")
+@Tag("long")
 final class SplitBySizeTest {
 
   private static final int ROWS = 40;

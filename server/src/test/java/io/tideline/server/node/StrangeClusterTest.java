@@ -28,7 +28,6 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Addresses pass from one cluster to another; data does not. */
@@ -78,7 +77,7 @@ final class StrangeClusterTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void aNewNodeAtTheAddressOfAMemberDoesNotAnswerInItsName() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 1)) {
       cluster.join(0);

@@ -43,7 +43,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -214,7 +213,7 @@ final class TableDamageTest {
   /** A new member cannot get its files, so there still is no other copy. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void anAttemptToCopyWhatIsDamagedCostsNothingElse(boolean isKnownBefore) throws Exception {
     Logger moves = (Logger) LoggerFactory.getLogger("io.tideline.server.controller.ReplicaMoves");
     moves.addAppender(told);

@@ -8,8 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Native code is unpacked once in a process, so these nodes have processes of their own. */
@@ -24,7 +24,7 @@ final class TemporaryDirectoryTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void onlyZstdNeedsIt() throws Exception {
     assertThat(runWithout("engine.cold_after_ms=1000")).contains("StartException");
     assertThat(runWithout("engine.compression=lz4")).contains("read 1 after a restart");

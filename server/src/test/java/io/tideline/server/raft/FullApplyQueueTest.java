@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A follower stalls in an entry while more is committed than JRaft's queue for it has slots. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@Tag("slow")
+@Tag("long")
 final class FullApplyQueueTest {
 
   private static final Duration SOON = Duration.ofSeconds(20);

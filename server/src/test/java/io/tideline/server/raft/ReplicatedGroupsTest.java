@@ -51,7 +51,6 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -218,7 +217,7 @@ final class ReplicatedGroupsTest {
 
   @ParameterizedTest
   @CsvSource({"1, 0, 200", "2, 0, 1000", "3, 1, 1000"})
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void aLeaderWhoseDiskHangsStaysWhereNoOtherCouldBeElected(int voters, int down, int timeoutMillis)
       throws Exception {
     cluster = new RaftHosts(directory, voters, 1, Duration.ofMillis(timeoutMillis));
@@ -254,7 +253,7 @@ final class ReplicatedGroupsTest {
 
   /** JRaft would wait for room in its queue for the disk: spinning, or with the node's lock. */
   @Test
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void votesAndChangesOfMembersAreRefusedWhileTheDiskHangs() throws Exception {
     start(1);
     cluster.write(1, "before", SOON);

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 /** Two members of two groups, so that every commit has to cross the link. */
-@Tag("slow")
+@Tag("long")
 final class SlowLinkTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A refused change names the node or the partition in its way. Of three nodes, n3 is down. */
-@Tag("slow")
+@Tag("long")
 final class CausesEndToEndTest {
 
   @TempDir private static Path directory;

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Every node tells of the copies that go from one disk of a node to another. */
-@Tag("slow")
+@Tag("long")
 final class DiskMovesEndToEndTest {
 
   private static final Duration LONG = Duration.ofMinutes(1);

@@ -31,7 +31,6 @@ import java.time.InstantSource;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Partitions are merged through real gRPC. */
@@ -118,7 +117,7 @@ final class MergeEndToEndTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   void aMergeWithoutRoomForItsCopiesIsGivenUpAndWhoeverWaitsIsTold() throws Exception {
     FileSystem nearlyFull =
         new DelegatingFileSystem() {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
  * both nodes in this process. {@code -Dtideline.transfer.mib=1024} for a figure worth quoting; the
  * limit of bytes a second is off.
  */
-@Tag("slow")
+@Tag("long")
 class TransferRateTest {
 
   private static final int MIB = Integer.getInteger("tideline.transfer.mib", 64);

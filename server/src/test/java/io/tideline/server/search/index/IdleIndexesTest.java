@@ -24,7 +24,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What many indexes hold of a node when nobody uses them. */
-@Tag("slow")
+@Tag("long")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "reads /proc/self/maps")
 final class IdleIndexesTest {
 

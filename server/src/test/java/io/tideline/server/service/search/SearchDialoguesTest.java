@@ -23,14 +23,12 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The pairs of {@link SearchTextTest} on real Chinese dialogues, against regular expressions. */
-@Tag("slow")
-@EnabledIfSystemProperty(named = "tideline.scale", matches = "full") // It needs a whole corpus.
+@Tag("long") // It needs a whole corpus.
 final class SearchDialoguesTest {
 
   private static final String CHAT_LOGS = "TIDELINE_CHAT_LOGS";

@@ -34,11 +34,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a search keeps of the hits that it only passes, where each has an identifier of 4 KB. */
-@Tag("slow")
+@Tag("long")
 final class SearchMemoryTest {
   private static final String LONG_NAME = "n".repeat(4_000);
 
@@ -97,7 +96,6 @@ final class SearchMemoryTest {
     assertThat(idsAfter(store, 601)).isEmpty();
   }
 
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
   @Test
   void skippedHitsAreNotKept() {
     Searches store = messages("window", SearchLimits.WINDOW_MAX);

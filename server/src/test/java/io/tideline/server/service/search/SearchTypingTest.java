@@ -113,7 +113,7 @@ final class SearchTypingTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("long")
   void aFirstWordAtMorePlacesThanAreHeldAtOnceLosesNoHit() {
     String run = "q ".repeat(200_000);
     Stream.of(run + "sun", run + "moon sun", "q sun " + run, run + "sea")

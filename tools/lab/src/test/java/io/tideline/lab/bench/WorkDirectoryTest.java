@@ -59,7 +59,7 @@ class WorkDirectoryTest {
   }
 
   /** After Ctrl-C a benchmark fails for its dead nodes, and closes what it has open. */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void oneThatIsClosedWhileTheProcessEndsIsRemovedAllTheSame() throws Exception {
     JavaLaunch launch = JavaLaunch.likeThisProcess(Interrupted.class.getName(), "64m");

@@ -11,11 +11,13 @@ import io.tideline.lab.torture.History.SessionRead;
 import io.tideline.lab.torture.History.SessionWrote;
 import io.tideline.lab.torture.History.Value;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Each promise broken once, in histories made by hand: a checker that cannot fail proves nothing.
  */
+@Tag("slow")
 class HistoryCheckerTest {
 
   private static final Value A1 = new Value(0, 1);

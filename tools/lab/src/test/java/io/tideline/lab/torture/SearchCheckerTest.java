@@ -13,9 +13,11 @@ import io.tideline.lab.torture.History.Wanted;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Each promise of search broken once, in histories made by hand. */
+@Tag("slow")
 class SearchCheckerTest {
 
   private static final Hit FIRST = new Hit(0, 1, new Value(0, 1));

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs that do not come to a verdict, on a machine without any programs. */
-@Tag("slow")
+@Tag("long")
 final class TortureCommandTest {
 
   @TempDir private Path directory;

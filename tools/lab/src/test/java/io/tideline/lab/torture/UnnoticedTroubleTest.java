@@ -23,7 +23,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Trouble that leaves a history clean is planted in a real cluster, and must be found. */
-@Tag("slow")
+@Tag("long")
 @EnabledOnOs(OS.LINUX)
 class UnnoticedTroubleTest {
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
-@Tag("slow")
+@Tag("long")
 class ClusterBenchCommandTest {
 
   private final TestSurroundings surroundings = new TestSurroundings();

@@ -28,7 +28,7 @@ class EngineBenchCommandTest {
   private final TestSurroundings surroundings = new TestSurroundings();
   @TempDir private Path directory;
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void bothSystemsAreMeasuredAndNothingIsLeftBehind() throws IOException {
     // So many rows that a paced round tells of its progress.
@@ -60,7 +60,7 @@ class EngineBenchCommandTest {
     }
   }
 
-  @Tag("slow")
+  @Tag("long")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aRunThatIsInterruptedLeavesItsFilesOnlyIfTheyAreToBeKept(boolean keep) throws Exception {

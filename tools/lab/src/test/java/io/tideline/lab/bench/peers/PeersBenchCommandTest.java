@@ -20,13 +20,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-@Tag("slow")
+@Tag("long")
 class PeersBenchCommandTest {
 
   private static final String TINY =
@@ -94,7 +93,6 @@ class PeersBenchCommandTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"redis", "cassandra"})
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
   void aPeerAnswersAllWorkloadsRightly(String peer) {
     ObjectNode report =
         run(

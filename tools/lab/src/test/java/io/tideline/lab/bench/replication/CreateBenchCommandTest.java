@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
 /** At a size that says nothing, so that it does not rot. */
-@Tag("slow")
+@Tag("long")
 class CreateBenchCommandTest {
 
   @Test

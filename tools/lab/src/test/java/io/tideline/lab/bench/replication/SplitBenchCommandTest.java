@@ -9,12 +9,10 @@ import io.tideline.tools.cli.TestSurroundings;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import picocli.CommandLine;
 
 /** At a size that says nothing, so that it does not rot. */
-@Tag("slow")
-@EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+@Tag("long")
 class SplitBenchCommandTest {
 
   @Test

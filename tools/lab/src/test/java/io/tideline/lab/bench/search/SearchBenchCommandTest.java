@@ -10,7 +10,6 @@ import io.tideline.tools.cli.TestSurroundings;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import picocli.CommandLine;
 
 /** Every phase at a size that says nothing, so that none rots. */
@@ -26,8 +25,7 @@ class SearchBenchCommandTest {
         .doesNotContain("Refresh");
   }
 
-  @Tag("slow")
-  @EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+  @Tag("long")
   @Test
   void aNodeIsMeasured() {
     run(

@@ -11,12 +11,10 @@ import io.tideline.tools.cli.ToolContext;
 import java.time.InstantSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import picocli.CommandLine;
 
 /** At a size that says nothing of costs, so that it does not rot. */
-@Tag("slow")
-@EnabledIfSystemProperty(named = "tideline.scale", matches = "full")
+@Tag("long")
 final class SecurityBenchCommandTest {
 
   @Test

@@ -14,11 +14,15 @@ import java.util.Map;
 
 /**
  * The distribution of an earlier version. It is built from the checkout's history once, and kept in
- * {@code target}. A system property names one that is unpacked elsewhere.
+ * the user's cache, by commit and JDK. Other checkouts share it, so tests must not change it. A
+ * system property names one that is unpacked elsewhere.
  */
 public enum PreviousRelease {
   V0_1("0.1.0-SNAPSHOT", "17b7109fca181e8d2a62dcf34ca886ee7578b02d", "tideline.release.0.1.0"),
-  V0_2("0.2.0", "448ef821f471944c137293943684cb10b2a339ec", "tideline.previous");
+  V0_2("0.2.0", "448ef821f471944c137293943684cb10b2a339ec", "tideline.previous"),
+
+  /** Release 0.4.0 calls itself 0.2.0, also in the names of its jars. */
+  V0_4("0.2.0", "ad21fb41e734db3b861c89ce84fce6ab8433edd0", "tideline.release.0.4.0");
 
   private static final Duration BUILD_MAX = Duration.ofMinutes(30);
 
@@ -33,8 +37,13 @@ public enum PreviousRelease {
       git -C "$1" archive --output "$PWD/source.tar" "$2"
       tar -xf source.tar -C source
       rm -rf source/*/src/test
-      sed -i '/<arg>-Xplugin:ErrorProne -XepDisableAllWarnings .*<.arg>/d' source/pom.xml
-      (cd source && mvn -B -q -DskipTests -Dtideline.dist.keep=true package -pl tools -am)
+      if grep -q '<id>launcher</id>' source/pom.xml; then
+        options=-Plauncher
+      else
+        sed -i '/<arg>-Xplugin:ErrorProne -XepDisableAllWarnings .*<.arg>/d' source/pom.xml
+        options='-DskipTests -Dtideline.dist.keep=true'
+      fi
+      (cd source && mvn -B -q $options package -pl tools -am)
       mv source/tools/target/dist dist
       rm -rf source source.tar
       """;
@@ -55,7 +64,7 @@ public enum PreviousRelease {
     if (!given.isEmpty()) {
       return Path.of(given);
     }
-    Path cache = Files.createDirectories(Path.of("target", "release-" + version).toAbsolutePath());
+    Path cache = Files.createDirectories(cache());
     Path distribution = cache.resolve("dist");
     // Tests run in several processes. One builds, and the others wait.
     try (FileChannel channel =
@@ -79,18 +88,26 @@ public enum PreviousRelease {
     return distribution().resolve("lib/tideline-" + module + "-" + version + ".jar");
   }
 
+  private Path cache() {
+    String given = System.getenv().getOrDefault("XDG_CACHE_HOME", "");
+    Path caches =
+        given.isEmpty() ? Path.of(System.getProperty("user.home"), ".cache") : Path.of(given);
+    String name = commit + "-jdk" + Runtime.version().feature();
+    return caches.resolve("tideline-ci/releases").resolve(name).toAbsolutePath();
+  }
+
   private void build(Path cache) throws IOException {
     String checkout = Path.of("..").toAbsolutePath().normalize().toString();
     var _ =
         new Programs(cache)
             .require(
-                "The history back to release " + version + " (git fetch --unshallow)",
-                "git cat-file -e " + commit + "^{commit}");
+                "The history back to commit " + commit + " (git fetch --unshallow)",
+                "git -C '%s' cat-file -e '%s^{commit}'".formatted(checkout, commit));
     Path log = cache.resolve("build.log");
     Files.deleteIfExists(log);
     try (ChildProcess maven =
         ChildProcess.start(
-            "the build of " + version,
+            "the build of " + this,
             List.of("sh", "-ec", BUILD, cache.toString(), checkout, commit),
             Map.of("JAVA_HOME", System.getProperty("java.home")),
             log)) {

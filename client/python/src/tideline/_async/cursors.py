@@ -1,5 +1,6 @@
 """Cursors: how far each reader has read."""
 
+import builtins  # In the class below, `list` is a method.
 from collections.abc import Callable, Iterable, Mapping, Sequence
 
 from google.protobuf.message import Message
@@ -24,7 +25,9 @@ class Cursors(StoreCalls):
         """Moves a cursor forward, never back. Returns where it stands."""
         return (await self.commit_all(reader, {timeline: entry_id}))[0]
 
-    async def commit_all(self, reader: str, positions: Mapping[TimelineId, int]) -> list[int]:
+    async def commit_all(
+        self, reader: str, positions: Mapping[TimelineId, int]
+    ) -> builtins.list[int]:
         def request(part: list[wire.Cursor], attempts: Attempts) -> Message:
             # The age keeps a late retry from undoing a newer `set`.
             age_ms = max(1, int(attempts.age() * 1000)) if attempts.failures else 0
@@ -46,8 +49,8 @@ class Cursors(StoreCalls):
         self,
         reader: str,
         positions: Mapping[TimelineId, int],
-        request: Callable[[list[wire.Cursor], Attempts], Message],
-    ) -> list[int]:
+        request: Callable[[builtins.list[wire.Cursor], Attempts], Message],
+    ) -> builtins.list[int]:
         async def send(
             part: list[wire.Cursor], attempts: Attempts
         ) -> Sequence[int | TidelineError]:
@@ -67,7 +70,7 @@ class Cursors(StoreCalls):
         """The last id that the reader has read, or 0."""
         return (await self.get_all(reader, [timeline]))[0]
 
-    async def get_all(self, reader: str, timelines: Iterable[TimelineId]) -> list[int]:
+    async def get_all(self, reader: str, timelines: Iterable[TimelineId]) -> builtins.list[int]:
         async def send(
             part: list[identifier_pb2.TimelineId], attempts: Attempts
         ) -> Sequence[int | TidelineError]:

@@ -1,5 +1,6 @@
 """Meta: the properties of timelines."""
 
+import builtins  # In the class below, `list` is a method.
 from collections.abc import Iterable, Mapping, Sequence
 
 from tideline import _changes, _errors, _replies
@@ -42,7 +43,7 @@ class Metas(StoreCalls):
 
     async def get_all(
         self, timelines: Iterable[TimelineId], *, fields: Sequence[str] | None = None
-    ) -> list[Meta | None]:
+    ) -> builtins.list[Meta | None]:
         projection = encode_projection(fields)
 
         async def send(
@@ -86,7 +87,7 @@ class Metas(StoreCalls):
         *,
         if_absent: bool = False,
         key: str | None = None,
-    ) -> list[int]:
+    ) -> builtins.list[int]:
         """Replaces the meta of any number of timelines, and returns their revisions."""
         request_id = key_or_new(key)
         items = [

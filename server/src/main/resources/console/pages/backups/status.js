@@ -1,6 +1,6 @@
 import { html } from "lit";
 import { bytes, count, counted, duration, relative, time } from "../../core/format.js";
-import { prose, userText } from "../../core/text.js";
+import { missingNodes, prose, userText } from "../../core/text.js";
 import { badge, facts, notice } from "../../core/widgets.js";
 
 /** @import { CreateBackupResponseJson, DescribeBackupsResponseJson } from "#proto/backup_pb.js" */
@@ -17,7 +17,7 @@ export function verdict(backups) {
     html`<p><strong>${title}</strong> ${lastBackupMs ? last : undefined}</p>
       ${problems.map((problem) => html`<p>${prose(problem.charAt(0).toUpperCase() + problem.slice(1))}</p>`)}`,
   )}
-  ${silentNodeIds ? notice("warn", html`<p>These nodes did not answer, or run an older version: ${userText(silentNodeIds.join(", "))}.</p>`) : undefined}`;
+  ${silentNodeIds ? notice("warn", html`<p>These nodes did not answer: ${userText(missingNodes(backups).join(", "))}.</p>`) : undefined}`;
 }
 
 /** @param {DescribeBackupsResponseJson} backups */

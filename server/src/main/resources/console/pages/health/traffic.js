@@ -5,7 +5,7 @@ import { chart } from "../../core/chart.js";
 import { Component } from "../../core/element.js";
 import { duration, rounded, time } from "../../core/format.js";
 import { Query } from "../../core/query.js";
-import { userText } from "../../core/text.js";
+import { missingNodes, userText } from "../../core/text.js";
 import { card, notice } from "../../core/widgets.js";
 import { evenSteps, missingUntil, quantile, total } from "./steps.js";
 
@@ -94,11 +94,11 @@ function estimate(millis, bounds) {
 }
 
 /** @param {GetTrafficResponseJson} traffic */
-function silence({ silentNodeIds }) {
-  if (!silentNodeIds) return undefined;
+function silence(traffic) {
+  if (!traffic.silentNodeIds) return undefined;
   return notice(
     "warn",
-    html`<p><strong>Incomplete:</strong> no figures came from ${userText(silentNodeIds.join(", "))}.</p>`,
+    html`<p><strong>Incomplete:</strong> no figures came from ${userText(missingNodes(traffic).join(", "))}.</p>`,
   );
 }
 

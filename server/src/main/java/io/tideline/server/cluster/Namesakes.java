@@ -48,23 +48,17 @@ final class Namesakes {
             .build();
     long millis = ANSWER_MILLIS + members.transport().handshakeMillis();
     CompletableFuture<String> verdict = new CompletableFuture<>();
-    CompletableFuture<?>[] calls =
-        members.others().stream()
-            .map(
-                member ->
-                    Answers.of(
-                            ReplicaServiceGrpc.newFutureStub(channels.to(member))
-                                .withDeadlineAfter(millis, TimeUnit.MILLISECONDS)
-                                .join(question),
-                            JoinResponse::getDismissal)
-                        .thenAccept(why -> note(why, verdict))
-                        .exceptionally(
-                            error -> {
-                              LOG.debug("{} does not say who runs", member.nodeId(), error);
-                              return null;
-                            }))
-            .toArray(CompletableFuture<?>[]::new);
-    var _ = CompletableFuture.allOf(calls).thenRun(() -> verdict.complete(""));
+    Broadcast<Void> asked =
+        Broadcast.ask(
+            members.others(),
+            member ->
+                Answers.of(
+                        ReplicaServiceGrpc.newFutureStub(channels.to(member))
+                            .withDeadlineAfter(millis, TimeUnit.MILLISECONDS)
+                            .join(question),
+                        JoinResponse::getDismissal)
+                    .thenAccept(why -> note(why, verdict)));
+    var _ = asked.whenDone().thenRun(() -> verdict.complete(""));
     return Optional.of(verdict.join()).filter(why -> !why.isEmpty());
   }
 

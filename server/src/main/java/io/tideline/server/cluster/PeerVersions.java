@@ -4,14 +4,11 @@ import io.grpc.ManagedChannel;
 import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
 import io.tideline.proto.internal.v1.TellTimeRequest;
 import io.tideline.proto.internal.v1.TellTimeResponse;
-import java.util.Map;
 import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Asks other nodes for the newest cluster version that their programs support. Nothing is
@@ -21,8 +18,6 @@ public final class PeerVersions {
 
   /** A new connection to a node that may be busy starting. */
   private static final long ANSWER_MILLIS = 3_000;
-
-  private static final Logger LOG = LoggerFactory.getLogger(PeerVersions.class);
 
   private final Members members;
   private final PeerChannels channels;
@@ -38,15 +33,16 @@ public final class PeerVersions {
    * @return the number of the version by node id; empty for a node that does not answer
    */
   public SortedMap<String, OptionalInt> ask() {
-    Map<String, CompletableFuture<OptionalInt>> asked = new TreeMap<>();
-    members.others().forEach(member -> asked.put(member.nodeId(), ask(member)));
+    Broadcast.Outcomes<Integer> others =
+        Broadcast.ask(members.others(), this::ask).whenDone().join();
     SortedMap<String, OptionalInt> told = new TreeMap<>();
-    asked.forEach((nodeId, answer) -> told.put(nodeId, answer.join()));
+    others.answers().forEach((nodeId, version) -> told.put(nodeId, OptionalInt.of(version)));
+    others.failedIds().forEach(nodeId -> told.put(nodeId, OptionalInt.empty()));
     return told;
   }
 
   /** Over a new connection: the usual one refuses calls for a second after it has failed. */
-  private CompletableFuture<OptionalInt> ask(Member member) {
+  private CompletableFuture<Integer> ask(Member member) {
     ManagedChannel channel = channels.openForOneCall(member);
     long millis = ANSWER_MILLIS + members.transport().handshakeMillis();
     return Answers.of(
@@ -54,12 +50,6 @@ public final class PeerVersions {
                 .withDeadlineAfter(millis, TimeUnit.MILLISECONDS)
                 .tellTime(TellTimeRequest.getDefaultInstance()),
             TellTimeResponse::getSupportedVersion)
-        .thenApply(OptionalInt::of)
-        .exceptionally(
-            error -> {
-              LOG.debug("node {} does not say which version it supports", member.nodeId(), error);
-              return OptionalInt.empty();
-            })
         .whenComplete((_, _) -> channel.shutdownNow());
   }
 }

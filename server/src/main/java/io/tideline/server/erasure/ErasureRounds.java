@@ -1,7 +1,6 @@
 package io.tideline.server.erasure;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.manager.ErasureImage;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
@@ -16,7 +15,7 @@ import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.Changed;
 import io.tideline.server.catalog.PartitionRouter;
-import io.tideline.server.cluster.Member;
+import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.command.Command;
@@ -268,27 +267,24 @@ public final class ErasureRounds {
 
   private Map<String, ClearFilesResponse> askNodes(List<String> waits, List<String> obstacles)
       throws InterruptedException {
-    byte[] request = ClearFilesRequest.newBuilder().setStoreId(storeId).build().toByteArray();
-    Map<String, CompletableFuture<byte[]>> calls = new TreeMap<>();
-    for (Member other : cluster.members.others()) {
-      calls.put(
-          other.nodeId(),
-          cluster.peers.call(
-              other,
-              NodeErasureServiceGrpc.getClearFilesMethod(),
-              request,
-              ANSWER_MILLIS,
-              PeerCalls.NO_LIMIT));
-    }
+    Broadcast<byte[]> asked =
+        Broadcast.call(
+            cluster.members.others(),
+            cluster.peers,
+            NodeErasureServiceGrpc.getClearFilesMethod(),
+            ClearFilesRequest.newBuilder().setStoreId(storeId).build(),
+            ANSWER_MILLIS);
     Map<String, ClearFilesResponse> answers = new TreeMap<>();
     answers.put(cluster.members.self().nodeId(), files.answer(storeId));
-    for (Map.Entry<String, CompletableFuture<byte[]>> call : calls.entrySet()) {
-      try {
-        answers.put(call.getKey(), ClearFilesResponse.parseFrom(call.getValue().get()));
-      } catch (ExecutionException | InvalidProtocolBufferException e) {
-        LOG.debug("{} does not answer about an erasure", call.getKey(), e);
-        obstacles.add(call.getKey() + " is away; it erases before it serves again");
-      }
+    Broadcast.Outcomes<ClearFilesResponse> others =
+        asked.await().parse(ClearFilesResponse::parseFrom);
+    answers.putAll(others.answers());
+    for (Broadcast.Failed<?> failed : others.failures()) {
+      String node = failed.node().nodeId();
+      obstacles.add(
+          failed instanceof Broadcast.TooOld
+              ? node + ": " + failed.why()
+              : node + " is away; it erases before it serves again");
     }
     answers.forEach(
         (node, answer) -> {

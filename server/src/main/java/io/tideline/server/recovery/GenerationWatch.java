@@ -3,6 +3,7 @@ package io.tideline.server.recovery;
 import io.tideline.proto.internal.v1.ClusterNode;
 import io.tideline.proto.internal.v1.GetGenerationResponse;
 import io.tideline.server.catalog.CatalogReplica;
+import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Joins;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
@@ -63,25 +64,19 @@ public final class GenerationWatch {
     if (catalog.replica().flatMap(PartitionReplica::leader).isEmpty()) {
       var _ = askAll();
     } else if (!others.isEmpty()) {
-      var _ = ask(others.get(Math.floorMod(turn.getAndIncrement(), others.size())));
+      var _ = ask(List.of(others.get(Math.floorMod(turn.getAndIncrement(), others.size()))));
     }
   }
 
   /** Completes when every other node has answered, or has not in time. */
-  public CompletableFuture<Void> askAll() {
-    return CompletableFuture.allOf(
-        members.others().stream().map(this::ask).toArray(CompletableFuture<?>[]::new));
+  public CompletableFuture<?> askAll() {
+    return ask(members.others());
   }
 
-  private CompletableFuture<Void> ask(Member member) {
-    return peers
-        .generation(member, members.self().nodeId())
-        .thenAccept(this::hear)
-        .exceptionally(
-            error -> {
-              LOG.debug("{} does not tell its generation", member.nodeId(), error);
-              return null;
-            });
+  private CompletableFuture<?> ask(List<Member> nodes) {
+    String self = members.self().nodeId();
+    return Broadcast.ask(nodes, node -> peers.generation(node, self).thenAccept(this::hear))
+        .whenDone();
   }
 
   /** Incarnations only rise, so the answer of a node that is behind fences nobody. */

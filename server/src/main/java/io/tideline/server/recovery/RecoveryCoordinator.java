@@ -12,6 +12,7 @@ import io.tideline.proto.internal.v1.RecoverResponse;
 import io.tideline.server.catalog.CatalogLog;
 import io.tideline.server.catalog.CatalogReplica;
 import io.tideline.server.catalog.Changed;
+import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Joins;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
@@ -32,7 +33,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
@@ -90,7 +90,7 @@ public final class RecoveryCoordinator {
       throws StatusException, IOException, InterruptedException {
     CatalogImage image = imageAtEndOfLog();
     List<ClusterNode> nodes = nodes(image);
-    Map<String, Status> silent = new LinkedHashMap<>();
+    Map<String, Broadcast.Failed<?>> silent = new LinkedHashMap<>();
     Survivors survivors = ask(nodes, silent);
     List<Survivors.Copy> catalogs = survivors.copies(PartitionHost.CATALOG_PARTITION);
     if (catalogs.isEmpty() || catalogs.getFirst().state().getDamaged()) {
@@ -165,27 +165,28 @@ public final class RecoveryCoordinator {
   /**
    * @param silent gets the nodes that do not answer, and why
    */
-  private Survivors ask(List<ClusterNode> nodes, Map<String, Status> silent)
+  private Survivors ask(List<ClusterNode> nodes, Map<String, Broadcast.Failed<?>> silent)
       throws IOException, InterruptedException {
-    Map<ClusterNode, CompletableFuture<NodeCopies>> asked = new LinkedHashMap<>();
-    for (ClusterNode node : nodes) {
-      if (!node.getNodeId().equals(members.self().nodeId())) {
-        asked.put(node, peers.copies(member(node)));
-      }
-    }
+    List<ClusterNode> others =
+        nodes.stream().filter(node -> !node.getNodeId().equals(members.self().nodeId())).toList();
+    Broadcast<NodeCopies> asked =
+        Broadcast.ask(others.stream().map(this::member).toList(), peers::copies);
     List<NodeCopies> reports = new ArrayList<>(List.of(local.list()));
-    for (Map.Entry<ClusterNode, CompletableFuture<NodeCopies>> one : asked.entrySet()) {
-      ClusterNode node = one.getKey();
-      try {
-        NodeCopies report = one.getValue().get();
-        if (report.getCopiesCount() > 0
-            && Joins.hasSucceeded(node, report.getIncarnation(), report.getDataId())) {
-          silent.put(node.getNodeId(), Status.FAILED_PRECONDITION); // On a disk that is fenced.
-        } else {
-          reports.add(report);
+    List<Broadcast.Outcome<NodeCopies>> outcomes = asked.await().all();
+    for (int i = 0; i < others.size(); i++) {
+      ClusterNode node = others.get(i);
+      switch (outcomes.get(i)) {
+        case Broadcast.Failed<NodeCopies> failed -> silent.put(node.getNodeId(), failed);
+        case Broadcast.Answered<NodeCopies>(Member member, NodeCopies report) -> {
+          if (report.getCopiesCount() > 0
+              && Joins.hasSucceeded(node, report.getIncarnation(), report.getDataId())) {
+            // On a disk that is fenced.
+            silent.put(
+                node.getNodeId(), new Broadcast.Refused<>(member, Status.FAILED_PRECONDITION));
+          } else {
+            reports.add(report);
+          }
         }
-      } catch (ExecutionException e) {
-        silent.put(node.getNodeId(), Status.fromThrowable(e.getCause()));
       }
     }
     return new Survivors(reports);
@@ -197,23 +198,19 @@ public final class RecoveryCoordinator {
    */
   private Optional<Member> newcomerAhead(List<ClusterNode> nodes, Survivors survivors)
       throws InterruptedException {
-    Map<Member, CompletableFuture<NodeCopies>> asked = new LinkedHashMap<>();
-    for (Member member : members.othersAndStrangers()) {
-      if (nodes.stream().noneMatch(node -> node.getNodeId().equals(member.nodeId()))) {
-        asked.put(member, peers.copies(member));
-      }
-    }
+    List<Member> unlisted =
+        members.othersAndStrangers().stream()
+            .filter(one -> nodes.stream().noneMatch(node -> node.getNodeId().equals(one.nodeId())))
+            .toList();
+    Broadcast.Outcomes<NodeCopies> told = Broadcast.ask(unlisted, peers::copies).await();
     List<NodeCopies> reports = new ArrayList<>(survivors.nodes());
-    for (Map.Entry<Member, CompletableFuture<NodeCopies>> one : asked.entrySet()) {
-      try {
-        reports.add(one.getValue().get());
-      } catch (ExecutionException e) {
-        LOG.info("{} is not in this node's catalog, and does not answer", one.getKey().nodeId(), e);
-      }
+    reports.addAll(told.answers().values());
+    for (Broadcast.Failed<?> failed : told.failures()) {
+      LOG.info("{} is not in this node's catalog: {}", failed.node().nodeId(), failed.why());
     }
     String best =
         new Survivors(reports).copies(PartitionHost.CATALOG_PARTITION).getFirst().nodeId();
-    return asked.keySet().stream().filter(member -> member.nodeId().equals(best)).findFirst();
+    return unlisted.stream().filter(member -> member.nodeId().equals(best)).findFirst();
   }
 
   private Member member(ClusterNode node) {
@@ -237,7 +234,7 @@ public final class RecoveryCoordinator {
 
   /** A node that answers takes part, also if it is named: its disk may be an empty one. */
   private static void requireLostAsNamed(
-      List<String> lost, List<ClusterNode> nodes, Map<String, Status> silent)
+      List<String> lost, List<ClusterNode> nodes, Map<String, Broadcast.Failed<?>> silent)
       throws StatusException {
     List<String> ids = nodes.stream().map(ClusterNode::getNodeId).toList();
     for (String node : lost) {
@@ -245,8 +242,8 @@ public final class RecoveryCoordinator {
         throw refusal("--lost names %s, but the cluster's nodes are %s".formatted(node, ids));
       }
     }
-    for (Map.Entry<String, Status> node : silent.entrySet()) {
-      if (node.getValue().getCode() == Status.Code.UNIMPLEMENTED) {
+    for (Map.Entry<String, Broadcast.Failed<?>> node : silent.entrySet()) {
+      if (node.getValue() instanceof Broadcast.TooOld) {
         throw refusal(
             node.getKey()
                 + " runs an older version of Tideline. Upgrade it, or stop it if it is lost");

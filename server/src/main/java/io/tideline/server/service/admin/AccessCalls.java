@@ -11,7 +11,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOKEN_NOT_FOUND;
 
 import com.google.common.base.Ascii;
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
 import io.grpc.MethodDescriptor;
 import io.tideline.manager.AccessImage;
 import io.tideline.manager.ClusterVersion;
@@ -65,7 +65,7 @@ import io.tideline.server.access.AccessKeys;
 import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.access.Tokens;
 import io.tideline.server.catalog.Catalog;
-import io.tideline.server.cluster.Member;
+import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.controller.Controller;
@@ -74,6 +74,7 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.error.PartitionFailures;
 import io.tideline.server.service.error.Texts;
 import io.tideline.server.service.routing.NodeInfo;
 import io.tideline.server.service.routing.Stores;
@@ -86,9 +87,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -96,6 +95,9 @@ import java.util.stream.Collectors;
 public final class AccessCalls {
   /** A node that is well answers within milliseconds. */
   private static final long ANSWER_MILLIS = 1_000;
+
+  /** A change waits for other nodes for this part of its time: a second of the default 30. */
+  private static final long SPREAD_DIVISOR = 30;
 
   private final Catalog catalog;
   private final Controller controller;
@@ -198,7 +200,7 @@ public final class AccessCalls {
         CreateTokenResponse.newBuilder()
             .setToken(token)
             .setInfo(account.getTokensList().getLast())
-            .addAllSilentNodeIds(spread())
+            .addAllSilentNodeIds(spread(context))
             .build());
   }
 
@@ -226,12 +228,12 @@ public final class AccessCalls {
         CreateAccessKeyResponse.newBuilder()
             .setSecret(AccessKeys.secretOf(id, masterKey))
             .setInfo(account.getAccessKeysList().getLast())
-            .addAllSilentNodeIds(spread())
+            .addAllSilentNodeIds(spread(context))
             .build());
   }
 
   /** That of all nodes that answer: an access key must not work on some of them only. */
-  private MasterKey sharedMasterKey() throws InterruptedException, InvalidProtocolBufferException {
+  private MasterKey sharedMasterKey() throws InterruptedException {
     if (door.isOpen()) {
       throw noMasterKey(
           "this node is open, and takes only the access key whose id and secret are \""
@@ -274,22 +276,23 @@ public final class AccessCalls {
     new VersionGate(catalog, stores).require(ClusterVersion.V0_4, "an access key");
   }
 
-  public Reply check(CheckAccessRequest request, CallContext context)
-      throws InterruptedException, InvalidProtocolBufferException {
+  public Reply check(CheckAccessRequest request, CallContext context) throws InterruptedException {
     return Reply.of(ofAllNodes(), context);
   }
 
-  private CheckAccessResponse ofAllNodes()
-      throws InterruptedException, InvalidProtocolBufferException {
-    Answers answers = askOthers(NodeAccessServiceGrpc.getShowAccessMethod());
+  private CheckAccessResponse ofAllNodes() throws InterruptedException {
+    Broadcast.Outcomes<NodeAccess> others =
+        askOthers(
+                NodeAccessServiceGrpc.getShowAccessMethod(),
+                ShowAccessRequest.getDefaultInstance(),
+                ANSWER_MILLIS)
+            .parse(NodeAccess::parseFrom);
     List<NodeAccess> nodes = new ArrayList<>(List.of(own()));
-    for (byte[] answer : answers.replies()) {
-      nodes.add(NodeAccess.parseFrom(answer));
-    }
+    nodes.addAll(others.answers().values());
     nodes.sort(Comparator.comparing(NodeAccess::getNodeId));
     return CheckAccessResponse.newBuilder()
         .addAllNodes(nodes)
-        .addAllSilentNodeIds(answers.silentNodeIds())
+        .addAllSilentNodeIds(others.failedIds())
         .build();
   }
 
@@ -299,8 +302,11 @@ public final class AccessCalls {
   }
 
   /** Answers another node once this one's catalog is current. */
-  public Reply catchUp(CatchUpRequest request, CallContext context) {
-    stores.awaitCurrent();
+  public Reply catchUp(CatchUpRequest request, CallContext context)
+      throws InterruptedException, ExecutionException {
+    if (!context.awaitRead(catalog.current())) {
+      throw PartitionFailures.unavailable(0, "has no leader at the moment");
+    }
     return Reply.of(CatchUpResponse.getDefaultInstance());
   }
 
@@ -334,12 +340,12 @@ public final class AccessCalls {
       requireTlsBetweenNodes();
     }
     var _ = change(AccessChange.newBuilder().setEnforce(request.getEnforce()), context);
-    return Reply.of(EnforceAccessResponse.newBuilder().addAllSilentNodeIds(spread()).build());
+    return Reply.of(
+        EnforceAccessResponse.newBuilder().addAllSilentNodeIds(spread(context)).build());
   }
 
   /** A silent node need not be asked: this one takes plain text until all have had certificates. */
-  private void requireTlsBetweenNodes()
-      throws InterruptedException, InvalidProtocolBufferException {
+  private void requireTlsBetweenNodes() throws InterruptedException {
     String plain =
         ofAllNodes().getNodesList().stream()
             .filter(NodeAccess::getTakesPlainNodes)
@@ -409,7 +415,7 @@ public final class AccessCalls {
     return Reply.of(
         RevokeUserResponse.newBuilder()
             .setRevokeTimeMs(outcome.getRevoked().getTimeMs())
-            .addAllSilentNodeIds(spread())
+            .addAllSilentNodeIds(spread(context))
             .build());
   }
 
@@ -418,7 +424,7 @@ public final class AccessCalls {
     return Reply.of(
         IssuerChange.newBuilder()
             .setIssuer(issuer)
-            .addAllSilentNodeIds(spread())
+            .addAllSilentNodeIds(spread(context))
             .setClusterId(node.get().clusterId())
             .build());
   }
@@ -426,30 +432,23 @@ public final class AccessCalls {
   private Reply changed(AccessChange.Builder change, CallContext context) throws Exception {
     Account account = change(change, context).getDone();
     return Reply.of(
-        AccountChange.newBuilder().setAccount(account).addAllSilentNodeIds(spread()).build());
+        AccountChange.newBuilder()
+            .setAccount(account)
+            .addAllSilentNodeIds(spread(context))
+            .build());
   }
 
   /** Has the other nodes obey what was changed; the ids of those that may not yet. */
-  private List<String> spread() throws InterruptedException {
-    return askOthers(NodeAccessServiceGrpc.getCatchUpMethod()).silentNodeIds();
+  private List<String> spread(CallContext context) throws InterruptedException {
+    long millis = Math.max(ANSWER_MILLIS, context.millisLeft() / SPREAD_DIVISOR);
+    return askOthers(
+            NodeAccessServiceGrpc.getCatchUpMethod(), CatchUpRequest.getDefaultInstance(), millis)
+        .failedIds();
   }
 
-  private record Answers(List<byte[]> replies, List<String> silentNodeIds) {}
-
-  private Answers askOthers(MethodDescriptor<?, ?> withoutArguments) throws InterruptedException {
-    Map<String, CompletableFuture<byte[]>> calls = new TreeMap<>();
-    for (Member other : members.others()) {
-      calls.put(
-          other.nodeId(),
-          peers.call(other, withoutArguments, new byte[0], ANSWER_MILLIS, PeerCalls.NO_LIMIT));
-    }
-    Answers answers = new Answers(new ArrayList<>(), new ArrayList<>());
-    for (Map.Entry<String, CompletableFuture<byte[]>> call : calls.entrySet()) {
-      ClusterNodes.answer(call.getValue())
-          .ifPresentOrElse(
-              answers.replies()::add, () -> answers.silentNodeIds().add(call.getKey()));
-    }
-    return answers;
+  private <Q extends MessageLite> Broadcast.Outcomes<byte[]> askOthers(
+      MethodDescriptor<Q, ?> method, Q request, long millis) throws InterruptedException {
+    return Broadcast.call(members.others(), peers, method, request, millis).await();
   }
 
   private AccessOutcome change(AccessChange.Builder change, CallContext context) throws Exception {

@@ -13,6 +13,7 @@ import io.tideline.proto.v1.StartBackupRequest;
 import io.tideline.proto.v1.StartBackupResponse;
 import io.tideline.server.backup.create.BackupOverview;
 import io.tideline.server.backup.create.Backups;
+import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerCalls;
@@ -26,12 +27,11 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.Collectors;
 
 /** The calls about backups that any node takes, and that the node on duty decides. */
 public final class BackupDutyCalls {
@@ -69,19 +69,14 @@ public final class BackupDutyCalls {
   }
 
   private DescribeBackupsResponse ofCluster(CallContext context) throws InterruptedException {
-    Map<String, CompletableFuture<byte[]>> asked = new LinkedHashMap<>();
-    for (Member other : members.others()) {
-      asked.put(other.nodeId(), ask(other, BackupServiceGrpc.getDescribeBackupsMethod(), context));
-    }
+    Broadcast<byte[]> asked =
+        Broadcast.ask(
+            members.others(),
+            other -> ask(other, BackupServiceGrpc.getDescribeBackupsMethod(), context));
     List<DescribeBackupsResponse> views = new ArrayList<>(List.of(overview.describe()));
-    List<String> silent = new ArrayList<>();
-    for (Map.Entry<String, CompletableFuture<byte[]>> one : asked.entrySet()) {
-      try {
-        views.add(DescribeBackupsResponse.parseFrom(one.getValue().get()));
-      } catch (ExecutionException | InvalidProtocolBufferException noAnswer) {
-        silent.add(one.getKey());
-      }
-    }
+    Broadcast.Outcomes<DescribeBackupsResponse> others =
+        asked.await().parse(DescribeBackupsResponse::parseFrom);
+    views.addAll(others.answers().values());
     DescribeBackupsResponse.Builder best = Collections.min(views, BEST_FIRST).toBuilder();
     for (DescribeBackupsResponse view : views) {
       best.setLastBackupMs(Math.max(best.getLastBackupMs(), view.getLastBackupMs()));
@@ -89,7 +84,9 @@ public final class BackupDutyCalls {
         best.setRunning(view.getRunning());
       }
     }
-    return best.addAllSilentNodeIds(silent).build();
+    return best.addAllSilentNodeIds(others.failedIds())
+        .addAllTooOldNodeIds(others.tooOldIds())
+        .build();
   }
 
   public Reply start(StartBackupRequest request, CallContext context)
@@ -142,11 +139,14 @@ public final class BackupDutyCalls {
   }
 
   private static FailureException noTarget(DescribeBackupsResponse cluster) {
+    List<String> tooOld = cluster.getTooOldNodeIdsList();
     return notStarted(
         cluster.getSilentNodeIdsCount() == 0
             ? "no node has a backup.target; set one, and run 'tideline config reload'"
             : "no node that answers has a backup.target; there is no answer from "
-                + String.join(", ", cluster.getSilentNodeIdsList()));
+                + cluster.getSilentNodeIdsList().stream()
+                    .map(id -> tooOld.contains(id) ? id + " (its version is too old)" : id)
+                    .collect(Collectors.joining(", ")));
   }
 
   private static FailureException notStarted(String why) {

@@ -7,10 +7,10 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
-import io.tideline.proto.v1.NodeDescriptor;
 import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.LocalReplicas;
+import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerAdmin;
@@ -29,9 +29,7 @@ import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.PartitionFailures;
 import io.tideline.server.service.error.Texts;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -98,14 +96,8 @@ public final class ClusterNodes {
 
   /** Ids of the nodes that answer, this one included. */
   List<String> answering() throws InterruptedException {
-    Map<String, CompletableFuture<NodeDescriptor>> asked = new LinkedHashMap<>();
-    members.others().forEach(m -> asked.put(m.nodeId(), peers.describe(m)));
     List<String> answering = new ArrayList<>(List.of(self()));
-    for (Map.Entry<String, CompletableFuture<NodeDescriptor>> one : asked.entrySet()) {
-      if (answer(one.getValue()).isPresent()) {
-        answering.add(one.getKey());
-      }
-    }
+    answering.addAll(Broadcast.ask(members.others(), peers::describe).await().answers().keySet());
     return answering;
   }
 
@@ -114,17 +106,14 @@ public final class ClusterNodes {
    * if all do.
    */
   String silence(List<PartitionDescriptor> partitions) throws InterruptedException {
-    Map<String, CompletableFuture<NodeDescriptor>> asked = new LinkedHashMap<>();
-    for (Member member : members.others()) {
-      if (partitions.stream().anyMatch(one -> one.members().mayBeOn(member.nodeId()))) {
-        asked.put(member.nodeId(), peers.describe(member));
-      }
-    }
+    List<Member> holders =
+        members.others().stream()
+            .filter(
+                node -> partitions.stream().anyMatch(one -> one.members().mayBeOn(node.nodeId())))
+            .toList();
     StringBuilder silence = new StringBuilder();
-    for (Map.Entry<String, CompletableFuture<NodeDescriptor>> one : asked.entrySet()) {
-      if (answer(one.getValue()).isEmpty()) {
-        silence.append("; node ").append(one.getKey()).append(" does not answer: start it");
-      }
+    for (String node : Broadcast.ask(holders, peers::describe).await().failedIds()) {
+      silence.append("; node ").append(node).append(" does not answer: start it");
     }
     return silence.toString();
   }

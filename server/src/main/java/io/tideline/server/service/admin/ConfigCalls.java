@@ -1,12 +1,11 @@
 package io.tideline.server.service.admin;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-import io.grpc.Status;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.NodeReload;
 import io.tideline.proto.v1.ReloadConfigRequest;
 import io.tideline.proto.v1.ReloadConfigResponse;
+import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerCalls;
@@ -18,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 
 /**
  * AdminService.ReloadConfig. All nodes check their files before any applies one. A node that does
@@ -84,19 +82,17 @@ public final class ConfigCalls {
       List<Member> nodes, boolean isDryRun, CallContext context, Map<String, NodeReload> results)
       throws InterruptedException {
     long millis = Math.min(PEER_MILLIS_MAX, context.millisLeft() / 2);
-    List<CompletableFuture<byte[]>> replies =
-        nodes.stream().map(node -> send(node, isDryRun, millis)).toList();
-    List<Member> answering = new ArrayList<>();
-    for (int i = 0; i < nodes.size(); i++) {
-      String nodeId = nodes.get(i).nodeId();
-      try {
-        results.put(nodeId, ReloadConfigResponse.parseFrom(replies.get(i).get()).getNodes(0));
-        answering.add(nodes.get(i));
-      } catch (ExecutionException | InvalidProtocolBufferException e) {
-        results.put(nodeId, NodeReload.newBuilder().setNodeId(nodeId).setError(why(e)).build());
-      }
+    Broadcast.Outcomes<NodeReload> told =
+        Broadcast.ask(nodes, node -> send(node, isDryRun, millis))
+            .await()
+            .parse(reply -> ReloadConfigResponse.parseFrom(reply).getNodes(0));
+    Map<String, NodeReload> answers = told.answers();
+    results.putAll(answers);
+    for (Broadcast.Failed<?> failed : told.failures()) {
+      String nodeId = failed.node().nodeId();
+      results.put(nodeId, NodeReload.newBuilder().setNodeId(nodeId).setError(why(failed)).build());
     }
-    return answering;
+    return nodes.stream().filter(node -> answers.containsKey(node.nodeId())).toList();
   }
 
   private CompletableFuture<byte[]> send(Member node, boolean isDryRun, long millis) {
@@ -112,10 +108,10 @@ public final class ConfigCalls {
         PeerCalls.NO_LIMIT);
   }
 
-  private static String why(Exception failure) {
-    Status.Code code = Status.fromThrowable(failure).getCode();
-    return code == Status.Code.UNIMPLEMENTED
-        ? "it runs a version without reloads; restart it instead"
-        : "it does not answer (" + code + "); reload it later, unless it restarts";
+  private static String why(Broadcast.Failed<?> failed) {
+    return failed instanceof Broadcast.TooOld
+        ? "its version is too old to reload; restart it instead"
+        : "%s (%s); reload it later, unless it restarts"
+            .formatted(failed.why(), failed.status().getCode());
   }
 }

@@ -3,13 +3,13 @@ package io.tideline.server.service.admin;
 import io.tideline.proto.v1.PlanClusterResponse;
 import io.tideline.proto.v1.PlannedMove;
 import io.tideline.server.catalog.Catalog;
+import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerAdmin;
 import io.tideline.server.controller.Controller;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * The copies that go from one disk of a node to another. Each node decides that for itself, so the
@@ -35,15 +35,12 @@ public final class DiskMoveListing {
 
   /** Of the nodes that answer, by partition and node. */
   List<PlannedMove> ofAllNodes() throws InterruptedException {
-    List<CompletableFuture<PlanClusterResponse>> asked =
-        members.others().stream().map(peers::diskMoves).toList();
+    Broadcast<PlanClusterResponse> asked = Broadcast.ask(members.others(), peers::diskMoves);
     List<PlannedMove> moves = new ArrayList<>(ofThisNode());
-    for (CompletableFuture<PlanClusterResponse> answer : asked) {
-      ClusterNodes.answer(answer).stream()
-          .flatMap(plan -> plan.getMovesList().stream())
-          .filter(DiskMoveListing::isWithinANode) // Version 0.2.0 answers with its whole plan.
-          .forEach(moves::add);
-    }
+    asked.await().answers().values().stream()
+        .flatMap(plan -> plan.getMovesList().stream())
+        .filter(DiskMoveListing::isWithinANode) // Version 0.2.0 answers with its whole plan.
+        .forEach(moves::add);
     moves.sort(
         Comparator.comparingLong(PlannedMove::getPartitionId)
             .thenComparing(PlannedMove::getFromNodeId));

@@ -6,7 +6,7 @@ import io.tideline.proto.v1.ListHotTimelinesResponse;
 import io.tideline.proto.v1.Need;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.LocalReplicas;
-import io.tideline.server.cluster.Member;
+import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerAdmin;
 import io.tideline.server.replica.PartitionLoad;
@@ -21,11 +21,7 @@ import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.Identifiers;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /** AdminService.ListHotTimelines. */
@@ -75,19 +71,15 @@ public final class HotTimelineCalls {
       }
     }
     int limit = request.getLimit() == 0 ? LIMIT_DEFAULT : request.getLimit();
-    Map<Member, CompletableFuture<List<HotTimeline>>> asked = new LinkedHashMap<>();
-    if (request.getAllNodes()) {
-      members.others().forEach(member -> asked.put(member, peers.hotTimelines(member, id, limit)));
-    }
-    ListHotTimelinesResponse.Builder reply = ListHotTimelinesResponse.newBuilder();
+    Broadcast<List<HotTimeline>> asked =
+        Broadcast.ask(
+            request.getAllNodes() ? members.others() : List.of(),
+            member -> peers.hotTimelines(member, id, limit));
     List<HotTimeline> all = new ArrayList<>(own(id, limit));
-    for (Map.Entry<Member, CompletableFuture<List<HotTimeline>>> one : asked.entrySet()) {
-      try {
-        all.addAll(one.getValue().get());
-      } catch (ExecutionException silent) {
-        reply.addSilentNodeIds(one.getKey().nodeId());
-      }
-    }
+    Broadcast.Outcomes<List<HotTimeline>> others = asked.await();
+    others.answers().values().forEach(all::addAll);
+    ListHotTimelinesResponse.Builder reply =
+        ListHotTimelinesResponse.newBuilder().addAllSilentNodeIds(others.failedIds());
     // Identifiers are personal data.
     all.removeIf(timeline -> !context.permit().allows(Need.NEED_READ, timeline.getStore()));
     all.sort(Comparator.comparingLong(HotTimeline::getLoad).reversed());

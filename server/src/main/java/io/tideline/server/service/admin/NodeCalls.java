@@ -20,6 +20,7 @@ import io.tideline.proto.v1.RemoveNodeResponse;
 import io.tideline.proto.v1.StorageType;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.LocalReplicas;
+import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerAdmin;
@@ -34,12 +35,10 @@ import io.tideline.server.service.routing.NodeAddress;
 import io.tideline.server.service.routing.NodeInfo;
 import io.tideline.server.service.routing.Stores;
 import java.io.IOException;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -93,17 +92,17 @@ public final class NodeCalls {
     if (request.getSelfOnly()) {
       return Reply.of(reply.addNodes(thisNode()).build());
     }
-    Map<Member, CompletableFuture<NodeDescriptor>> asked = new LinkedHashMap<>();
-    members.others().forEach(member -> asked.put(member, peers.describe(member)));
+    List<Member> all = members.all();
+    Broadcast<NodeDescriptor> asked = Broadcast.ask(members.others(), peers::describe);
     CatalogImage image = catalog.image();
     Map<String, NodePlace> places = NodePlace.of(image.nodes());
-    for (Member member : members.all()) {
+    Map<String, NodeDescriptor> answers = asked.await().answers();
+    for (Member member : all) {
       NodePlace place = places.getOrDefault(member.nodeId(), NodePlace.UNKNOWN);
-      CompletableFuture<NodeDescriptor> answer = asked.get(member);
       NodeDescriptor described =
-          answer == null
+          member.equals(members.self())
               ? thisNode()
-              : ClusterNodes.answer(answer)
+              : Optional.ofNullable(answers.get(member.nodeId()))
                   .map(told -> told.toBuilder().setAlive(true).build())
                   .orElseGet(() -> silent(member));
       reply.addNodes(

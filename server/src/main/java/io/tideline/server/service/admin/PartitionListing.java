@@ -10,7 +10,7 @@ import io.tideline.proto.v1.ScrubStatus;
 import io.tideline.proto.v1.TableDamage;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.LocalReplicas;
-import io.tideline.server.cluster.Member;
+import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerAdmin;
 import io.tideline.server.replica.PartitionStatus.Role;
@@ -27,11 +27,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 
 /** Lists the replicas of partitions for operators: those of this node, or of all. */
 public final class PartitionListing {
@@ -79,16 +77,15 @@ public final class PartitionListing {
         request.getPartitionIdsCount(),
         IDS_MAX,
         "name none to list all");
-    Map<Member, CompletableFuture<List<PartitionStatus>>> asked = new LinkedHashMap<>();
-    if (request.getAllNodes()) {
-      members.others().forEach(member -> asked.put(member, peers.replicas(member, request)));
-    }
+    Broadcast<List<PartitionStatus>> asked =
+        Broadcast.ask(
+            request.getAllNodes() ? members.others() : List.of(),
+            member -> peers.replicas(member, request));
     List<PartitionStatus> all = new ArrayList<>(ownReplicas(request, context));
-    ListPartitionsResponse.Builder reply = ListPartitionsResponse.newBuilder();
-    for (Map.Entry<Member, CompletableFuture<List<PartitionStatus>>> one : asked.entrySet()) {
-      ClusterNodes.answer(one.getValue())
-          .ifPresentOrElse(all::addAll, () -> reply.addSilentNodeIds(one.getKey().nodeId()));
-    }
+    Broadcast.Outcomes<List<PartitionStatus>> others = asked.await();
+    others.answers().values().forEach(all::addAll);
+    ListPartitionsResponse.Builder reply =
+        ListPartitionsResponse.newBuilder().addAllSilentNodeIds(others.failedIds());
     if (request.getAllNodes()) {
       all.addAll(untold(partitionsOf(request, context), all, reply.getSilentNodeIdsList()));
     }

@@ -1,6 +1,5 @@
 package io.tideline.server.service.monitor;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.proto.internal.v1.NodeHeatServiceGrpc;
 import io.tideline.proto.internal.v1.ReadHeatRequest;
 import io.tideline.proto.internal.v1.ReadHeatResponse;
@@ -10,7 +9,7 @@ import io.tideline.proto.v1.HeatMeasure;
 import io.tideline.proto.v1.HotRange;
 import io.tideline.proto.v1.Need;
 import io.tideline.server.catalog.Catalog;
-import io.tideline.server.cluster.Member;
+import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.heat.HeatMap;
@@ -22,11 +21,7 @@ import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.routing.Stores;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 
 /** AdminService.GetHeatMap, and the call by which it asks the other nodes. */
 public final class HeatCalls {
@@ -60,8 +55,15 @@ public final class HeatCalls {
     int rowsMax = request.getLimit() == 0 ? ROWS_DEFAULT : request.getLimit();
     Check.range(FieldPath.of("limit"), rowsMax, ROWS_MIN, ROWS_MAX, "0 stands for " + ROWS_DEFAULT);
     ReadHeatRequest question = question(request, context);
-    List<String> silent = new ArrayList<>();
-    List<ReadHeatResponse> answers = askAll(question, context, silent);
+    long millis = Math.min(PEER_MILLIS_MAX, context.millisLeft() / 2);
+    Broadcast<byte[]> asked =
+        Broadcast.call(
+            members.others(), calls, NodeHeatServiceGrpc.getReadHeatMethod(), question, millis);
+    List<ReadHeatResponse> answers = new ArrayList<>(List.of(recorder.read(question)));
+    Broadcast.Outcomes<byte[]> encoded = asked.await();
+    encoded.answers().values().forEach(one -> context.reserve((long) PARSED_FACTOR * one.length));
+    Broadcast.Outcomes<ReadHeatResponse> others = encoded.parse(ReadHeatResponse::parseFrom);
+    answers.addAll(others.answers().values());
     GetHeatMapResponse.Builder map =
         HeatMap.of(catalog.image(), question, answers, rowsMax, recorder.loadMax());
     for (HotRange.Builder hot : map.getHotRangesBuilderList()) {
@@ -71,7 +73,10 @@ public final class HeatCalls {
       }
     }
     return Reply.of(
-        map.setNodeCount(answers.size() + silent.size()).addAllSilentNodeIds(silent).build());
+        map.setNodeCount(1 + others.all().size())
+            .addAllSilentNodeIds(others.failedIds())
+            .addAllTooOldNodeIds(others.tooOldIds())
+            .build());
   }
 
   public Reply readOwn(ReadHeatRequest request, CallContext context) {
@@ -100,33 +105,5 @@ public final class HeatCalls {
         .setStoreId(store.isEmpty() ? 0 : stores.require(store, context).storeId())
         .setMeasure(request.getMeasure())
         .build();
-  }
-
-  private List<ReadHeatResponse> askAll(
-      ReadHeatRequest question, CallContext context, List<String> silent)
-      throws InterruptedException {
-    long millis = Math.min(PEER_MILLIS_MAX, context.millisLeft() / 2);
-    Map<String, CompletableFuture<byte[]>> asked = new LinkedHashMap<>();
-    for (Member member : members.others()) {
-      asked.put(
-          member.nodeId(),
-          calls.call(
-              member,
-              NodeHeatServiceGrpc.getReadHeatMethod(),
-              question.toByteArray(),
-              millis,
-              PeerCalls.NO_LIMIT));
-    }
-    List<ReadHeatResponse> answers = new ArrayList<>(List.of(recorder.read(question)));
-    for (Map.Entry<String, CompletableFuture<byte[]>> one : asked.entrySet()) {
-      try {
-        byte[] answer = one.getValue().get();
-        context.reserve((long) PARSED_FACTOR * answer.length);
-        answers.add(ReadHeatResponse.parseFrom(answer));
-      } catch (ExecutionException | InvalidProtocolBufferException noAnswer) {
-        silent.add(one.getKey());
-      }
-    }
-    return answers;
   }
 }

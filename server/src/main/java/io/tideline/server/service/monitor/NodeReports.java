@@ -1,12 +1,12 @@
 package io.tideline.server.service.monitor;
 
 import io.grpc.Context;
-import io.grpc.Status;
 import io.tideline.proto.v1.NodeDescriptor;
 import io.tideline.proto.v1.NodeHealth;
 import io.tideline.proto.v1.ReplicaState;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.LocalReplicas;
+import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerAdmin;
@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 
 /** Makes this node's report, and asks the others for theirs. It needs no majority. */
@@ -52,23 +51,24 @@ public final class NodeReports {
 
   /** One for each member. Each question has a deadline of its own. */
   List<NodeReport> all() throws InterruptedException {
-    String self = selfId();
-    List<CompletableFuture<NodeReport>> asked = new ArrayList<>();
     CompletableFuture<NodeReport> own = new CompletableFuture<>();
+    Broadcast<NodeReport> asked;
     // Other calls share the result, so a caller who leaves must not make the nodes look silent.
-    Context.current()
-        .fork()
-        .run(() -> members.all().forEach(m -> asked.add(m.nodeId().equals(self) ? own : ask(m))));
-    own.complete(own());
-    List<NodeReport> reports = new ArrayList<>();
-    for (CompletableFuture<NodeReport> report : asked) {
-      try {
-        reports.add(report.get());
-      } catch (ExecutionException e) {
-        throw new IllegalStateException("a node that fails to report counts as silent", e);
-      }
+    Context shared = Context.current().fork();
+    Context caller = shared.attach();
+    try {
+      asked = Broadcast.ask(members.all(), node -> node.equals(members.self()) ? own : ask(node));
+    } finally {
+      shared.detach(caller);
     }
-    return reports;
+    own.complete(own());
+    return asked.await().all().stream()
+        .map(
+            outcome ->
+                outcome instanceof Broadcast.Answered<NodeReport> told
+                    ? told.answer()
+                    : NodeReport.silent(outcome.node()))
+        .toList();
   }
 
   private CompletableFuture<NodeReport> ask(Member member) {
@@ -77,10 +77,9 @@ public final class NodeReports {
         .thenApply(NodeReport::of)
         .exceptionallyCompose(
             error ->
-                Status.fromThrowable(error).getCode() == Status.Code.UNIMPLEMENTED
+                Broadcast.failure(member, error) instanceof Broadcast.TooOld
                     ? askEarlierRelease(member)
-                    : CompletableFuture.failedFuture(error))
-        .exceptionally(_ -> NodeReport.silent(member));
+                    : CompletableFuture.failedFuture(error));
   }
 
   private CompletableFuture<NodeReport> askEarlierRelease(Member member) {

@@ -1,7 +1,6 @@
 package io.tideline.server.service.monitor;
 
 import com.google.common.base.Ascii;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.ListSlowCallsRequest;
@@ -9,7 +8,7 @@ import io.tideline.proto.v1.ListSlowCallsResponse;
 import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.SlowCall;
 import io.tideline.server.catalog.Catalog;
-import io.tideline.server.cluster.Member;
+import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.service.call.CallContext;
@@ -21,11 +20,7 @@ import io.tideline.server.service.validate.StoreValidator;
 import io.tideline.server.slowlog.SlowLog;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.regex.Pattern;
 
 /** AdminService.ListSlowCalls. */
@@ -62,8 +57,13 @@ public final class SlowCalls {
 
   public Reply list(ListSlowCallsRequest request, CallContext context) throws InterruptedException {
     validate(request);
-    Map<Member, CompletableFuture<byte[]>> asked =
-        context.isForwarded() ? Map.of() : askOthers(request, context);
+    Broadcast<byte[]> asked =
+        Broadcast.call(
+            context.isForwarded() ? List.of() : members.others(),
+            peers,
+            AdminServiceGrpc.getListSlowCallsMethod(),
+            request,
+            Math.clamp(context.millisLeft() / 2, 1, PEER_MILLIS_MAX));
     ListSlowCallsResponse.Builder reply =
         ListSlowCallsResponse.newBuilder().addNodes(log.thresholds());
     List<SlowCall> calls = new ArrayList<>();
@@ -72,18 +72,16 @@ public final class SlowCalls {
         calls.add(withTimeline(entry));
       }
     }
-    for (Map.Entry<Member, CompletableFuture<byte[]>> one : asked.entrySet()) {
-      try {
-        byte[] bytes = one.getValue().get();
-        context.reserve(bytes.length);
-        ListSlowCallsResponse theirs = ListSlowCallsResponse.parseFrom(bytes);
-        calls.addAll(theirs.getCallsList());
-        reply.addAllNodes(theirs.getNodesList());
-        reply.setHasMore(reply.getHasMore() || theirs.getHasMore());
-      } catch (ExecutionException | InvalidProtocolBufferException silent) {
-        reply.addSilentNodeIds(one.getKey().nodeId());
-      }
+    Broadcast.Outcomes<byte[]> encoded = asked.await();
+    encoded.answers().values().forEach(bytes -> context.reserve(bytes.length));
+    Broadcast.Outcomes<ListSlowCallsResponse> others =
+        encoded.parse(ListSlowCallsResponse::parseFrom);
+    for (ListSlowCallsResponse theirs : others.answers().values()) {
+      calls.addAll(theirs.getCallsList());
+      reply.addAllNodes(theirs.getNodesList());
+      reply.setHasMore(reply.getHasMore() || theirs.getHasMore());
     }
+    reply.addAllSilentNodeIds(others.failedIds()).addAllTooOldNodeIds(others.tooOldIds());
     calls.sort(request.getSlowestFirst() ? SLOWEST_FIRST : NEWEST_FIRST);
     addFirst(calls, request.getLimit() == 0 ? LIMIT_DEFAULT : request.getLimit(), reply, context);
     return Reply.of(reply.build(), context);
@@ -114,23 +112,6 @@ public final class SlowCalls {
         "0 stands for all");
     Check.range(
         FieldPath.of("limit"), request.getLimit(), 0, SlowLog.CALLS_MAX, "0 stands for 100");
-  }
-
-  private Map<Member, CompletableFuture<byte[]>> askOthers(
-      ListSlowCallsRequest request, CallContext context) {
-    long millis = Math.clamp(context.millisLeft() / 2, 1, PEER_MILLIS_MAX);
-    Map<Member, CompletableFuture<byte[]>> asked = new LinkedHashMap<>();
-    for (Member other : members.others()) {
-      asked.put(
-          other,
-          peers.call(
-              other,
-              AdminServiceGrpc.getListSlowCallsMethod(),
-              request.toByteArray(),
-              millis,
-              PeerCalls.NO_LIMIT));
-    }
-    return asked;
   }
 
   private static boolean matches(SlowCall call, ListSlowCallsRequest request) {

@@ -5,6 +5,7 @@ import static io.tideline.server.service.monitor.TrafficHistory.STEP_MILLIS;
 import io.tideline.proto.v1.GetTrafficRequest;
 import io.tideline.proto.v1.GetTrafficResponse;
 import io.tideline.proto.v1.TrafficStep;
+import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerAdmin;
 import io.tideline.server.metrics.RpcMetrics;
@@ -16,8 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 
 /** AdminService.GetTraffic. */
 public final class TrafficCalls {
@@ -45,17 +44,12 @@ public final class TrafficCalls {
     if (request.getSelfOnly()) {
       return Reply.of(reply.addAllSteps(own.steps()).build());
     }
-    Map<String, CompletableFuture<List<TrafficStep>>> asked = new TreeMap<>();
-    members.others().forEach(member -> asked.put(member.nodeId(), peers.traffic(member)));
+    Broadcast<List<TrafficStep>> asked = Broadcast.ask(members.others(), peers::traffic);
     Map<String, List<TrafficStep>> told = new TreeMap<>();
     told.put(members.self().nodeId(), own.steps());
-    for (Map.Entry<String, CompletableFuture<List<TrafficStep>>> one : asked.entrySet()) {
-      try {
-        told.put(one.getKey(), one.getValue().get());
-      } catch (ExecutionException silent) {
-        reply.addSilentNodeIds(one.getKey());
-      }
-    }
+    Broadcast.Outcomes<List<TrafficStep>> others = asked.await();
+    told.putAll(others.answers());
+    reply.addAllSilentNodeIds(others.failedIds()).addAllTooOldNodeIds(others.tooOldIds());
     return Reply.of(reply.addAllSteps(merge(told, now)).build());
   }
 

@@ -10,6 +10,7 @@ import io.tideline.proto.v1.RangeUsage;
 import io.tideline.proto.v1.StoreUsage;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.LocalReplicas;
+import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerAdmin;
 import io.tideline.server.replica.PartitionStatus;
@@ -23,9 +24,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 
 /** AdminService.GetUsage. Each node adds up its own replicas, so only sums cross the network. */
 public final class UsageCalls {
@@ -53,20 +51,17 @@ public final class UsageCalls {
 
   public Reply get(GetUsageRequest request, CallContext context) throws InterruptedException {
     GetUsageResponse.Builder reply = own(request.getStore(), context);
-    Map<String, CompletableFuture<GetUsageResponse>> asked = new TreeMap<>();
-    if (!request.getSelfOnly()) {
-      members.others().forEach(m -> asked.put(m.nodeId(), peers.usage(m, request.getStore())));
-    }
+    Broadcast.Outcomes<GetUsageResponse> others =
+        Broadcast.ask(
+                request.getSelfOnly() ? List.of() : members.others(),
+                member -> peers.usage(member, request.getStore()))
+            .await();
     List<NodeUsage> nodes = new ArrayList<>(reply.getNodesList());
-    for (Map.Entry<String, CompletableFuture<GetUsageResponse>> one : asked.entrySet()) {
-      try {
-        GetUsageResponse told = one.getValue().get();
-        nodes.addAll(told.getNodesList());
-        addSums(reply, told);
-      } catch (ExecutionException silent) {
-        reply.addSilentNodeIds(one.getKey());
-      }
+    for (GetUsageResponse told : others.answers().values()) {
+      nodes.addAll(told.getNodesList());
+      addSums(reply, told);
     }
+    reply.addAllSilentNodeIds(others.failedIds()).addAllTooOldNodeIds(others.tooOldIds());
     nodes.sort(Comparator.comparing(NodeUsage::getNodeId));
     return Reply.of(reply.clearNodes().addAllNodes(nodes).build());
   }

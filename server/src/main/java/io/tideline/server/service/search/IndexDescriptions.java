@@ -9,6 +9,7 @@ import io.tideline.proto.v1.DescribeIndexesResponse;
 import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexReplica;
 import io.tideline.proto.v1.IndexState;
+import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerCalls;
@@ -26,8 +27,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 
 /** SearchService.DescribeIndexes: asks each node that has a replica of the store. */
 public final class IndexDescriptions {
@@ -86,37 +85,33 @@ public final class IndexDescriptions {
   private Map<Place, IndexReplica> ask(
       StoreDescriptor store, List<Place> places, Map<String, String> silent, CallContext context)
       throws Exception {
-    byte[] request =
+    OwnIndexesRequest request =
         OwnIndexesRequest.newBuilder()
             .setStore(store.name())
             .setOptionsRevision(store.optionsRevision())
-            .build()
-            .toByteArray();
+            .build();
     long millis = Math.clamp(context.millisLeft() / 2, 1, ANSWER_MILLIS);
-    Map<String, CompletableFuture<byte[]>> calls = new HashMap<>();
-    for (Member node : members.of(places.stream().map(Place::nodeId).distinct().toList())) {
-      if (!node.equals(members.self())) {
-        calls.put(
-            node.nodeId(),
-            peers.call(
-                node,
-                PartitionSearchServiceGrpc.getDescribeOwnIndexesMethod(),
-                request,
-                millis,
-                PeerCalls.NO_LIMIT));
-      }
-    }
+    List<Member> holders =
+        members.of(places.stream().map(Place::nodeId).distinct().toList()).stream()
+            .filter(node -> !node.equals(members.self()))
+            .toList();
+    Broadcast<byte[]> asked =
+        Broadcast.call(
+            holders,
+            peers,
+            PartitionSearchServiceGrpc.getDescribeOwnIndexesMethod(),
+            request,
+            millis);
     List<IndexReplica> replicas = new ArrayList<>(here.describe(store).getReplicasList());
-    for (Map.Entry<String, CompletableFuture<byte[]>> call : calls.entrySet()) {
-      try {
-        replicas.addAll(
-            DescribeIndexesResponse.parseFrom(context.awaitRead(call.getValue()))
-                .getReplicasList());
-      } catch (ExecutionException e) {
-        silent.put(
-            call.getKey(),
-            String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage()));
-      }
+    Broadcast.Outcomes<DescribeIndexesResponse> others =
+        context.awaitRead(asked.whenDone()).parse(DescribeIndexesResponse::parseFrom);
+    others.answers().values().forEach(answer -> replicas.addAll(answer.getReplicasList()));
+    for (Broadcast.Failed<?> failed : others.failures()) {
+      silent.put(
+          failed.node().nodeId(),
+          failed instanceof Broadcast.TooOld
+              ? failed.why()
+              : String.valueOf(failed.status().asException().getMessage()));
     }
     Map<Place, IndexReplica> told = new HashMap<>();
     replicas.forEach(

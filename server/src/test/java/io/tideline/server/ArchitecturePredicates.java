@@ -13,7 +13,9 @@ import java.time.Clock;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.Timer;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 
 /** The predicates of the architecture rules, for the server and for the other modules alike. */
@@ -27,6 +29,18 @@ public final class ArchitecturePredicates {
           "newSingleThreadExecutor",
           "newSingleThreadScheduledExecutor",
           "newWorkStealingPool");
+
+  private static final Set<String> SLEEPS_AND_TIMERS =
+      Set.of(
+          "sleep",
+          "sleepUninterruptibly",
+          "parkNanos",
+          "parkUntil",
+          "delayedExecutor",
+          "newScheduledThreadPool",
+          "newSingleThreadScheduledExecutor",
+          "scheduleAtFixedRate",
+          "scheduleWithFixedDelay");
 
   private ArchitecturePredicates() {}
 
@@ -59,6 +73,19 @@ public final class ArchitecturePredicates {
             case "now" -> type.getPackageName().equals("java.time") && takesNo(Clock.class, access);
             default -> type.isEquivalentTo(Clock.class) && access.getName().startsWith("system");
           };
+        });
+  }
+
+  public static DescribedPredicate<JavaAccess<?>> sleepOrStartATimer() {
+    return describe(
+        "a thread sleeps, or a timer starts, without the scheduler",
+        access -> {
+          JavaClass type = access.getTargetOwner();
+          return access.getName().equals(CONSTRUCTOR_NAME)
+              ? type.isEquivalentTo(Timer.class)
+                  || type.isEquivalentTo(ScheduledThreadPoolExecutor.class)
+              : SLEEPS_AND_TIMERS.contains(access.getName())
+                  && !type.getPackageName().startsWith("io.tideline");
         });
   }
 

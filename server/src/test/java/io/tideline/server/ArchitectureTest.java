@@ -9,6 +9,7 @@ import static io.tideline.server.ArchitecturePredicates.areClocks;
 import static io.tideline.server.ArchitecturePredicates.areRequestsOrStubs;
 import static io.tideline.server.ArchitecturePredicates.areSeedless;
 import static io.tideline.server.ArchitecturePredicates.readTheMachinesClock;
+import static io.tideline.server.ArchitecturePredicates.sleepOrStartATimer;
 import static io.tideline.server.PackageOrder.PARENT;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
@@ -19,6 +20,10 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.tideline.server.node.TidelineServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -292,6 +297,26 @@ final class ArchitectureTest {
         .accessTargetWhere(readTheMachinesClock())
         .because("tests and the state machines own the time; take a clock as a parameter")
         .check(MAIN);
+  }
+
+  @Test
+  void pausesAndTimersComeFromTheScheduler() throws IOException {
+    List<String> listed =
+        Files.readAllLines(Path.of("src/test/resources/own-timers.txt")).stream()
+            .filter(line -> !line.startsWith("#"))
+            .toList();
+    Set<String> found =
+        MAIN.stream()
+            .filter(type -> type.getAccessesFromSelf().stream().anyMatch(sleepOrStartATimer()))
+            .map(type -> type.getName().substring(SERVER.length() + 1).replaceFirst("\\$.*", ""))
+            .collect(toSet());
+
+    assertThat(found)
+        .as("classes that sleep or start a timer; use clock.Scheduler, which tests can advance")
+        .isSubsetOf(listed);
+    assertThat(listed)
+        .as("own-timers.txt; delete the lines that are not needed any more")
+        .isSubsetOf(found);
   }
 
   @Test

@@ -34,6 +34,7 @@ import io.tideline.server.backup.repository.Tables;
 import io.tideline.server.backup.storage.TargetSettings;
 import io.tideline.server.catalog.Changed;
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.command.AppendResult;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.ReadSettings;
@@ -265,7 +266,7 @@ final class ArchivedCluster implements AutoCloseable {
               return Optional.of(duty);
             },
             host().clock(),
-            MonotonicClock.SYSTEM,
+            Scheduler.REAL,
             () -> intervalMillis,
             backupsWanted::incrementAndGet);
     archive.start();

@@ -6,7 +6,8 @@ import io.tideline.manager.PartitionMembers;
 import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.CatalogOutcome;
 import io.tideline.proto.internal.v1.Erasure;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Backoff;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.RoutedPartition;
 import io.tideline.server.command.Command;
@@ -38,10 +39,10 @@ public final class CatalogLog {
 
   private final CatalogReplica catalog;
   private final RoutedPartition everywhere;
-  private final MonotonicClock monotonic;
+  private final Scheduler scheduler;
 
-  CatalogLog(CatalogReplica catalog, RoutedPartition everywhere, MonotonicClock monotonic) {
-    this.monotonic = monotonic;
+  CatalogLog(CatalogReplica catalog, RoutedPartition everywhere, Scheduler scheduler) {
+    this.scheduler = scheduler;
     this.catalog = catalog;
     this.everywhere = everywhere;
   }
@@ -76,7 +77,7 @@ public final class CatalogLog {
 
   /** As {@link Catalog#erasures}. */
   List<Erasure> erasures() throws IOException, InterruptedException {
-    Timeout deadline = monotonic.after(READY_SECONDS, TimeUnit.SECONDS);
+    Timeout deadline = scheduler.after(READY_SECONDS, TimeUnit.SECONDS);
     while (true) {
       if (everywhere.read(Freshness.LINEARIZABLE).join() instanceof ReadOutcome.Ready(var view)) {
         try (view) {
@@ -86,7 +87,7 @@ public final class CatalogLog {
       if (deadline.isExpired()) {
         throw new IOException("the list of erasures cannot be read: the catalog has no leader");
       }
-      TimeUnit.MILLISECONDS.sleep(READY_RETRY_MILLIS);
+      scheduler.sleep(READY_RETRY_MILLIS);
     }
   }
 
@@ -125,10 +126,10 @@ public final class CatalogLog {
   /** As {@link #change}, but waits for an election. Only a change that was refused is repeated. */
   public WriteOutcome<Changed> changeOnceLed(CatalogChange.Builder change)
       throws InterruptedException {
-    Timeout deadline = monotonic.after(READY_SECONDS, TimeUnit.SECONDS);
+    Timeout deadline = scheduler.after(READY_SECONDS, TimeUnit.SECONDS);
     WriteOutcome<Changed> outcome = change(change);
     while (outcome instanceof WriteOutcome.Refused && !deadline.isExpired()) {
-      TimeUnit.MILLISECONDS.sleep(READY_RETRY_MILLIS);
+      scheduler.sleep(READY_RETRY_MILLIS);
       outcome = change(change);
     }
     return outcome;
@@ -148,13 +149,8 @@ public final class CatalogLog {
 
   /** Waits until this node's image shows what was changed so far. */
   private boolean isHere() throws InterruptedException, ExecutionException {
-    Timeout deadline = monotonic.after(READY_SECONDS, TimeUnit.SECONDS);
-    while (!catalog.leads() && !current().get()) {
-      if (deadline.isExpired()) {
-        return false;
-      }
-      TimeUnit.MILLISECONDS.sleep(READY_RETRY_MILLIS);
-    }
-    return true;
+    Timeout deadline = scheduler.after(READY_SECONDS, TimeUnit.SECONDS);
+    return Backoff.fixed(scheduler, READY_RETRY_MILLIS)
+        .until(deadline, () -> catalog.leads() || current().get());
   }
 }

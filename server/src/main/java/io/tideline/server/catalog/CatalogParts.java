@@ -1,6 +1,6 @@
 package io.tideline.server.catalog;
 
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.cluster.Peers;
 import io.tideline.server.cluster.RoutedPartition;
 import io.tideline.server.cluster.SplitWatch;
@@ -21,7 +21,7 @@ public record CatalogParts(
 
   /** Wires the parts, and connects the node's partitions to them for splits and merges. */
   public static CatalogParts of(
-      CatalogReplica replica, PartitionHost partitions, Peers peers, MonotonicClock monotonic) {
+      CatalogReplica replica, PartitionHost partitions, Peers peers, Scheduler monotonic) {
     RoutedPartition everywhere =
         peers.route(
             PartitionHost.CATALOG_PARTITION,

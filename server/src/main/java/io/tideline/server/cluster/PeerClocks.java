@@ -1,14 +1,12 @@
 package io.tideline.server.cluster;
 
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.clock.Timeout;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,7 +40,7 @@ public final class PeerClocks {
   private final Members members;
   private final NodeHeartbeat heartbeat;
   private final ClusterClock clock;
-  private final MonotonicClock monotonic;
+  private final Scheduler scheduler;
   private final AtomicBoolean asking = new AtomicBoolean();
   private volatile boolean answered;
 
@@ -51,9 +49,8 @@ public final class PeerClocks {
 
   private int looks;
 
-  PeerClocks(
-      Members members, NodeHeartbeat heartbeat, ClusterClock clock, MonotonicClock monotonic) {
-    this.monotonic = monotonic;
+  PeerClocks(Members members, NodeHeartbeat heartbeat, ClusterClock clock, Scheduler scheduler) {
+    this.scheduler = scheduler;
     this.members = members;
     this.heartbeat = heartbeat;
     this.clock = clock;
@@ -76,19 +73,19 @@ public final class PeerClocks {
    * rest of the members gets {@value #MAJORITY_MILLIS} ms to answer as well.
    */
   public void awaitAnswer() throws InterruptedException {
-    Timeout last = monotonic.after(FIRST_ANSWER_MILLIS, TimeUnit.MILLISECONDS);
+    Timeout last = scheduler.after(FIRST_ANSWER_MILLIS, TimeUnit.MILLISECONDS);
     ask().join();
     while (!answered && !members.isAlone()) {
       if (last.isExpired()) {
         LOG.warn("no other member answers; using this machine's clock until one does");
         return;
       }
-      TimeUnit.MILLISECONDS.sleep(FIRST_RETRY_MILLIS);
+      scheduler.sleep(FIRST_RETRY_MILLIS);
       ask().join();
     }
-    Timeout lastOfMajority = monotonic.after(MAJORITY_MILLIS, TimeUnit.MILLISECONDS);
+    Timeout lastOfMajority = scheduler.after(MAJORITY_MILLIS, TimeUnit.MILLISECONDS);
     while (!allAnswered && clock.lagMillis() > 0 && !lastOfMajority.isExpired()) {
-      TimeUnit.MILLISECONDS.sleep(FIRST_RETRY_MILLIS);
+      scheduler.sleep(FIRST_RETRY_MILLIS);
       ask().join();
     }
   }
@@ -99,24 +96,21 @@ public final class PeerClocks {
     if (handshakeMillis == 0) {
       return ask();
     }
-    return CompletableFuture.allOf(
-            members.others().stream()
-                .map(member -> differenceTo(member, handshakeMillis))
-                .toArray(CompletableFuture<?>[]::new))
+    return Broadcast.ask(members.others(), member -> differenceTo(member, handshakeMillis))
+        .whenDone()
         .thenCompose(connected -> ask());
   }
 
   /** Completes when the clock was judged by all who answer within half a second. */
   public CompletableFuture<Void> ask() {
     long steps = clock.steps();
-    List<CompletableFuture<@Nullable Long>> answers = new ArrayList<>();
-    members.others().forEach(member -> answers.add(differenceTo(member, ANSWER_MILLIS)));
-    return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
-        .thenRun(
-            () -> {
+    return Broadcast.ask(members.others(), member -> differenceTo(member, ANSWER_MILLIS))
+        .whenDone()
+        .thenAccept(
+            others -> {
               List<Long> differences =
-                  answers.stream().map(CompletableFuture::join).filter(Objects::nonNull).toList();
-              allAnswered = differences.size() == answers.size();
+                  others.answers().values().stream().flatMap(Optional::stream).toList();
+              allAnswered = differences.size() == others.all().size();
               if (clock.steps() == steps) {
                 clock.judge(differences);
                 answered |= !differences.isEmpty();
@@ -124,22 +118,19 @@ public final class PeerClocks {
             });
   }
 
-  /** How far a member's clock is ahead; null if it does not tell. */
-  private CompletableFuture<@Nullable Long> differenceTo(Member member, long deadlineMillis) {
+  /** How far a member's clock is ahead; empty if its answer took too long. */
+  private CompletableFuture<Optional<Long>> differenceTo(Member member, long deadlineMillis) {
     long askedMillis = clock.machineMillis();
     return heartbeat
         .send(member, deadlineMillis)
-        .<@Nullable Long>thenApply(
+        .thenApply(
             theirMillis -> {
               // It was read somewhere between question and answer. Of one that lay there while this
               // process stood still nobody knows when.
               long tookMillis = clock.machineMillis() - askedMillis;
-              return tookMillis > ANSWER_MILLIS ? null : theirMillis - askedMillis - tookMillis / 2;
-            })
-        .exceptionally(
-            error -> {
-              LOG.debug("cannot get the time of {}", member.nodeId(), error);
-              return null;
+              return tookMillis > ANSWER_MILLIS
+                  ? Optional.empty()
+                  : Optional.of(theirMillis - askedMillis - tookMillis / 2);
             });
   }
 }

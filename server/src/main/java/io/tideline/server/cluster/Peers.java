@@ -5,6 +5,7 @@ import io.tideline.proto.internal.v1.NodeReport;
 import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
 import io.tideline.proto.internal.v1.ReportAnswer;
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.replica.PartitionReplica;
 import java.util.List;
 import java.util.Optional;
@@ -160,8 +161,8 @@ public final class Peers implements AutoCloseable {
   }
 
   /** Has a clock judged by those of the other nodes. */
-  public PeerClocks clocks(ClusterClock clock, NodeHeartbeat heartbeat, MonotonicClock monotonic) {
-    return new PeerClocks(members, heartbeat, clock, monotonic);
+  public PeerClocks clocks(ClusterClock clock, NodeHeartbeat heartbeat, Scheduler scheduler) {
+    return new PeerClocks(members, heartbeat, clock, scheduler);
   }
 
   @Override

@@ -2,7 +2,7 @@ package io.tideline.server.controller;
 
 import io.tideline.server.catalog.CatalogLog;
 import io.tideline.server.catalog.CatalogParts;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.cluster.Joins;
 import io.tideline.server.cluster.LoadReceiver;
 import io.tideline.server.cluster.Peers;
@@ -44,7 +44,7 @@ public final class ControlPlane {
       Peers peers,
       Admission admission,
       InstantSource clock,
-      MonotonicClock monotonic) {
+      Scheduler monotonic) {
     this.log = parts.log();
     this.follower = follower;
     this.workflows =

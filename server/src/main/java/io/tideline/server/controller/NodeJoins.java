@@ -17,7 +17,7 @@ import io.tideline.proto.internal.v1.RemoveNode;
 import io.tideline.server.catalog.CatalogLog;
 import io.tideline.server.catalog.CatalogReplica;
 import io.tideline.server.catalog.Changed;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.Joins;
 import io.tideline.server.cluster.Member;
@@ -57,10 +57,10 @@ final class NodeJoins implements Joins {
   private final CatalogLog log;
   private final CatalogReplica replica;
   private final Peers peers;
-  private final MonotonicClock monotonic;
+  private final Scheduler scheduler;
 
-  NodeJoins(CatalogLog log, CatalogReplica replica, Peers peers, MonotonicClock monotonic) {
-    this.monotonic = monotonic;
+  NodeJoins(CatalogLog log, CatalogReplica replica, Peers peers, Scheduler scheduler) {
+    this.scheduler = scheduler;
     this.log = log;
     this.replica = replica;
     this.peers = peers;
@@ -317,7 +317,7 @@ final class NodeJoins implements Joins {
                     RemoveNode.newBuilder()
                         .setNodeId(nodeId)
                         .addAllPresent(peers.members().asFounders())));
-    Timeout end = monotonic.after(LEAVE_SECONDS, TimeUnit.SECONDS);
+    Timeout end = scheduler.after(LEAVE_SECONDS, TimeUnit.SECONDS);
     while (outcome instanceof WriteOutcome.Applied<Changed> applied
         && applied.result().outcome().hasNodes()
         && peers.members().byId(nodeId).isPresent()) {
@@ -325,7 +325,7 @@ final class NodeJoins implements Joins {
         return new WriteOutcome.Unknown<>(
             "node " + nodeId + " may still be needed; ask again before it is stopped");
       }
-      TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+      scheduler.sleep(LOOK_MILLIS);
     }
     return outcome;
   }

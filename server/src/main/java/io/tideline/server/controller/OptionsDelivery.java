@@ -5,7 +5,8 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.CatalogLog;
 import io.tideline.server.catalog.PartitionRouter;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Backoff;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.command.Command;
@@ -37,15 +38,15 @@ final class OptionsDelivery {
   private final PartitionRouter router;
   private final PartitionHost partitions;
   private final Members members;
-  private final MonotonicClock monotonic;
+  private final Scheduler scheduler;
 
   OptionsDelivery(
       Catalog catalog,
       PartitionRouter router,
       PartitionHost partitions,
       Members members,
-      MonotonicClock monotonic) {
-    this.monotonic = monotonic;
+      Scheduler scheduler) {
+    this.scheduler = scheduler;
     this.catalog = catalog;
     this.router = router;
     this.partitions = partitions;
@@ -71,7 +72,7 @@ final class OptionsDelivery {
   void await(StoreDescriptor store, List<PartitionDescriptor> partitionsOfStore)
       throws IOException, InterruptedException {
     Command command = new Command.SetOptions(CatalogFollower.optionsOf(store));
-    Timeout deadline = monotonic.after(CatalogLog.READY_SECONDS, TimeUnit.SECONDS);
+    Timeout deadline = scheduler.after(CatalogLog.READY_SECONDS, TimeUnit.SECONDS);
     List<Future<?>> asked = new ArrayList<>();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (PartitionDescriptor partition : partitionsOfStore) {
@@ -96,7 +97,8 @@ final class OptionsDelivery {
   private void await(PartitionDescriptor partition, Command command, Timeout deadline)
       throws IOException, InterruptedException, ExecutionException {
     WriteOutcome<CommandResult> outcome = router.routed(partition).execute(command).get();
-    for (int failed = 1; !(outcome instanceof WriteOutcome.Applied); failed++) {
+    Backoff backoff = Backoff.linear(scheduler, RETRY_STEP_MILLIS, CatalogLog.READY_RETRY_MILLIS);
+    while (!(outcome instanceof WriteOutcome.Applied)) {
       if (isSplit(outcome)) {
         List<PartitionDescriptor> successors = successors(partition.partitionId());
         for (PartitionDescriptor successor : successors) {
@@ -110,8 +112,7 @@ final class OptionsDelivery {
         throw new IOException(
             "partition " + partition.partitionId() + " takes no writes: " + outcome);
       }
-      TimeUnit.MILLISECONDS.sleep(
-          Math.min(failed * RETRY_STEP_MILLIS, CatalogLog.READY_RETRY_MILLIS));
+      backoff.pause();
       outcome = router.routed(partition).execute(command).get();
     }
   }

@@ -18,7 +18,8 @@ import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.CatalogLog;
 import io.tideline.server.catalog.Changed;
 import io.tideline.server.catalog.PartitionRouter;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Backoff;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Peers;
@@ -76,7 +77,7 @@ final class PartitionMerges {
   private static final long SEAL_MILLIS = 2_000;
 
   /** A merge that is not decided after so long was left by a node that stopped. */
-  private static final long ABANDONED_MILLIS = 2 * SEAL_MILLIS;
+  static final long ABANDONED_MILLIS = 2 * SEAL_MILLIS;
 
   /** A partition may be without a leader for some elections. */
   private static final long UNSEAL_SECONDS = 30;
@@ -102,8 +103,9 @@ final class PartitionMerges {
   private final ClusterLoad load;
   private final PartitionHost partitions;
   private final Peers peers;
+  private final Supplier<Thresholds> thresholds;
 
-  private final MonotonicClock monotonic;
+  private final Scheduler scheduler;
 
   /** Merges that this node works on. */
   private final Set<Long> busy = ConcurrentHashMap.newKeySet();
@@ -126,16 +128,18 @@ final class PartitionMerges {
       ClusterLoad load,
       PartitionHost partitions,
       Peers peers,
-      MonotonicClock monotonic) {
+      Supplier<Thresholds> thresholds,
+      Scheduler scheduler) {
     this.catalog = catalog;
     this.log = log;
     this.router = router;
     this.options = options;
     this.splits = splits;
     this.load = load;
-    this.monotonic = monotonic;
+    this.scheduler = scheduler;
     this.partitions = partitions;
     this.peers = peers;
+    this.thresholds = thresholds;
   }
 
   /** As {@link Controller#mergePartitions}. */
@@ -182,7 +186,7 @@ final class PartitionMerges {
     Map<Member, ReplicaSeal> others = new HashMap<>();
     for (PartitionDescriptor partition : both) {
       long id = partition.partitionId();
-      Timeout end = monotonic.after(SEAL_MILLIS, TimeUnit.MILLISECONDS);
+      Timeout end = scheduler.after(SEAL_MILLIS, TimeUnit.MILLISECONDS);
       for (Member holder : peers.members().of(partition.replicas())) {
         ReplicaSeal seal = seal(holder, id, end);
         if (seal == null || !seal.unfit().isEmpty()) {
@@ -293,7 +297,7 @@ final class PartitionMerges {
    */
   private @Nullable WriteOutcome<Changed> sealAll(StoreDescriptor store, PartitionMerge merge)
       throws InterruptedException {
-    Timeout end = monotonic.after(SEAL_MILLIS, TimeUnit.MILLISECONDS);
+    Timeout end = scheduler.after(SEAL_MILLIS, TimeUnit.MILLISECONDS);
     for (long id : merge.partitionIds()) {
       PartitionDescriptor partition = store.partition(id).orElseThrow();
       Optional<CommandResult> sealed = write(partition, new Command.Seal(merge.id()), end);
@@ -308,17 +312,15 @@ final class PartitionMerges {
     }
     for (long id : merge.partitionIds()) {
       for (Member holder : peers.members().of(store.partition(id).orElseThrow().replicas())) {
-        while (!isSealed(holder, id, merge.id(), end)) {
-          if (end.isExpired()) {
-            return refused(
-                merge,
-                "the copy of partition "
-                    + id
-                    + " on "
-                    + holder.nodeId()
-                    + " did not confirm in time that it has stopped taking writes");
-          }
-          TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+        if (!Backoff.fixed(scheduler, LOOK_MILLIS)
+            .until(end, () -> isSealed(holder, id, merge.id(), end))) {
+          return refused(
+              merge,
+              "the copy of partition "
+                  + id
+                  + " on "
+                  + holder.nodeId()
+                  + " did not confirm in time that it has stopped taking writes");
         }
       }
     }
@@ -329,7 +331,7 @@ final class PartitionMerges {
   private String silence(PartitionDescriptor partition) throws InterruptedException {
     List<String> silent = new ArrayList<>();
     for (Member holder : peers.members().of(partition.replicas())) {
-      Timeout end = monotonic.after(BLAME_MILLIS, TimeUnit.MILLISECONDS);
+      Timeout end = scheduler.after(BLAME_MILLIS, TimeUnit.MILLISECONDS);
       if (seal(holder, partition.partitionId(), end) == null) {
         silent.add(holder.nodeId());
       }
@@ -384,7 +386,7 @@ final class PartitionMerges {
       if (end.isExpired()) {
         return Optional.empty();
       }
-      TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+      scheduler.sleep(LOOK_MILLIS);
     }
   }
 
@@ -439,7 +441,7 @@ final class PartitionMerges {
 
   /** Lets both take writes again. What cannot be reached is left to {@link #lookAfter}. */
   private void undo(StoreDescriptor store, PartitionMerge merge) throws InterruptedException {
-    Timeout end = monotonic.after(UNSEAL_SECONDS, TimeUnit.SECONDS);
+    Timeout end = scheduler.after(UNSEAL_SECONDS, TimeUnit.SECONDS);
     List<Thread> threads = new ArrayList<>();
     for (long id : merge.partitionIds()) {
       Optional<PartitionDescriptor> sealed =
@@ -511,7 +513,7 @@ final class PartitionMerges {
             .find(partition.partitionId())
             .filter(replica -> replica.leads() && !replica.seal().isOf(merge.id()));
     if (here.isPresent() && !partitions.find(merge.id()).isPresent()) {
-      Timeout end = monotonic.after(SEAL_MILLIS, TimeUnit.MILLISECONDS);
+      Timeout end = scheduler.after(SEAL_MILLIS, TimeUnit.MILLISECONDS);
       SealRecord other = here.get().seal();
       if (other.isInForce()) {
         var _ = write(partition, new Command.Unseal(other.mergeId()), end);
@@ -549,7 +551,7 @@ final class PartitionMerges {
         due.add(() -> alone(merge, () -> undo(store, merge)));
       } else if (leads && !isAligned(store, merge)) {
         // Nobody else goes on when they are together.
-        undecided.put(merge.id(), monotonic.millis() - ABANDONED_MILLIS);
+        undecided.put(merge.id(), scheduler.millis() - abandonedMillis());
         due.add(() -> alone(merge, () -> bringTogether(store, merge, alive.get())));
       } else if (leads && isAbandoned(merge)) {
         due.add(() -> alone(merge, () -> goOn(store, merge)));
@@ -567,7 +569,7 @@ final class PartitionMerges {
 
   /** Whether the two partitions of a merge that has ended need not be kept for its callers. */
   boolean mayForget(PartitionMerge merge) {
-    long now = monotonic.millis();
+    long now = scheduler.millis();
     return now - ended.computeIfAbsent(merge.id(), first -> now) >= TOLD_MILLIS;
   }
 
@@ -631,8 +633,12 @@ final class PartitionMerges {
   }
 
   private boolean isAbandoned(PartitionMerge merge) {
-    long now = monotonic.millis();
-    return now - undecided.computeIfAbsent(merge.id(), first -> now) >= ABANDONED_MILLIS;
+    long now = scheduler.millis();
+    return now - undecided.computeIfAbsent(merge.id(), first -> now) >= abandonedMillis();
+  }
+
+  private long abandonedMillis() {
+    return thresholds.get().mergeAbandonedAfter().toMillis();
   }
 
   /** As {@link #makeHere}, unless this node is already at it. */
@@ -690,7 +696,7 @@ final class PartitionMerges {
     // Read once: until the entry is written another merge may have sealed it.
     long forgotten = replica.seal().mergeId();
     if (Boolean.TRUE.equals(
-            await(log.current(), monotonic.after(SEAL_MILLIS, TimeUnit.MILLISECONDS)))
+            await(log.current(), scheduler.after(SEAL_MILLIS, TimeUnit.MILLISECONDS)))
         && isForgotten(log.stored(), replica)) {
       LOG.warn("partition {} was sealed for an unknown merge and is opened again", id);
       PartitionDescriptor partition = log.stored().partition(id).orElseThrow();
@@ -698,7 +704,7 @@ final class PartitionMerges {
           write(
               partition,
               new Command.Unseal(forgotten),
-              monotonic.after(SEAL_MILLIS, TimeUnit.MILLISECONDS));
+              scheduler.after(SEAL_MILLIS, TimeUnit.MILLISECONDS));
     }
   }
 }

@@ -13,7 +13,8 @@ import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.CatalogLog;
 import io.tideline.server.catalog.Changed;
 import io.tideline.server.catalog.PartitionRouter;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Backoff;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Peers;
@@ -81,7 +82,7 @@ final class PartitionSplits {
   private final PartitionHost partitions;
   private final Peers peers;
   private final Supplier<Thresholds> thresholds;
-  private final MonotonicClock monotonic;
+  private final Scheduler scheduler;
 
   private final HotPartitions hot;
   private final SplitPace pace;
@@ -105,11 +106,11 @@ final class PartitionSplits {
       PartitionHost partitions,
       Peers peers,
       Supplier<Thresholds> thresholds,
-      MonotonicClock monotonic) {
-    this.monotonic = monotonic;
-    this.pace = new SplitPace(monotonic);
+      Scheduler scheduler) {
+    this.scheduler = scheduler;
+    this.pace = new SplitPace(scheduler);
     this.thresholds = thresholds;
-    this.hot = new HotPartitions(() -> thresholds.get().splitLoad(), monotonic);
+    this.hot = new HotPartitions(() -> thresholds.get().splitLoad(), scheduler);
     this.catalog = catalog;
     this.log = log;
     this.router = router;
@@ -166,11 +167,10 @@ final class PartitionSplits {
       WriteOutcome<CommandResult> asked =
           router.routed(partition).execute(new Command.Flush()).get();
       if (asked instanceof WriteOutcome.Applied<CommandResult> applied && here.isPresent()) {
-        Timeout end = monotonic.after(FLUSH_SECONDS, TimeUnit.SECONDS);
-        while (here.get().status().durable().position().index() < applied.position()
-            && !end.isExpired()) {
-          TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
-        }
+        Timeout end = scheduler.after(FLUSH_SECONDS, TimeUnit.SECONDS);
+        Backoff.fixed(scheduler, RETRY_MILLIS)
+            .until(
+                end, () -> here.get().status().durable().position().index() >= applied.position());
       }
     } catch (ExecutionException e) {
       throw new IllegalStateException("a defect while asking for a flush", e.getCause());
@@ -181,7 +181,7 @@ final class PartitionSplits {
   private void cut(PartitionDescriptor partition) throws IOException, InterruptedException {
     PartitionSplit split = Objects.requireNonNull(partition.split());
     Command command = new Command.Split(split.splitPoints(), split.firstPartitionId());
-    Timeout end = monotonic.after(STEP_SECONDS, TimeUnit.SECONDS);
+    Timeout end = scheduler.after(STEP_SECONDS, TimeUnit.SECONDS);
     while (true) {
       WriteOutcome<CommandResult> outcome;
       try {
@@ -199,7 +199,7 @@ final class PartitionSplits {
         throw new IOException(
             "partition " + partition.partitionId() + " takes no writes: " + outcome);
       }
-      TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+      scheduler.sleep(RETRY_MILLIS);
     }
   }
 
@@ -286,7 +286,7 @@ final class PartitionSplits {
   /** Whether a node with a copy has too many partitions for a split by load; says so at times. */
   private boolean isCrowded(PartitionReplica replica) {
     Optional<String> node = LoadSplit.crowdedNode(catalog.image(), replica.partitionId());
-    long now = monotonic.millis();
+    long now = scheduler.millis();
     if (node.isPresent() && now >= quietUntilMillis) {
       quietUntilMillis = now + CROWDED_QUIET_MILLIS;
       LOG.warn(

@@ -9,7 +9,8 @@ import io.tideline.proto.internal.v1.MoveStage;
 import io.tideline.proto.internal.v1.MoveStep;
 import io.tideline.server.catalog.CatalogLog;
 import io.tideline.server.catalog.Changed;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Backoff;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Peers;
@@ -74,7 +75,7 @@ final class ReplicaMoves {
   private final Peers peers;
   private final String nodeId;
   private final CopyRenewals renewals;
-  private final MonotonicClock monotonic;
+  private final Scheduler scheduler;
 
   /** By partition; each is used by the thread that is at work on it. */
   private final Map<Long, CopyProgress> copies = new ConcurrentHashMap<>();
@@ -82,8 +83,8 @@ final class ReplicaMoves {
   /** Partitions that a thread is at work on here. */
   private final Set<Long> busy = ConcurrentHashMap.newKeySet();
 
-  ReplicaMoves(CatalogLog log, PartitionHost partitions, Peers peers, MonotonicClock monotonic) {
-    this.monotonic = monotonic;
+  ReplicaMoves(CatalogLog log, PartitionHost partitions, Peers peers, Scheduler scheduler) {
+    this.scheduler = scheduler;
     this.log = log;
     this.partitions = partitions;
     this.peers = peers;
@@ -123,10 +124,9 @@ final class ReplicaMoves {
 
   /** The catalog does not tell of a hand-over, and the next look comes up to a second later. */
   private void awaitHandOver(long id) throws InterruptedException {
-    Timeout end = monotonic.after(HAND_OVER_MILLIS, TimeUnit.MILLISECONDS);
-    while (!end.isExpired() && !leads(id) && isAboutToLead(id)) {
-      TimeUnit.MILLISECONDS.sleep(HAND_OVER_LOOK_MILLIS);
-    }
+    Timeout end = scheduler.after(HAND_OVER_MILLIS, TimeUnit.MILLISECONDS);
+    Backoff.fixed(scheduler, HAND_OVER_LOOK_MILLIS)
+        .until(end, () -> leads(id) || !isAboutToLead(id));
   }
 
   private boolean isAboutToLead(long id) {
@@ -186,7 +186,7 @@ final class ReplicaMoves {
       }
       ReplicaMove move = present.get().move();
       if (move == null) {
-        TimeUnit.MILLISECONDS.sleep(RENEWAL_LOOK_MILLIS);
+        scheduler.sleep(RENEWAL_LOOK_MILLIS);
         continue;
       }
       GroupMembers.@Nullable Name from = name(present.get(), move.from());
@@ -222,7 +222,7 @@ final class ReplicaMoves {
                   needed);
               told = needed;
             }
-            TimeUnit.MILLISECONDS.sleep(NEEDED_MILLIS);
+            scheduler.sleep(NEEDED_MILLIS);
             continue;
           }
           if (here.get().replaceMember(from, to, true) == Replacement.REPLACED) {
@@ -245,7 +245,7 @@ final class ReplicaMoves {
         case GIVEN_UP, REPLACED, UNRECOGNIZED ->
             throw new IllegalStateException("a move at stage " + move.stage());
       }
-      TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+      scheduler.sleep(LOOK_MILLIS);
     }
   }
 
@@ -256,7 +256,7 @@ final class ReplicaMoves {
         (partition, known) ->
             known != null && known.isOf(incarnation)
                 ? known
-                : new CopyProgress(incarnation, monotonic));
+                : new CopyProgress(incarnation, scheduler));
   }
 
   /** As {@link FewerCopies#obstacle}, of a copy that nothing comes in the place of. */

@@ -10,7 +10,7 @@ import io.tideline.proto.internal.v1.RestoredStores;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.catalog.CatalogLog;
 import io.tideline.server.catalog.Changed;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.replica.WriteOutcome;
 import java.io.IOException;
@@ -47,7 +47,7 @@ public final class StoreRestores {
   private final OptionsDelivery options;
   private final String self;
   private final InstantSource clock;
-  private final MonotonicClock monotonic;
+  private final Scheduler scheduler;
 
   /** Ids of the restores that run on this node, which their stores have as request id. */
   private final Set<String> running = ConcurrentHashMap.newKeySet();
@@ -59,12 +59,12 @@ public final class StoreRestores {
       OptionsDelivery options,
       String self,
       InstantSource clock,
-      MonotonicClock monotonic) {
+      Scheduler scheduler) {
     this.log = log;
     this.options = options;
     this.self = self;
     this.clock = clock;
-    this.monotonic = monotonic;
+    this.scheduler = scheduler;
   }
 
   /** Begins a restore on this node. The caller closes it. */
@@ -102,10 +102,10 @@ public final class StoreRestores {
 
     /** Makes a change of the catalog that may be repeated, until its outcome is known. */
     public WriteOutcome<Changed> persist(CatalogChange.Builder change) throws InterruptedException {
-      Timeout deadline = monotonic.after(CatalogLog.READY_SECONDS, TimeUnit.SECONDS);
+      Timeout deadline = scheduler.after(CatalogLog.READY_SECONDS, TimeUnit.SECONDS);
       WriteOutcome<Changed> worst = log.change(change);
       while (!(worst instanceof WriteOutcome.Applied) && !deadline.isExpired()) {
-        TimeUnit.MILLISECONDS.sleep(CatalogLog.READY_RETRY_MILLIS);
+        scheduler.sleep(CatalogLog.READY_RETRY_MILLIS);
         WriteOutcome<Changed> next = log.change(change);
         // A refusal says nothing of an earlier attempt.
         if (!(worst instanceof WriteOutcome.Unknown && next instanceof WriteOutcome.Refused)) {

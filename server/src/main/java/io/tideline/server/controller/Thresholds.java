@@ -12,6 +12,8 @@ import java.time.Duration;
  * @param timelineEntriesMax entries a second that one timeline may get; 0 for any number
  * @param replaceAfter how long a node is silent before its copies are made elsewhere; 0 for ever
  * @param mergeAfter how long neighbours are small and quiet before they are merged; 0 for never
+ * @param mergeAbandonedAfter how long a merge stays undecided before the catalog's leader takes it
+ *     over
  */
 public record Thresholds(
     Duration dropGrace,
@@ -19,4 +21,24 @@ public record Thresholds(
     long splitLoad,
     long timelineEntriesMax,
     Duration replaceAfter,
-    Duration mergeAfter) {}
+    Duration mergeAfter,
+    Duration mergeAbandonedAfter) {
+
+  /** With the usual time for abandoned merges, which has no setting. */
+  public Thresholds(
+      Duration dropGrace,
+      long splitBytes,
+      long splitLoad,
+      long timelineEntriesMax,
+      Duration replaceAfter,
+      Duration mergeAfter) {
+    this(
+        dropGrace,
+        splitBytes,
+        splitLoad,
+        timelineEntriesMax,
+        replaceAfter,
+        mergeAfter,
+        Duration.ofMillis(PartitionMerges.ABANDONED_MILLIS));
+  }
+}

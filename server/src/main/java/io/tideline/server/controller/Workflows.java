@@ -4,7 +4,7 @@ import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.CatalogLog;
 import io.tideline.server.catalog.CatalogParts;
 import io.tideline.server.catalog.PartitionRouter;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.Peers;
 import io.tideline.server.heat.HeatRecorder;
@@ -46,7 +46,7 @@ record Workflows(
       Admission admission,
       ControllerThreads threads,
       InstantSource clock,
-      MonotonicClock monotonic) {
+      Scheduler monotonic) {
     Catalog catalog = parts.catalog();
     CatalogLog log = parts.log();
     PartitionRouter router = parts.router();
@@ -59,7 +59,16 @@ record Workflows(
             catalog, log, router, options, partitions, peers, thresholds, monotonic);
     PartitionMerges merges =
         new PartitionMerges(
-            catalog, log, router, options, splits, reports.load(), partitions, peers, monotonic);
+            catalog,
+            log,
+            router,
+            options,
+            splits,
+            reports.load(),
+            partitions,
+            peers,
+            thresholds,
+            monotonic);
     MoveScheduler scheduler =
         new MoveScheduler(
             log,

@@ -9,7 +9,8 @@ import io.tideline.proto.internal.v1.OpenErasure;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.Changed;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Periodic;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.controller.Controller;
 import io.tideline.server.replica.WriteOutcome;
@@ -23,6 +24,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,13 +69,16 @@ public final class Eraser implements AutoCloseable {
   private final ErasureRounds.Cluster cluster;
   private final OwnFiles files;
   private final BooleanSupplier leadsCatalog;
-  private final MonotonicClock monotonic;
+  private final Scheduler scheduler;
   private final SecureRandom random = new SecureRandom();
   private final ExecutorService threads =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("erasure-", 0).factory());
 
   /** By store id. Guarded by this. */
   private final Map<Long, Work> working = new HashMap<>();
+
+  /** Set once, by {@link #start}. */
+  private volatile @Nullable Periodic watch;
 
   /** The work on the erasures of one store. Guarded by the eraser. */
   private static final class Work {
@@ -89,13 +94,13 @@ public final class Eraser implements AutoCloseable {
       ErasureRounds.Cluster cluster,
       OwnFiles files,
       BooleanSupplier leadsCatalog,
-      MonotonicClock monotonic) {
+      Scheduler scheduler) {
     this.catalog = cluster.catalog();
     this.controller = cluster.controller();
     this.cluster = cluster;
     this.files = files;
     this.leadsCatalog = leadsCatalog;
-    this.monotonic = monotonic;
+    this.scheduler = scheduler;
   }
 
   public OwnFiles files() {
@@ -107,8 +112,8 @@ public final class Eraser implements AutoCloseable {
    * before the node serves.
    */
   public void start() throws InterruptedException {
-    Timeout forOthers = monotonic.after(START_WAIT_SECONDS, TimeUnit.SECONDS);
-    Timeout forDisks = monotonic.after(START_WORK_MINUTES, TimeUnit.MINUTES);
+    Timeout forOthers = scheduler.after(START_WAIT_SECONDS, TimeUnit.SECONDS);
+    Timeout forDisks = scheduler.after(START_WORK_MINUTES, TimeUnit.MINUTES);
     for (long storeId : storeIds()) {
       LOG.info("an erasure in store {} is open; this node does its part before it serves", storeId);
       ErasureRounds rounds = new ErasureRounds(storeId, cluster, files);
@@ -119,10 +124,10 @@ public final class Eraser implements AutoCloseable {
               storeId);
           break;
         }
-        TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+        scheduler.sleep(PAUSE_MILLIS);
       }
     }
-    threads.execute(this::watch);
+    watch = scheduler.repeat(Thread.ofVirtual().name("erasure-watch"), 0, LOOK_MILLIS, this::poll);
   }
 
   /** Its partitions are closed: nobody can read them, and nothing can be cleared. */
@@ -143,18 +148,11 @@ public final class Eraser implements AutoCloseable {
         .toList();
   }
 
-  private void watch() {
-    try {
-      while (true) {
-        List<Long> storeIds = storeIds();
-        files.retain(storeIds);
-        if (leadsCatalog.getAsBoolean()) {
-          storeIds.forEach(this::workOn);
-        }
-        TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
-      }
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt(); // The node stops.
+  private void poll() {
+    List<Long> storeIds = storeIds();
+    files.retain(storeIds);
+    if (leadsCatalog.getAsBoolean()) {
+      storeIds.forEach(this::workOn);
     }
   }
 
@@ -186,10 +184,10 @@ public final class Eraser implements AutoCloseable {
    */
   public synchronized Optional<Progress> await(long storeId, long erasureId, long millis)
       throws InterruptedException {
-    Timeout end = monotonic.after(millis, TimeUnit.MILLISECONDS);
+    Timeout end = scheduler.after(millis, TimeUnit.MILLISECONDS);
     Work work = workOn(storeId);
     work.wantedUntilMillis =
-        Math.max(work.wantedUntilMillis, monotonic.millis() + millis + WANTED_MILLIS);
+        Math.max(work.wantedUntilMillis, scheduler.millis() + millis + WANTED_MILLIS);
     work.isRoundWanted = true;
     notifyAll();
     long earlierRounds = work.roundsBegun;
@@ -241,7 +239,7 @@ public final class Eraser implements AutoCloseable {
 
   /** False if the work is over here. */
   private synchronized boolean beginRound(long storeId, Work work) {
-    boolean isWanted = leadsCatalog.getAsBoolean() || monotonic.millis() < work.wantedUntilMillis;
+    boolean isWanted = leadsCatalog.getAsBoolean() || scheduler.millis() < work.wantedUntilMillis;
     if (!isWanted || catalog.image().erasures().open(storeId).isEmpty()) {
       working.remove(storeId);
       return false;
@@ -256,11 +254,16 @@ public final class Eraser implements AutoCloseable {
     work.progressRound = work.roundsBegun;
     notifyAll();
     Timeout end =
-        monotonic.after(
+        scheduler.after(
             progress.isBlocked() ? BLOCKED_PAUSE_MILLIS : PAUSE_MILLIS, TimeUnit.MILLISECONDS);
     while (!work.isRoundWanted && !end.isExpired()) {
       wait(PAUSE_MILLIS);
     }
+  }
+
+  /** What the erasures of a store wait for; empty unless this node works on them. */
+  public synchronized Optional<Progress> progress(long storeId) {
+    return Optional.ofNullable(working.get(storeId)).map(work -> work.progress);
   }
 
   /** What an operator should see to: the erasures that this node works on in vain. */
@@ -285,6 +288,10 @@ public final class Eraser implements AutoCloseable {
   public void close() {
     synchronized (this) {
       threads.shutdownNow();
+    }
+    if (watch != null) {
+      watch.cancel();
+      watch.close();
     }
     threads.close();
     files.close();

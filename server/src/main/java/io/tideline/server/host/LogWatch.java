@@ -1,11 +1,11 @@
 package io.tideline.server.host;
 
+import io.tideline.server.clock.Periodic;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.replica.Admission;
 import io.tideline.server.replica.Refusal;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,8 +25,9 @@ final class LogWatch implements AutoCloseable {
   private final Admission admission;
   private final LongSupplier hungMillis;
   private final Runnable handOver;
-  private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("log-watch").factory());
+
+  /** Set once, by {@link #start}. */
+  private volatile @Nullable Periodic timer;
 
   /** Whether there was trouble at the last look. */
   private boolean isTold;
@@ -41,32 +42,31 @@ final class LogWatch implements AutoCloseable {
     this.handOver = handOver;
   }
 
-  void start() {
-    var _ =
-        timer.scheduleWithFixedDelay(this::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+  void start(Scheduler scheduler) {
+    timer =
+        scheduler.repeat(
+            Thread.ofVirtual().name("log-watch"), LOOK_MILLIS, LOOK_MILLIS, this::look);
   }
 
   private void look() {
-    try {
-      admission.sampledLog(hungMillis.getAsLong());
-      Refusal trouble = admission.logTrouble();
-      if (trouble != null) {
-        // First: this node's own log file may be on that disk.
-        handOver.run();
-        if (!isTold) {
-          LOG.warn("writes are refused: {}", trouble.detail());
-        }
-      } else if (isTold) {
-        LOG.info("the disk of the log keeps up again");
+    admission.sampledLog(hungMillis.getAsLong());
+    Refusal trouble = admission.logTrouble();
+    if (trouble != null) {
+      // First: this node's own log file may be on that disk.
+      handOver.run();
+      if (!isTold) {
+        LOG.warn("writes are refused: {}", trouble.detail());
       }
-      isTold = trouble != null;
-    } catch (RuntimeException e) {
-      LOG.error("the disk of the log could not be looked at", e);
+    } else if (isTold) {
+      LOG.info("the disk of the log keeps up again");
     }
+    isTold = trouble != null;
   }
 
   @Override
   public void close() {
-    timer.shutdownNow();
+    if (timer != null) {
+      timer.cancel();
+    }
   }
 }

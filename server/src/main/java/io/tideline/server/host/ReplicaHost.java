@@ -11,7 +11,7 @@ import io.tideline.server.catalog.CatalogParts;
 import io.tideline.server.catalog.CatalogReplica;
 import io.tideline.server.catalog.LocalReplicas;
 import io.tideline.server.catalog.PartitionRouter;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.cluster.ClusterLogs;
@@ -111,7 +111,7 @@ public final class ReplicaHost implements AutoCloseable {
 
   private final HostSettings settings;
   private final Consumer<Throwable> fatal;
-  private final MonotonicClock monotonic = MonotonicClock.SYSTEM;
+  private final Scheduler monotonic = Scheduler.REAL;
 
   /** After what the node must not go on; null while it may. */
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
@@ -331,7 +331,7 @@ public final class ReplicaHost implements AutoCloseable {
    * @param givesUpOnlyCopies whether a member on a new disk goes on without what only its last had
    */
   public void serve(boolean givesUpOnlyCopies) throws IOException, InterruptedException {
-    logWatch.start();
+    logWatch.start(monotonic);
     upkeep.sampleDisk(logSpaceLow.get());
     if (givesUpOnlyCopies && !settings.members().isAlone()) {
       LOG.warn(
@@ -355,7 +355,7 @@ public final class ReplicaHost implements AutoCloseable {
     clocks.awaitAnswer();
     requireNewestData();
     while (!control.disk().tellIfNew()) {
-      TimeUnit.MILLISECONDS.sleep(DISK_RETRY_MILLIS);
+      monotonic.sleep(DISK_RETRY_MILLIS);
       awaitCatalog();
     }
     control.loop().resume();
@@ -418,7 +418,7 @@ public final class ReplicaHost implements AutoCloseable {
             Joins.IF_MOST_DISKS_ARE_LOST);
         inquiry.requireMember();
       }
-      TimeUnit.MILLISECONDS.sleep(CATALOG_RETRY_MILLIS);
+      monotonic.sleep(CATALOG_RETRY_MILLIS);
     }
   }
 

@@ -10,7 +10,7 @@ import io.tideline.server.backup.create.Backups;
 import io.tideline.server.backup.create.Cluster;
 import io.tideline.server.backup.create.Timetable;
 import io.tideline.server.backup.storage.TargetName;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.cluster.ReplicaSnapshots;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.LiveConfig;
@@ -41,7 +41,7 @@ final class BackupSetup {
   private final BackupOverview overview;
   private volatile BackupSettings settings;
 
-  BackupSetup(LiveConfig live, ReplicaHost host, MonotonicClock monotonic) {
+  BackupSetup(LiveConfig live, ReplicaHost host, Scheduler monotonic) {
     Cluster cluster =
         new Cluster(
             host.catalog(),

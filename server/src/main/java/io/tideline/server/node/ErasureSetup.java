@@ -6,7 +6,7 @@ import io.tideline.server.access.AuditRedaction;
 import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.backup.repository.ErasureCopies;
 import io.tideline.server.backup.repository.Repository;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.config.ConfigException;
 import io.tideline.server.config.LiveConfig;
 import io.tideline.server.config.NodeConfig;
@@ -27,7 +27,7 @@ final class ErasureSetup {
   private ErasureSetup() {}
 
   static Eraser eraser(
-      LiveConfig live, ReplicaHost host, Doorkeeper door, SlowLog slowLog, MonotonicClock monotonic)
+      LiveConfig live, ReplicaHost host, Doorkeeper door, SlowLog slowLog, Scheduler monotonic)
       throws ConfigException {
     OwnFiles files =
         new OwnFiles(

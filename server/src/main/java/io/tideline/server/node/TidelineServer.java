@@ -9,6 +9,7 @@ import io.tideline.manager.NodePlace;
 import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.backup.restore.Restores;
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.cluster.ClusterClock;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
@@ -71,7 +72,7 @@ public final class TidelineServer implements AutoCloseable {
 
   private final LiveConfig live;
   private final InstantSource clock;
-  private final MonotonicClock monotonic = MonotonicClock.SYSTEM;
+  private final Scheduler monotonic = Scheduler.REAL;
 
   /** What {@link ClusterClock} measures with. A test may advance it without firing any timeout. */
   private final MonotonicClock expiryTimer;

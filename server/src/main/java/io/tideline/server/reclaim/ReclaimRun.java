@@ -5,7 +5,8 @@ import io.tideline.lsm.ReclaimScope;
 import io.tideline.lsm.Reclaimed;
 import io.tideline.manager.CatalogImage;
 import io.tideline.manager.StoreDescriptor;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Backoff;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.PartitionReplica;
@@ -53,10 +54,7 @@ final class ReclaimRun {
    * @param cleaned the widest scope in which each open engine was reclaimed, with its indexes
    */
   record Shared(
-      NodeFiles node,
-      Semaphore turns,
-      Map<Engine, ReclaimScope> cleaned,
-      MonotonicClock monotonic) {}
+      NodeFiles node, Semaphore turns, Map<Engine, ReclaimScope> cleaned, Scheduler scheduler) {}
 
   private final Shared shared;
   private final NodeFiles node;
@@ -75,8 +73,8 @@ final class ReclaimRun {
   }
 
   void run() throws InterruptedException {
-    Pause pause = Pause.polling();
-    Timeout logPatience = shared.monotonic.after(LOG_PATIENCE_SECONDS, TimeUnit.SECONDS);
+    Backoff poll = ReplicaReclaim.polling(shared.scheduler);
+    Timeout logPatience = shared.scheduler.after(LOG_PATIENCE_SECONDS, TimeUnit.SECONDS);
     int doneAtLastLog = 0;
     while (!job.isDone()) {
       try {
@@ -86,19 +84,19 @@ final class ReclaimRun {
         if (isAll || (done > doneAtLastLog && isStuck(obstacles) && logPatience.isExpired())) {
           besides = besides.plus(node.log().reclaim().get());
           doneAtLastLog = done;
-          logPatience = shared.monotonic.after(LOG_PATIENCE_SECONDS, TimeUnit.SECONDS);
+          logPatience = shared.scheduler.after(LOG_PATIENCE_SECONDS, TimeUnit.SECONDS);
         }
         if (isAll) {
           report(obstacles);
           job.complete(job.progress().reclaimed());
         } else {
-          pause.take();
+          poll.pause();
         }
       } catch (IOException | ExecutionException e) {
         Throwable cause =
             e instanceof ExecutionException && e.getCause() != null ? e.getCause() : e;
         report(List.of(cause.toString()));
-        TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+        shared.scheduler.sleep(RETRY_MILLIS);
       }
     }
   }
@@ -168,7 +166,8 @@ final class ReclaimRun {
       return;
     }
     ReplicaReclaim reclaim =
-        new ReplicaReclaim(node, replica, through, target.scope, shared.turns, job::isDone);
+        new ReplicaReclaim(
+            node, replica, through, target.scope, shared.turns, shared.scheduler, job::isDone);
     replicas.put(id, reclaim);
     var _ =
         Thread.ofVirtual()

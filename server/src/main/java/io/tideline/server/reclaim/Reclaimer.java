@@ -5,7 +5,7 @@ import io.tideline.lsm.ReclaimScope;
 import io.tideline.manager.CatalogImage;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.StoreState;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.reclaim.ReclaimRun.Target;
 import io.tideline.server.replica.PartitionReplica;
@@ -39,14 +39,14 @@ public final class Reclaimer implements AutoCloseable {
   private final Set<ReclaimJob> jobs = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
-  public Reclaimer(NodeFiles node, MonotonicClock monotonic) {
+  public Reclaimer(NodeFiles node, Scheduler scheduler) {
     this.node = node;
     this.shared =
         new ReclaimRun.Shared(
             node,
             new Semaphore(REPLICAS_AT_ONCE, true),
             new MapMaker().weakKeys().makeMap(),
-            monotonic);
+            scheduler);
   }
 
   /** Reclaims everything that was removed from the catalog at or before a log index. */

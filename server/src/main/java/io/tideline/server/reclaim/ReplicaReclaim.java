@@ -4,6 +4,8 @@ import io.tideline.lsm.Engine;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.ReclaimScope;
 import io.tideline.lsm.Reclaimed;
+import io.tideline.server.clock.Backoff;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.replica.Freshness;
 import io.tideline.server.replica.PartitionReplica;
 import io.tideline.server.replica.ReadOutcome;
@@ -17,7 +19,6 @@ import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +53,7 @@ final class ReplicaReclaim {
   private final Engine engine;
   private final ReclaimScope scope;
   private final Semaphore turns;
+  private final Scheduler scheduler;
   private final BooleanSupplier isAbandoned;
 
   private long throughIndex;
@@ -71,6 +73,7 @@ final class ReplicaReclaim {
       long throughIndex,
       ReclaimScope scope,
       Semaphore turns,
+      Scheduler scheduler,
       BooleanSupplier isAbandoned) {
     this.node = node;
     this.replica = replica;
@@ -78,7 +81,13 @@ final class ReplicaReclaim {
     this.throughIndex = throughIndex;
     this.scope = scope;
     this.turns = turns;
+    this.scheduler = scheduler;
     this.isAbandoned = isAbandoned;
+  }
+
+  /** For a condition that is cheap to ask for, and often true within milliseconds. */
+  static Backoff polling(Scheduler scheduler) {
+    return Backoff.exponential(scheduler, 2, 500);
   }
 
   Engine engine() {
@@ -104,7 +113,7 @@ final class ReplicaReclaim {
   }
 
   void run() {
-    Pause retry = new Pause(RETRY_MILLIS_MIN, RETRY_MILLIS_MAX);
+    Backoff retry = Backoff.exponential(scheduler, RETRY_MILLIS_MIN, RETRY_MILLIS_MAX);
     try {
       while (!isDone && isWanted()) {
         try {
@@ -112,7 +121,7 @@ final class ReplicaReclaim {
           isDone = true;
         } catch (IOException | ExecutionException | RuntimeException e) {
           failed(e instanceof ExecutionException && e.getCause() != null ? e.getCause() : e);
-          retry.take();
+          retry.pause();
         }
       }
     } catch (InterruptedException e) {
@@ -199,13 +208,13 @@ final class ReplicaReclaim {
   /** Each cut gives up the entries that were flushed at the one before. */
   private void cutLog() throws ExecutionException, InterruptedException {
     if (hasLog() && replica.leads() && replica.voters().size() > 1) {
-      TimeUnit.MILLISECONDS.sleep(FOLLOWER_MILLIS);
+      scheduler.sleep(FOLLOWER_MILLIS);
     }
-    Pause pause = new Pause(10, RETRY_MILLIS_MAX);
+    Backoff poll = Backoff.exponential(scheduler, 10, RETRY_MILLIS_MAX);
     while (hasLog()) {
       requireWanted();
       replica.flushAndCutLog().get();
-      pause.take();
+      poll.pause();
     }
   }
 
@@ -215,11 +224,11 @@ final class ReplicaReclaim {
 
   private void await(String otherwise, Condition condition)
       throws IOException, InterruptedException {
-    Pause pause = Pause.polling();
+    Backoff poll = polling(scheduler);
     while (!condition.holds()) {
       requireWanted();
       waitsFor = otherwise;
-      pause.take();
+      poll.pause();
     }
     if (waitsFor.equals(otherwise)) {
       waitsFor = "";

@@ -1,5 +1,7 @@
 package io.tideline.server.tls;
 
+import io.tideline.server.clock.Periodic;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.tls.ClusterTrust.Expected;
 import java.nio.file.Path;
@@ -10,9 +12,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
@@ -46,8 +45,7 @@ public final class NodeTls implements AutoCloseable {
   private final Optional<Path> publicFolder;
   private final InstantSource clock;
   private final Refusals refusals;
-  private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("tls-reload").factory());
+  private final Periodic timer;
 
   /** Written under the lock of this. */
   private volatile InUse inUse;
@@ -59,12 +57,19 @@ public final class NodeTls implements AutoCloseable {
   private volatile @Nullable Impostor impostor;
 
   private NodeTls(
-      Path folder, Optional<Path> publicFolder, InstantSource clock, NodeMaterial material) {
+      Path folder,
+      Optional<Path> publicFolder,
+      InstantSource clock,
+      NodeMaterial material,
+      long periodMillis) {
     this.folder = folder;
     this.publicFolder = publicFolder;
     this.clock = clock;
     this.refusals = new Refusals(clock);
     this.inUse = inUse(material, refusals);
+    this.timer =
+        Scheduler.REAL.repeat(
+            Thread.ofVirtual().name("tls-reload"), periodMillis, periodMillis, this::reload);
   }
 
   /**
@@ -79,11 +84,7 @@ public final class NodeTls implements AutoCloseable {
       Path folder, Optional<Path> publicFolder, String nodeId, Duration period, InstantSource clock)
       throws TlsException {
     NodeMaterial material = NodeMaterial.read(folder, publicFolder, nodeId, clock.instant());
-    NodeTls tls = new NodeTls(folder, publicFolder, clock, material);
-    var _ =
-        tls.timer.scheduleWithFixedDelay(
-            tls::reload, period.toMillis(), period.toMillis(), TimeUnit.MILLISECONDS);
-    return tls;
+    return new NodeTls(folder, publicFolder, clock, material, period.toMillis());
   }
 
   /** Whom the node's certificate names; never changes. */
@@ -265,6 +266,6 @@ public final class NodeTls implements AutoCloseable {
 
   @Override
   public void close() {
-    timer.shutdownNow();
+    timer.cancel();
   }
 }

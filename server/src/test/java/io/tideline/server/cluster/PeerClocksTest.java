@@ -4,17 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.Server;
+import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
 import io.tideline.proto.internal.v1.TellTimeRequest;
 import io.tideline.proto.internal.v1.TellTimeResponse;
 import io.tideline.server.FreePorts;
+import io.tideline.server.clock.ManualScheduler;
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AutoClose;
@@ -68,7 +72,7 @@ final class PeerClocksTest {
   @Test
   void aStartDoesNotGoOnWithAnswersThatCameAcrossAStep() throws Exception {
     others.start();
-    PeerClocks clocks = new PeerClocks(members, heartbeat, clock, MonotonicClock.SYSTEM);
+    PeerClocks clocks = new PeerClocks(members, heartbeat, clock, Scheduler.REAL);
     long month = Duration.ofDays(31).toMillis();
     othersStep.set(-month);
     whenAsked =
@@ -82,12 +86,36 @@ final class PeerClocksTest {
     assertThat(clock.aheadMillis()).isZero();
   }
 
+  @Test
+  void aStartAsksAgainForTenSecondsAndThenGoesOn() throws Exception {
+    others.start();
+    whenAsked =
+        () -> {
+          throw Status.UNAVAILABLE.asRuntimeException();
+        };
+    ManualScheduler scheduler = new ManualScheduler();
+    PeerClocks clocks = new PeerClocks(members, heartbeat, clock, scheduler);
+    FutureTask<Long> start =
+        new FutureTask<>(
+            () -> {
+              clocks.awaitAnswer();
+              return scheduler.millis();
+            });
+    Thread.ofVirtual().name("start").start(start);
+
+    assertThat(scheduler.awaitPauses(1)).containsExactly(20L);
+    scheduler.advance(9_980);
+    assertThat(scheduler.skipPause()).isEqualTo(20);
+
+    assertThat(start.get()).isEqualTo(10_000);
+  }
+
   /** What it writes with their former time expires early, or late, by the whole step. */
   @ParameterizedTest
   @ValueSource(longs = {3_600_000, -3_600_000})
   void aNodeThatWasOverruledFollowsTheOthersBeforeItsNextRound(long step) throws Exception {
     others.start();
-    PeerClocks clocks = new PeerClocks(members, heartbeat, clock, MonotonicClock.SYSTEM);
+    PeerClocks clocks = new PeerClocks(members, heartbeat, clock, Scheduler.REAL);
     clocks.awaitAnswer();
     clocks.look();
     ownStep.set(step);

@@ -5,14 +5,13 @@ import io.tideline.proto.internal.v1.ArchiveProgress;
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.backup.storage.TargetSettings;
 import io.tideline.server.catalog.Catalog;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.cluster.ClusterLogs;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +53,7 @@ public final class Archive implements AutoCloseable {
   private final Catalog catalog;
   private final Supplier<Optional<Target>> duty;
   private final InstantSource clock;
-  private final MonotonicClock monotonic;
+  private final Scheduler scheduler;
   private final LongSupplier intervalMillis;
   private final Runnable backupWanted;
   private final CountDownLatch closing = new CountDownLatch(1);
@@ -72,14 +71,14 @@ public final class Archive implements AutoCloseable {
       Catalog catalog,
       Supplier<Optional<Target>> duty,
       InstantSource clock,
-      MonotonicClock monotonic,
+      Scheduler scheduler,
       LongSupplier intervalMillis,
       Runnable backupWanted) {
     this.logs = logs;
     this.catalog = catalog;
     this.duty = duty;
     this.clock = clock;
-    this.monotonic = monotonic;
+    this.scheduler = scheduler;
     this.intervalMillis = intervalMillis;
     this.backupWanted = backupWanted;
   }
@@ -122,7 +121,7 @@ public final class Archive implements AutoCloseable {
   /** Returns whether the node stops. */
   private boolean pause() throws InterruptedException {
     long millis = Math.min(LOOK_MILLIS, intervalMillis.getAsLong());
-    return closing.await(millis, TimeUnit.MILLISECONDS);
+    return scheduler.await(closing, millis);
   }
 
   @Override
@@ -144,7 +143,7 @@ public final class Archive implements AutoCloseable {
   /** One time on duty for one target. Confined to the archive's thread. */
   private final class Shift implements AutoCloseable {
     private final Target target;
-    private final LogHold hold = LogHold.take(logs, HOLDER);
+    private final LogHold hold = new LogHold(logs, HOLDER, scheduler);
     private final long sinceMillis = clock.millis();
     private @Nullable Repository repository;
     private @Nullable ArchiveRecord record;
@@ -177,7 +176,7 @@ public final class Archive implements AutoCloseable {
 
     @SuppressWarnings("ReferenceEquality") // The image is another one after each change.
     private boolean isDue() {
-      long passedMillis = monotonic.millis() - roundMillis;
+      long passedMillis = scheduler.millis() - roundMillis;
       return passedMillis >= intervalMillis.getAsLong()
           || (!failure.isEmpty() && passedMillis >= RETRY_MILLIS)
           || (record != null && (catalog.image() != image || hold.isCopyDue(marks)));
@@ -206,7 +205,7 @@ public final class Archive implements AutoCloseable {
     }
 
     private Optional<String> round() throws IOException, InterruptedException {
-      roundMillis = monotonic.millis();
+      roundMillis = scheduler.millis();
       marks = hold.marks();
       image = catalog.image();
       if (record != null && !record.isAtTarget()) {
@@ -218,7 +217,7 @@ public final class Archive implements AutoCloseable {
             Repository.openOrCreate(
                 target.location(), target.settings(), logs.members().clusterId());
         repository = opened;
-        open = new ArchiveRecord(logs, catalog, opened, clock, stored);
+        open = new ArchiveRecord(logs, catalog, opened, clock, scheduler, stored);
         record = open;
         stored = open.stored();
       }

@@ -10,7 +10,7 @@ import io.tideline.proto.internal.v1.LogCursor;
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.backup.storage.TargetException;
 import io.tideline.server.catalog.Catalog;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.cluster.ClusterLogs;
 import java.io.IOException;
 import java.time.Instant;
@@ -59,12 +59,12 @@ final class ArchiveRecord {
       Catalog catalog,
       Repository repository,
       InstantSource clock,
+      Scheduler scheduler,
       ArchiveProgress known)
       throws IOException {
     this.repository = repository;
     this.clock = clock;
-    this.follower =
-        new LogFollower(logs, catalog, repository.log(), clock, MonotonicClock.SYSTEM, this::lost);
+    this.follower = new LogFollower(logs, catalog, repository.log(), clock, scheduler, this::lost);
     this.frontier = follower.frontier();
     this.stored = readIntact(repository).orElse(known);
     this.progress = stored.toBuilder().clearCursors();

@@ -12,7 +12,8 @@ import io.tideline.proto.internal.v1.PartitionLineage;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.catalog.Catalog;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Periodic;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.cluster.ClusterLogs;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -27,9 +28,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -109,8 +107,7 @@ public final class LogCopier implements AutoCloseable {
   private final InstantSource clock;
   private final long startMillis;
   private final LogHold hold;
-  private final ScheduledExecutorService background =
-      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("log-copier").factory());
+  private final Periodic background;
 
   /** Guards the fields below. */
   private final ReentrantLock lock = new ReentrantLock();
@@ -120,25 +117,28 @@ public final class LogCopier implements AutoCloseable {
   private final Map<Long, LogCursor> ended = new HashMap<>();
   private LogHold.Marks copied;
 
-  private LogCopier(ClusterLogs logs, Catalog catalog, Repository repository, InstantSource clock) {
+  private LogCopier(
+      ClusterLogs logs,
+      Catalog catalog,
+      Repository repository,
+      InstantSource clock,
+      Scheduler scheduler) {
     this.catalog = catalog;
     this.clock = clock;
     this.startMillis = clock.millis();
     this.follower =
-        new LogFollower(
-            logs, catalog, repository.log(), clock, MonotonicClock.SYSTEM, new Changes());
-    this.hold = LogHold.take(logs, "backup-" + UUID.randomUUID());
+        new LogFollower(logs, catalog, repository.log(), clock, scheduler, new Changes());
+    this.hold = new LogHold(logs, "backup-" + UUID.randomUUID(), scheduler);
     this.copied = hold.marks();
+    this.background =
+        scheduler.repeat(
+            Thread.ofVirtual().name("log-copier"), LOOK_MILLIS, LOOK_MILLIS, this::copyIfDue);
   }
 
   /** Returns when the nodes hold their logs. */
   public static LogCopier start(
       ClusterLogs logs, Catalog catalog, Repository repository, InstantSource clock) {
-    LogCopier copier = new LogCopier(logs, catalog, repository, clock);
-    var _ =
-        copier.background.scheduleWithFixedDelay(
-            copier::copyIfDue, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
-    return copier;
+    return new LogCopier(logs, catalog, repository, clock, Scheduler.REAL);
   }
 
   /** For a partition's snapshot, which needs no parents. */
@@ -218,7 +218,7 @@ public final class LogCopier implements AutoCloseable {
     }
   }
 
-  private void copyIfDue() {
+  private void copyIfDue() throws InterruptedException {
     if (!lock.tryLock()) {
       return;
     }
@@ -232,8 +232,6 @@ public final class LogCopier implements AutoCloseable {
       }
     } catch (IOException e) {
       LOG.warn("the log of a running backup is not copied; retrying: {}", e.getMessage());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     } finally {
       lock.unlock();
     }
@@ -242,7 +240,7 @@ public final class LogCopier implements AutoCloseable {
   /** Stops copying, and lets the nodes drop their logs. */
   @Override
   public void close() {
-    background.shutdownNow();
+    background.cancel();
     background.close();
     hold.release();
   }

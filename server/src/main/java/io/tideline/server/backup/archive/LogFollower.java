@@ -12,7 +12,8 @@ import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.backup.archive.LogPass.Reading;
 import io.tideline.server.backup.repository.ArchivedLog;
 import io.tideline.server.catalog.Catalog;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Backoff;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.ClusterLogs;
 import io.tideline.server.cluster.Member;
@@ -75,7 +76,7 @@ final class LogFollower {
   private final Catalog catalog;
   private final ArchivedLog target;
   private final InstantSource clock;
-  private final MonotonicClock monotonic;
+  private final Scheduler scheduler;
   private final Listener listener;
   private final Frontier frontier = new Frontier();
 
@@ -89,13 +90,13 @@ final class LogFollower {
       Catalog catalog,
       ArchivedLog target,
       InstantSource clock,
-      MonotonicClock monotonic,
+      Scheduler scheduler,
       Listener listener) {
     this.logs = logs;
     this.catalog = catalog;
     this.target = target;
     this.clock = clock;
-    this.monotonic = monotonic;
+    this.scheduler = scheduler;
     this.listener = listener;
   }
 
@@ -117,12 +118,9 @@ final class LogFollower {
    */
   Optional<String> copyThrough(long timeMillis, Set<Long> skipped, long patienceMillis)
       throws IOException, InterruptedException {
-    Timeout election = monotonic.after(patienceMillis, TimeUnit.MILLISECONDS);
-    while (!catalog.current().join()) {
-      if (election.isExpired()) {
-        return Optional.of("the catalog has no leader");
-      }
-      TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+    Timeout election = scheduler.after(patienceMillis, TimeUnit.MILLISECONDS);
+    if (!Backoff.fixed(scheduler, RETRY_MILLIS).until(election, () -> catalog.current().join())) {
+      return Optional.of("the catalog has no leader");
     }
     if (wasRecovered(catalog.image())) {
       lose(CATALOG, "the cluster went on after losing replicas, and may have lost writes");
@@ -143,9 +141,9 @@ final class LogFollower {
           return problems.values().stream().findFirst();
         }
         if (patience == null) {
-          patience = monotonic.after(patienceMillis, TimeUnit.MILLISECONDS);
+          patience = scheduler.after(patienceMillis, TimeUnit.MILLISECONDS);
         }
-        TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+        scheduler.sleep(RETRY_MILLIS);
       }
     }
   }

@@ -2,14 +2,14 @@ package io.tideline.server.backup.archive;
 
 import io.tideline.proto.internal.v1.HoldLogRequest;
 import io.tideline.proto.internal.v1.HoldLogResponse;
+import io.tideline.server.clock.Periodic;
+import io.tideline.server.clock.Scheduler;
+import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.ClusterLogs;
 import io.tideline.server.cluster.Member;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,22 +44,16 @@ final class LogHold {
   private final String holder;
   private final Map<String, HoldLogResponse> answers = new ConcurrentHashMap<>();
   private final Map<String, Long> firstSegments = new ConcurrentHashMap<>();
-  private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("log-hold").factory());
-
-  private LogHold(ClusterLogs logs, String holder) {
-    this.logs = logs;
-    this.holder = holder;
-  }
+  private final Periodic timer;
 
   /** Returns when every node that answers holds its log. */
-  static LogHold take(ClusterLogs logs, String holder) {
-    LogHold hold = new LogHold(logs, holder);
-    hold.tellAll(LEASE_MILLIS).join();
-    var _ =
-        hold.timer.scheduleWithFixedDelay(
-            hold::renew, RENEW_MILLIS, RENEW_MILLIS, TimeUnit.MILLISECONDS);
-    return hold;
+  LogHold(ClusterLogs logs, String holder, Scheduler scheduler) {
+    this.logs = logs;
+    this.holder = holder;
+    tellAll(LEASE_MILLIS).join();
+    this.timer =
+        scheduler.repeat(
+            Thread.ofVirtual().name("log-hold"), RENEW_MILLIS, RENEW_MILLIS, this::renew);
   }
 
   Marks marks() {
@@ -100,11 +94,8 @@ final class LogHold {
     var _ = tellAll(LEASE_MILLIS);
   }
 
-  private CompletableFuture<Void> tellAll(long leaseMillis) {
-    return CompletableFuture.allOf(
-        logs.members().all().stream()
-            .map(member -> tell(member, leaseMillis))
-            .toArray(CompletableFuture<?>[]::new));
+  private CompletableFuture<?> tellAll(long leaseMillis) {
+    return Broadcast.ask(logs.members().all(), member -> tell(member, leaseMillis)).whenDone();
   }
 
   private CompletableFuture<Void> tell(Member member, long leaseMillis) {

@@ -12,8 +12,6 @@ import io.tideline.proto.v1.CursorResult;
 import io.tideline.proto.v1.SetCursorsRequest;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CursorsResult;
-import io.tideline.server.replica.Partition;
-import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Failure;
@@ -21,12 +19,12 @@ import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.routing.ManyTimelines;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
+import io.tideline.server.service.routing.WriteScatter;
 import io.tideline.server.service.validate.CursorValidator;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.TimelineValidator;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 
 /** The writes of CursorService. */
 public final class CursorWrites {
@@ -39,12 +37,6 @@ public final class CursorWrites {
   public CursorWrites(Stores stores, VersionGate versions) {
     this.stores = stores;
     this.versions = versions;
-  }
-
-  /** Has a partition make its moves. */
-  private interface Mover {
-    CompletableFuture<WriteOutcome<CursorsResult>> move(
-        Partition partition, List<Command.CursorMove> moves);
   }
 
   public Reply commit(CommitCursorsRequest request, CallContext context) throws Exception {
@@ -74,7 +66,11 @@ public final class CursorWrites {
         context);
   }
 
-  private Reply write(StoreDescriptor store, List<Cursor> cursors, Mover mover, CallContext context)
+  private Reply write(
+      StoreDescriptor store,
+      List<Cursor> cursors,
+      WriteScatter.Writer<Command.CursorMove, CursorsResult> writer,
+      CallContext context)
       throws Exception {
     context.reserve((long) CursorCalls.CURSOR_BYTES * cursors.size());
     List<Command.CursorMove> moves = new ArrayList<>(cursors.size());
@@ -90,14 +86,14 @@ public final class CursorWrites {
     }
     List<byte[]> keys = moves.stream().map(Command.CursorMove::timeline).toList();
     ManyTimelines.requireRoom(CURSORS, keys);
-    ScatteredWrite.Answer<CursorResult> answer =
-        new ScatteredWrite<CursorsResult, CursorResult>(
-                (partition, places) ->
-                    mover.move(partition, places.stream().map(moves::get).toList()),
-                (moved, index, place) ->
-                    result(moved.results().get(index), place, cursors.get(place), store),
-                error -> CursorResult.newBuilder().setError(error).build())
-            .run(stores, store, keys, context);
+    WriteScatter<Command.CursorMove> scatter = new WriteScatter<>(stores, context);
+    moves.forEach(move -> scatter.add(store, move.timeline(), move));
+    WriteScatter.Answer<CursorResult> answer =
+        scatter.answer(
+            writer,
+            (moved, index, place) ->
+                result(moved.results().get(index), place, cursors.get(place), store),
+            error -> CursorResult.newBuilder().setError(error).build());
     return Reply.of(
         CommitCursorsResponse.newBuilder()
             .addAllResults(answer.results())

@@ -17,6 +17,7 @@ import io.tideline.server.command.Command;
 import io.tideline.server.command.MetaRecord;
 import io.tideline.server.command.PutMetaResult;
 import io.tideline.server.command.RecordTables;
+import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.Pace;
@@ -28,6 +29,7 @@ import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.ManyTimelines;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
+import io.tideline.server.service.routing.WriteScatter;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.MetaValidator;
 import java.io.IOException;
@@ -85,13 +87,14 @@ public final class MetaBatches {
     }
     List<byte[]> keys = puts.stream().map(Command.PutMeta::timeline).toList();
     ManyTimelines.requireRoom(ITEMS, keys);
-    ScatteredWrite.Answer<BatchPutMetaResult> answer =
-        new ScatteredWrite<List<PutMetaResult>, BatchPutMetaResult>(
-                (partition, places) -> partition.putMetas(places.stream().map(puts::get).toList()),
-                (results, index, place) ->
-                    result(results.get(index), store, request.getItems(place).getTimeline()),
-                MetaBatches::failed)
-            .run(stores, store, keys, context);
+    WriteScatter<Command.PutMeta> scatter = new WriteScatter<>(stores, context);
+    puts.forEach(put -> scatter.add(store, put.timeline(), put));
+    WriteScatter.Answer<BatchPutMetaResult> answer =
+        scatter.answer(
+            Partition::putMetas,
+            (results, index, place) ->
+                result(results.get(index), store, request.getItems(place).getTimeline()),
+            MetaBatches::failed);
     return Reply.of(
         BatchPutMetaResponse.newBuilder()
             .addAllResults(answer.results())

@@ -3,7 +3,8 @@
  * cannot serve it. This package knows no handler.
  *
  * <p>Start reading at {@link io.tideline.server.service.routing.Stores}, then {@link
- * io.tideline.server.service.routing.Forwarding}.
+ * io.tideline.server.service.routing.Forwarding}. Writes to several partitions go through {@link
+ * io.tideline.server.service.routing.WriteScatter}.
  */
 @NullMarked
 package io.tideline.server.service.routing;

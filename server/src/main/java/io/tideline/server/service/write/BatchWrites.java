@@ -7,23 +7,16 @@ import io.tideline.proto.v1.TimelineId;
 import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
 import io.tideline.server.replica.Partition;
-import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.RequestReader;
-import io.tideline.server.service.error.Failure;
-import io.tideline.server.service.error.FailureException;
-import io.tideline.server.service.error.Outcomes;
 import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.routing.WriteScatter;
+import io.tideline.server.service.routing.WriteScatter.Written;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.TimelineValidator;
 import java.time.InstantSource;
-import java.util.ArrayList;
-import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * TimelineService.BatchAppend: one write per partition, all at once; a result per item.
@@ -49,18 +42,6 @@ public final class BatchWrites {
   /** Bytes of a result while the reply is made: numbers, token, objects around them. */
   private static final long RESULT_BYTES = 256;
 
-  /** The items of one partition, and where they stand in the request. */
-  private static final class Group {
-    final List<Integer> places = new ArrayList<>();
-    final List<Command.Append> commands = new ArrayList<>();
-  }
-
-  /** A group that is being written. */
-  private record Write(
-      Group group,
-      Partition partition,
-      CompletableFuture<WriteOutcome<List<AppendResult>>> outcome) {}
-
   /**
    * @param messageBytesMax as {@code MessageValidator.bytesMax}
    */
@@ -84,50 +65,15 @@ public final class BatchWrites {
     requireTimes(batch, store, context);
     context.reserve(RESULT_BYTES * batch.count());
     context.refuseIfOver();
-    Collection<Group> groups = group(batch, store);
-    // A request that was held up may have been repeated elsewhere, and its keys forgotten since.
-    context.refuseIfOver();
-
+    WriteScatter<Command.Append> scatter = new WriteScatter<>(stores, batch.route(), context);
+    List<IdentifierField> schema = store.schema();
+    for (int place = 0; place < batch.count(); place++) {
+      Command.Append command = batch.command(place, schema, clock);
+      scatter.add(store, command.timeline(), command);
+    }
     BatchReply reply = new BatchReply(batch.count());
-    List<Failure> refusals = new ArrayList<>();
-    List<Write> writes = new ArrayList<>();
-    for (Group group : groups) {
-      Partition partition;
-      try {
-        partition = stores.route(store, group.commands.getFirst().timeline());
-      } catch (FailureException unusable) {
-        refusals.add(unusable.failure());
-        reply.failed(unusable.failure(), group.places);
-        continue;
-      }
-      writes.add(
-          new Write(group, partition, context.writesTo(partition).appendBatch(group.commands)));
-    }
-
-    if (writes.size() > 1) {
-      context.keepTimeToAnswer();
-    }
-    boolean anythingWritten = false;
-    for (Write write : writes) {
-      switch (context.awaitPart(write.outcome())) {
-        case WriteOutcome.Applied<List<AppendResult>> applied -> {
-          anythingWritten = true;
-          tell(write, applied, store, reply);
-        }
-        case WriteOutcome.Refused<List<AppendResult>> refused -> {
-          Failure failure = Outcomes.toFailure(refused.refusal()).withStore(store.name());
-          refusals.add(failure);
-          reply.failed(failure, write.group().places);
-        }
-        case WriteOutcome.Unknown<List<AppendResult>> unknown -> {
-          anythingWritten = true;
-          reply.failed(
-              Outcomes.unknown(unknown.why()).withStore(store.name()), write.group().places);
-        }
-      }
-    }
-    if (!anythingWritten) {
-      throw refusals.getFirst().toException();
+    for (var written : scatter.write(Partition::appendBatch, reply::failed)) {
+      tell(written, store, reply);
     }
     return reply.toReply();
   }
@@ -144,42 +90,21 @@ public final class BatchWrites {
     }
   }
 
-  /** What each partition gets, in the order of their first items. */
-  private Collection<Group> group(Batch batch, StoreDescriptor store) {
-    Map<Long, Group> groups = new LinkedHashMap<>();
-    List<IdentifierField> schema = store.schema();
-    for (int place = 0; place < batch.count(); place++) {
-      Command.Append command = batch.command(place, schema, clock);
-      long partitionId = store.partitionOf(command.timeline()).partitionId();
-      Group group = groups.get(partitionId);
-      if (group == null) {
-        stores.refuseIfStale(store, command.timeline(), batch.route());
-        group = new Group();
-        groups.put(partitionId, group);
-      }
-      group.places.add(place);
-      group.commands.add(command);
-    }
-    return groups.values();
-  }
-
   private static void tell(
-      Write write,
-      WriteOutcome.Applied<List<AppendResult>> applied,
+      Written<Command.Append, List<AppendResult>> written,
       StoreDescriptor store,
       BatchReply reply) {
-    byte[] token = TimelineWrites.token(write.partition(), applied.position()).toByteArray();
-    Group group = write.group();
-    for (int i = 0; i < group.places.size(); i++) {
-      int place = group.places.get(i);
-      AppendResult result = applied.result().get(i);
+    byte[] token = written.sessionToken().toByteArray();
+    for (int i = 0; i < written.places().size(); i++) {
+      int place = written.places().get(i);
+      AppendResult result = written.result().get(i);
       if (result instanceof AppendResult.Appended appended) {
         reply.appended(place, appended, token);
       } else {
-        TimelineId timeline = Identifiers.decode(group.commands.get(i).timeline());
+        TimelineId timeline = Identifiers.decode(written.items().get(i).timeline());
         reply.failed(
             TimelineWrites.toFailure(result, Batch.ITEMS.index(place), store, timeline)
-                .withSessionToken(TimelineWrites.token(write.partition(), applied.position())),
+                .withSessionToken(written.sessionToken()),
             List.of(place));
       }
     }

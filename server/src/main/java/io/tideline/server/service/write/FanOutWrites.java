@@ -11,7 +11,6 @@ import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandFormat;
 import io.tideline.server.command.FanOutResult;
-import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
@@ -21,19 +20,16 @@ import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
-import io.tideline.server.service.error.Outcomes;
 import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.routing.WriteScatter;
+import io.tideline.server.service.routing.WriteScatter.Written;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.TimelineValidator;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /**
  * TimelineService.FanOut: one command for what one partition holds of the targets, so that the
@@ -67,12 +63,8 @@ public final class FanOutWrites {
     this.clock = clock;
   }
 
-  /**
-   * One timeline that gets the message.
-   *
-   * @param place index among all targets
-   */
-  private record Target(int place, StoreDescriptor store, TimelineId timeline, byte[] key) {}
+  /** One timeline that gets the message. */
+  private record Target(StoreDescriptor store, TimelineId timeline, byte[] key) {}
 
   /** What all targets get. */
   private record Content(
@@ -110,40 +102,7 @@ public final class FanOutWrites {
             timed.getAppendTimeMs());
     requireExpandedSize(content, targets);
 
-    BatchAppendResult[] results = new BatchAppendResult[targets.size()];
-    Failure refusal = null;
-    Map<Partition, List<Target>> groups = new LinkedHashMap<>();
-    for (Target target : targets) {
-      try {
-        groups
-            .computeIfAbsent(stores.route(target.store(), target.key()), p -> new ArrayList<>())
-            .add(target);
-      } catch (FailureException unusable) {
-        refusal = refusal == null ? unusable.failure() : refusal;
-        fail(results, List.of(target), unusable.failure());
-      }
-    }
-    Map<Partition, Writing> writes = new LinkedHashMap<>();
-    groups.forEach(
-        (partition, group) ->
-            writes.put(
-                partition, new Writing(context.writesTo(partition), entries(content, group))));
-    writes.values().forEach(Writing::begin);
-
-    if (writes.size() > 1) {
-      context.keepTimeToAnswer();
-    }
-    boolean anythingWritten = false;
-    for (Writing writing : writes.values()) {
-      for (Entry entry : writing.entries) {
-        Failure refused = note(results, entry, writing.partition, context.awaitPart(entry.outcome));
-        anythingWritten |= refused == null;
-        refusal = refusal == null ? refused : refusal;
-      }
-    }
-    if (!anythingWritten && refusal != null) {
-      throw refusal.toException();
-    }
+    BatchAppendResult[] results = write(content, targets, context);
     FanOutResponse.Builder response = FanOutResponse.newBuilder();
     int first = 0;
     if (request.hasConversation()) {
@@ -167,13 +126,12 @@ public final class FanOutWrites {
       byte[] key =
           Identifiers.encode(
               path, request.getConversation().hasTimeline(), timeline, store.schema());
-      targets.add(new Target(0, store, timeline, key));
+      targets.add(new Target(store, timeline, key));
     }
     for (int i = 0; i < request.getInboxesCount(); i++) {
-      context.refuseIfOver();
       TimelineId timeline = request.getInboxes(i);
       byte[] key = Identifiers.encode(INBOXES.index(i), true, timeline, inboxStore.schema());
-      targets.add(new Target(targets.size(), inboxStore, timeline, key));
+      targets.add(new Target(inboxStore, timeline, key));
     }
     return targets;
   }
@@ -197,105 +155,42 @@ public final class FanOutWrites {
             + " each to some of the inboxes");
   }
 
-  /** Cuts a partition's targets into log entries, each small enough to pass on to a leader. */
-  private static List<Entry> entries(Content content, List<Target> group) {
-    long sharedBytes =
-        CommandFormat.sizeBound(content.to(group.subList(0, 1))) - group.getFirst().key().length;
-    List<Entry> entries = new ArrayList<>();
-    List<Target> part = new ArrayList<>();
-    long partBytes = 0;
-    for (Target target : group) {
-      long bytes = sharedBytes + target.key().length;
-      if (part.size() == Command.FanOut.TIMELINES_MAX
-          || (!part.isEmpty() && partBytes + bytes > Limits.FAN_OUT_ENTRY_BYTES)) {
-        entries.add(new Entry(part, content.to(part)));
-        part = new ArrayList<>();
-        partBytes = 0;
+  /** Returns the result of each target. */
+  private BatchAppendResult[] write(Content content, List<Target> targets, CallContext context)
+      throws Exception {
+    WriteScatter<Target> scatter = new WriteScatter<>(stores, context);
+    targets.forEach(target -> scatter.add(target.store(), target.key(), target));
+    scatter.limitEntries(rest -> fitting(content, rest));
+    BatchAppendResult[] results = new BatchAppendResult[targets.size()];
+    List<Written<Target, FanOutResult>> written =
+        scatter.write(
+            (partition, some) ->
+                partition
+                    .fanOut(content.to(some))
+                    .exceptionally(defect -> new WriteOutcome.Unknown<>(defect.toString())),
+            (failure, places) -> fail(results, places, failure));
+    for (var entry : written) {
+      ByteString token = entry.sessionToken();
+      for (int i = 0; i < entry.items().size(); i++) {
+        results[entry.places().get(i)] =
+            result(entry.result().results().get(i), entry.items().get(i), token);
       }
-      part.add(target);
-      partBytes += bytes;
     }
-    entries.add(new Entry(part, content.to(part)));
-    return entries;
+    return results;
   }
 
-  /** One log entry of one partition. */
-  private static final class Entry {
-    final List<Target> targets;
-    final Command.FanOut command;
-
-    /** Always completed normally. */
-    final CompletableFuture<WriteOutcome<FanOutResult>> outcome = new CompletableFuture<>();
-
-    Entry(List<Target> targets, Command.FanOut command) {
-      this.targets = targets;
-      this.command = command;
-    }
-  }
-
-  /**
-   * Writes the entries of one partition one after the other; after a refusal the rest as refused.
-   */
-  private static final class Writing {
-    final Partition partition;
-    final List<Entry> entries;
-
-    Writing(Partition partition, List<Entry> entries) {
-      this.partition = partition;
-      this.entries = entries;
-    }
-
-    void begin() {
-      write(0);
-    }
-
-    private void write(int index) {
-      Entry entry = entries.get(index);
-      var _ =
-          partition
-              .fanOut(entry.command)
-              .whenComplete(
-                  (outcome, defect) -> {
-                    if (outcome instanceof WriteOutcome.Refused) {
-                      entries
-                          .subList(index, entries.size())
-                          .forEach(rest -> rest.outcome.complete(outcome));
-                      return;
-                    }
-                    entry.outcome.complete(
-                        defect == null ? outcome : new WriteOutcome.Unknown<>(defect.toString()));
-                    if (index + 1 < entries.size()) {
-                      write(index + 1);
-                    }
-                  });
-    }
-  }
-
-  /** Notes the results of an entry; returns why nothing of it was written, null if it was. */
-  private static @Nullable Failure note(
-      BatchAppendResult[] results,
-      Entry entry,
-      Partition partition,
-      WriteOutcome<FanOutResult> outcome) {
-    switch (outcome) {
-      case WriteOutcome.Applied<FanOutResult> applied -> {
-        ByteString token = TimelineWrites.token(partition, applied.position());
-        for (int i = 0; i < entry.targets.size(); i++) {
-          Target target = entry.targets.get(i);
-          results[target.place()] = result(applied.result().results().get(i), target, token);
-        }
-        return null;
-      }
-      case WriteOutcome.Refused<FanOutResult> refused -> {
-        Failure failure = Outcomes.toFailure(refused.refusal());
-        fail(results, entry.targets, failure);
-        return failure;
-      }
-      case WriteOutcome.Unknown<FanOutResult> unknown -> {
-        fail(results, entry.targets, Outcomes.unknown(unknown.why()));
-        return null;
+  /** How many of the first targets make a log entry that is small enough to pass on to a leader. */
+  private static int fitting(Content content, List<Target> targets) {
+    long bytes = CommandFormat.sizeBound(content.to(targets.subList(0, 1)));
+    long sharedBytes = bytes - targets.getFirst().key().length;
+    int countMax = Math.min(targets.size(), Command.FanOut.TIMELINES_MAX);
+    for (int count = 1; count < countMax; count++) {
+      bytes += sharedBytes + targets.get(count).key().length;
+      if (bytes > Limits.FAN_OUT_ENTRY_BYTES) {
+        return count;
       }
     }
+    return countMax;
   }
 
   private static BatchAppendResult result(AppendResult result, Target target, ByteString token) {
@@ -313,12 +208,9 @@ public final class FanOutWrites {
     };
   }
 
-  private static void fail(BatchAppendResult[] results, List<Target> targets, Failure failure) {
-    for (Target target : targets) {
-      results[target.place()] =
-          BatchAppendResult.newBuilder()
-              .setError(ErrorMapper.toItemError(failure.withStore(target.store().name())))
-              .build();
-    }
+  private static void fail(BatchAppendResult[] results, List<Integer> places, Failure failure) {
+    BatchAppendResult same =
+        BatchAppendResult.newBuilder().setError(ErrorMapper.toItemError(failure)).build();
+    places.forEach(place -> results[place] = same);
   }
 }

@@ -16,31 +16,25 @@ import io.tideline.server.command.Command;
 import io.tideline.server.command.LoadResult;
 import io.tideline.server.command.LoadedPiece;
 import io.tideline.server.command.SkippedIds;
-import io.tideline.server.replica.Partition;
-import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
-import io.tideline.server.service.call.SessionToken;
 import io.tideline.server.service.error.Check;
-import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
-import io.tideline.server.service.error.Outcomes;
 import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
+import io.tideline.server.service.routing.WriteScatter;
+import io.tideline.server.service.routing.WriteScatter.Written;
 import io.tideline.server.service.validate.HistoryValidator;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.MessageValidator;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
 
 /** HistoryService: makes one command for each partition of a load. Holds no state. */
 public final class HistoryWrites {
@@ -67,17 +61,12 @@ public final class HistoryWrites {
     versions.require(ClusterVersion.V0_3, "loading timelines");
     List<byte[]> keys = validate(request, store);
     context.reserve(request.getSerializedSize());
-    Map<Partition, List<LoadedPiece>> groups = new LinkedHashMap<>();
+    WriteScatter<LoadedPiece> scatter = new WriteScatter<>(stores, context);
     for (int i = 0; i < keys.size(); i++) {
-      groups
-          .computeIfAbsent(stores.route(store, keys.get(i)), _ -> new ArrayList<>())
-          .add(piece(keys.get(i), request.getPieces(i)));
+      scatter.add(store, keys.get(i), piece(keys.get(i), request.getPieces(i)));
     }
-    Map<Partition, CompletableFuture<WriteOutcome<LoadResult>>> writes = new LinkedHashMap<>();
-    groups.forEach(
-        (partition, pieces) ->
-            writes.put(partition, context.writesTo(partition).load(new Command.Load(pieces))));
-    return Reply.of(answer(store, writes, context));
+    return Reply.of(
+        answer(scatter.writeAll((partition, pieces) -> partition.load(new Command.Load(pieces)))));
   }
 
   /** Returns the encoded identifier of each piece. */
@@ -112,34 +101,16 @@ public final class HistoryWrites {
     return keys;
   }
 
-  private static LoadTimelinesResponse answer(
-      StoreDescriptor store,
-      Map<Partition, CompletableFuture<WriteOutcome<LoadResult>>> writes,
-      CallContext context)
-      throws Exception {
+  private static LoadTimelinesResponse answer(List<Written<LoadedPiece, LoadResult>> written) {
     LoadTimelinesResponse.Builder reply = LoadTimelinesResponse.newBuilder();
-    SessionToken seen = SessionToken.NONE;
-    Failure failure = null;
-    // All are awaited, so that the call's memory stays counted while they hold it.
-    for (var write : writes.entrySet()) {
-      switch (context.awaitPart(write.getValue())) {
-        case WriteOutcome.Applied<LoadResult> applied -> {
-          LoadResult result = applied.result();
-          seen = seen.and(write.getKey().partitionId(), applied.position());
-          reply
-              .setWrittenCount(reply.getWrittenCount() + result.written())
-              .setLeftOutEntryCount(reply.getLeftOutEntryCount() + result.leftOutRows())
-              .setLeftOutCursorCount(reply.getLeftOutCursorCount() + result.leftOutCursors());
-        }
-        case WriteOutcome.Refused<LoadResult> refused ->
-            failure = failure == null ? Outcomes.toFailure(refused.refusal()) : failure;
-        case WriteOutcome.Unknown<LoadResult> unknown -> failure = Outcomes.unknown(unknown.why());
-      }
+    for (var entry : written) {
+      LoadResult result = entry.result();
+      reply
+          .setWrittenCount(reply.getWrittenCount() + result.written())
+          .setLeftOutEntryCount(reply.getLeftOutEntryCount() + result.leftOutRows())
+          .setLeftOutCursorCount(reply.getLeftOutCursorCount() + result.leftOutCursors());
     }
-    if (failure != null) {
-      throw failure.withStore(store.name()).toException();
-    }
-    return reply.setSessionToken(seen.encode()).build();
+    return reply.setSessionToken(WriteScatter.sessionToken(written)).build();
   }
 
   private static LoadedPiece piece(byte[] key, TimelinePiece piece) {

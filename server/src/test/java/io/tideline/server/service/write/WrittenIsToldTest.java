@@ -4,7 +4,6 @@ import static io.tideline.server.service.Samples.message;
 import static io.tideline.server.service.Samples.timeline;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.BatchAppendItem;
 import io.tideline.proto.v1.BatchAppendRequest;
@@ -15,33 +14,25 @@ import io.tideline.proto.v1.Cursor;
 import io.tideline.proto.v1.FanOutRequest;
 import io.tideline.proto.v1.FanOutResponse;
 import io.tideline.proto.v1.SequenceMode;
-import io.tideline.server.catalog.Catalog;
-import io.tideline.server.catalog.Router;
 import io.tideline.server.clock.MonotonicClock;
-import io.tideline.server.cluster.Member;
-import io.tideline.server.cluster.Members;
 import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CursorsResult;
 import io.tideline.server.command.FanOutResult;
-import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.service.Samples;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.CallMemory;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.records.CursorWrites;
-import io.tideline.server.service.routing.StoreProtos;
+import io.tideline.server.service.routing.FakeStores;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.MessageValidator;
 import io.tideline.server.service.validate.TimelineValidator;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
-import java.lang.reflect.Proxy;
 import java.time.InstantSource;
 import java.util.Collections;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -59,76 +50,30 @@ final class WrittenIsToldTest {
   private final CallContext context = new CallContext(null, 30_000, memory);
   private final CallContext others = new CallContext(null, 30_000, memory);
 
-  private final Partition partition =
-      (Partition)
-          Proxy.newProxyInstance(
-              getClass().getClassLoader(),
-              new Class<?>[] {Partition.class},
-              (self, method, arguments) ->
-                  switch (method.getName()) {
-                    case "appendBatch" -> written(Collections.nCopies(ITEMS, APPENDED));
-                    case "fanOut" ->
-                        written(
-                            new FanOutResult(
-                                Collections.nCopies(
-                                    ((Command.FanOut) arguments[0]).timelines().size(), APPENDED)));
-                    case "commitCursors" ->
-                        written(
-                            new CursorsResult(
-                                Collections.nCopies(
-                                    ITEMS, new CursorsResult.Stored(1L << 60, 1L << 41))));
-                    case "partitionId" -> 1L;
-                    case "leads" -> true;
-                    case "hashCode" -> 1;
-                    case "equals" -> self == arguments[0];
-                    default -> throw new UnsupportedOperationException(method.getName());
-                  });
-
-  private final Catalog catalog =
-      (Catalog)
-          Proxy.newProxyInstance(
-              getClass().getClassLoader(),
-              new Class<?>[] {Catalog.class},
-              (self, method, arguments) ->
-                  switch (method.getName()) {
-                    case "find" -> Optional.of(store);
-                    default -> throw new UnsupportedOperationException(method.getName());
-                  });
-
-  private final Router router =
-      new Router() {
-        @Override
-        public Optional<Partition> route(StoreDescriptor of, byte[] identifier) {
-          return Optional.of(partition);
-        }
-
-        @Override
-        public Optional<Partition> route(PartitionDescriptor descriptor) {
-          return Optional.of(partition);
-        }
-      };
-
-  private final Members members = Members.alone("cluster", new Member("n1", "", ""));
-
-  /** Has no local replicas: only a refusal asks for them. */
-  private final Stores stores =
-      new Stores(
-          catalog,
-          router,
-          null,
-          members,
-          new StoreProtos(
-              catalog,
-              null,
-              members,
-              () -> {
-                throw new UnsupportedOperationException();
-              }));
+  private final FakeStores node =
+      FakeStores.of(
+          store,
+          (_, method, command) ->
+              switch (method) {
+                case "appendBatch" -> written(Collections.nCopies(ITEMS, APPENDED));
+                case "fanOut" ->
+                    written(
+                        new FanOutResult(
+                            Collections.nCopies(
+                                ((Command.FanOut) command).timelines().size(), APPENDED)));
+                case "commitCursors" ->
+                    written(
+                        new CursorsResult(
+                            Collections.nCopies(
+                                ITEMS, new CursorsResult.Stored(1L << 60, 1L << 41))));
+                default -> throw new UnsupportedOperationException(method);
+              });
+  private final Stores stores = node.stores();
 
   private final TimelineValidator validator =
       new TimelineValidator(new MessageValidator(1 << 20, () -> {}));
   private final InstantSource clock = InstantSource.system();
-  private final AppendTimes times = new AppendTimes(new VersionGate(catalog, stores), clock);
+  private final AppendTimes times = new AppendTimes(node.versions(), clock);
 
   private <R> CompletableFuture<WriteOutcome<R>> written(R result) {
     others.reserve(2 * MEMORY_BYTES);

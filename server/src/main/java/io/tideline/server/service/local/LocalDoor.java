@@ -16,6 +16,7 @@ import io.tideline.server.catalog.Catalog;
 import io.tideline.server.service.call.ObjectSize;
 import io.tideline.server.service.routing.StoreProtos;
 import io.tideline.server.service.rpc.CallRunner;
+import io.tideline.server.service.rpc.ServedMethod;
 import io.tideline.server.service.rpc.UnaryMethod;
 import io.tideline.server.trace.Trace;
 import java.net.SocketAddress;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 public final class LocalDoor {
 
   /** A public unary method. */
-  record Method(MethodRule rule, UnaryMethod served, ObjectSize replySize) {}
+  record Method(MethodRule rule, ServedMethod<?> served, ObjectSize replySize) {}
 
   final CallRunner runner;
   final Doorkeeper doorkeeper;
@@ -64,11 +65,12 @@ public final class LocalDoor {
     MethodDescriptor<?, ?> method = bound.getMethodDescriptor();
     MethodRule rule = MethodRule.of(method);
     if (rule.audience() == MethodRule.Audience.ACCOUNTS
-        && bound.getServerCallHandler() instanceof UnaryMethod served) {
+        && bound.getServerCallHandler() instanceof UnaryMethod unary) {
       var schema = (ProtoMethodDescriptorSupplier) method.getSchemaDescriptor();
       Descriptors.Descriptor reply =
           Objects.requireNonNull(schema).getMethodDescriptor().getOutputType();
-      methods.put(method.getFullMethodName(), new Method(rule, served, ObjectSize.of(reply)));
+      methods.put(
+          method.getFullMethodName(), new Method(rule, unary.served(), ObjectSize.of(reply)));
     }
   }
 

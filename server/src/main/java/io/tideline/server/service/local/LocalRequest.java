@@ -18,10 +18,14 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.call.RequestMemory;
 import io.tideline.server.service.error.CallErrors;
+import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.rpc.ServedCall;
+import io.tideline.server.service.rpc.ServedMethod;
 import io.tideline.server.trace.Trace;
 import java.net.SocketAddress;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -148,6 +152,26 @@ public final class LocalRequest implements LocalCalls, AutoCloseable {
     return context;
   }
 
+  /** Carries a call in this thread. The caller gives back the memory of its context. */
+  private Reply serve(ServedMethod<?> method, byte[] request, CallContext context) {
+    ServedCall<?> call = new ServedCall<>(door.runner, method, context, remote);
+    try {
+      call.admit(request);
+      Reply reply = call.run();
+      call.succeed(reply);
+      return reply;
+    } catch (Exception e) {
+      Failure told = call.fail(CallErrors.toFailure(e));
+      CompletableFuture<Void> delay = call.delayOf(told);
+      if (delay != null) {
+        delay.join();
+      }
+      throw told.toException();
+    } finally {
+      call.finishWithTrace();
+    }
+  }
+
   private static <R extends Message> R parse(MethodDescriptor<?, R> method, Reply reply) {
     var marshaller = (PrototypeMarshaller<R>) method.getResponseMarshaller();
     R prototype = Objects.requireNonNull(marshaller.getMessagePrototype());
@@ -193,7 +217,7 @@ public final class LocalRequest implements LocalCalls, AutoCloseable {
       try {
         CallContext context = admit(bound.rule());
         try {
-          Reply reply = bound.served().call(request, context, remote);
+          Reply reply = serve(bound.served(), request, context);
           held.keep(bound.replySize().measure(reply.bytes(), reply.size()));
           return parse(method, reply);
         } finally {

@@ -47,7 +47,7 @@ final class AppendRounds {
   void add(CarriedCall<SingleAppend> call) {
     TimelineWrites.Routed append;
     try {
-      append = call.fromMemory(request -> writes.route(request, call.context));
+      append = call.served.prepare(writes::route);
     } catch (MemoryOnly.Miss wouldWait) {
       stream.runInThread(call);
       return;

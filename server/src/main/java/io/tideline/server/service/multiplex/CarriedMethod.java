@@ -5,7 +5,7 @@ import io.tideline.server.access.MethodRule;
 import io.tideline.server.service.call.AtOnceOdds;
 import io.tideline.server.service.call.Handler;
 import io.tideline.server.service.call.RequestReader;
-import io.tideline.server.slowlog.CallKind;
+import io.tideline.server.service.rpc.ServedMethod;
 
 /**
  * A method whose calls a stream carries.
@@ -13,22 +13,14 @@ import io.tideline.server.slowlog.CallKind;
  * @param field of its request in a call, and of its response in a reply
  * @param odds of its attempts on the event loop
  */
-record CarriedMethod<Q>(
-    int field,
-    MethodRule rule,
-    CallKind kind,
-    RequestReader<Q> reader,
-    Handler<Q> handler,
-    AtOnceOdds odds) {
+record CarriedMethod<Q>(int field, MethodRule rule, ServedMethod<Q> served, AtOnceOdds odds) {
 
   CarriedMethod(
       int field, MethodDescriptor<?, ?> plain, RequestReader<Q> reader, Handler<Q> handler) {
     this(
         field,
         MethodRule.of(plain),
-        CallKind.of(MethodRule.of(plain).name()),
-        reader,
-        handler,
+        ServedMethod.of(plain, reader, handler, /* isRepeatable= */ true, /* refusalDelay= */ null),
         new AtOnceOdds());
   }
 }

@@ -17,6 +17,7 @@ import io.tideline.server.service.rpc.DuplexStream;
 import io.tideline.server.service.write.SingleAppend;
 import io.tideline.server.slowlog.CallWatch;
 import io.tideline.server.trace.Trace;
+import java.net.SocketAddress;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -55,6 +56,7 @@ final class MultiplexStream implements DuplexStream.Listener {
 
   private final Multiplexer node;
   private final DuplexStream duplex;
+  private final @Nullable SocketAddress caller;
   private final Outbox outbox;
   private final ParkedCalls parked;
   private final AppendRounds appends;
@@ -79,6 +81,7 @@ final class MultiplexStream implements DuplexStream.Listener {
   MultiplexStream(Multiplexer node, DuplexStream duplex) {
     this.node = node;
     this.duplex = duplex;
+    this.caller = Multiplexer.caller(duplex);
     this.outbox = new Outbox(duplex);
     this.parked = new ParkedCalls(duplex, this::giveUp);
     this.appends = new AppendRounds(this, node.writes, parked);
@@ -135,9 +138,14 @@ final class MultiplexStream implements DuplexStream.Listener {
             : Deadline.after(envelope.timeoutMillis(), TimeUnit.MILLISECONDS);
     CarriedCall<?> call =
         new CarriedCall<>(
-            method, envelope, deadline, node.runner.newContext(deadline, permit), node.runner);
+            method,
+            envelope,
+            deadline,
+            node.runner.newContext(deadline, permit),
+            node.runner,
+            caller);
     try {
-      call.admit();
+      call.served.admit(envelope.request());
       queue.add(call);
     } catch (FailureException refused) {
       reply(call.failed(refused.failure()));
@@ -241,7 +249,7 @@ final class MultiplexStream implements DuplexStream.Listener {
 
   /** Has the plain handler answer a call, of which nothing is done yet. */
   void runInThread(CarriedCall<?> call) {
-    call.forgetAttempt();
+    call.served.forgetAttempt();
     Deadline deadline = call.deadline;
     var context =
         deadline == null

@@ -123,7 +123,7 @@ public final class Multiplexer {
         caller(duplex), (_, open) -> open.remove(stream) && open.isEmpty() ? null : open);
   }
 
-  private static @Nullable SocketAddress caller(DuplexStream duplex) {
+  static @Nullable SocketAddress caller(DuplexStream duplex) {
     return duplex.connection().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
   }
 

@@ -59,7 +59,7 @@ final class ReadRounds {
         odds.note(false, node.monotonic.nanos() - start);
         stream.runInThread(call);
       } else {
-        call.forgetAttempt();
+        call.served.forgetAttempt();
         round.computeIfAbsent(partition, _ -> new ArrayList<>()).add(call);
       }
     }

@@ -9,9 +9,7 @@ import io.grpc.Deadline;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.ServerCallHandler;
-import io.grpc.Status;
 import io.tideline.lsm.MemoryOnly;
-import io.tideline.proto.v1.SlowCall;
 import io.tideline.server.access.Permit;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.cluster.PeerCalls;
@@ -20,14 +18,12 @@ import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.metrics.RpcMetrics;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.CallMemory;
-import io.tideline.server.service.call.Handler;
 import io.tideline.server.service.call.RefusalDelay;
 import io.tideline.server.service.call.RequestReader;
 import io.tideline.server.service.call.RightOfWay;
 import io.tideline.server.service.call.StreamHandler;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.Limits;
-import io.tideline.server.slowlog.CallKind;
 import io.tideline.server.slowlog.SlowLog;
 import java.io.IOException;
 import java.io.InputStream;
@@ -39,9 +35,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs every unary call the same way: memory budget, parse, deadline, handler, errors, metrics. A
- * handler gets a readable request and either returns a reply or throws; how that reaches the caller
- * is decided here and in the listeners of calls.
+ * What all calls of a node share: whether it serves, the memory budget, the slow log and the
+ * metrics. {@link ServedCall} takes one call through them.
  *
  * <p>Threading: gRPC calls back on virtual threads, so handlers may block. Only the beginning and
  * the end of a call, short reads from memory ({@link CallThreads}) and refusals for want of memory
@@ -194,35 +189,12 @@ public final class CallRunner {
   }
 
   /** As {@link RpcMetrics#start}. */
-  public RpcMetrics.Call measure(String method) {
+  RpcMetrics.Call measure(String method) {
     return metrics.start(method);
   }
 
   RpcMetrics.Call measure(String method, boolean isForwarded) {
     return metrics.start(method, isForwarded);
-  }
-
-  /** Adds a call that has ended to the slow log, if it was slow. */
-  public void logIfSlow(
-      String method,
-      CallKind kind,
-      CallContext context,
-      Status.Code code,
-      int requestBytes,
-      int replyBytes) {
-    if (slowLog.isSlow(kind, context.watch())) {
-      slowLog.add(
-          context.watch(),
-          SlowCall.newBuilder()
-              .setMethod(method)
-              // The name of an end user is personal data.
-              .setAccount(context.permit().shareName())
-              .setStatus(code.name())
-              .setTraceId(context.traceId())
-              .setRequestBytes(requestBytes)
-              .setReplyBytes(replyBytes)
-              .build());
-    }
   }
 
   /** Counts a read that the network's thread has answered. */
@@ -242,21 +214,6 @@ public final class CallRunner {
     stopping = true;
   }
 
-  /**
-   * @param isRepeatable whether a request that was refused for want of a leader has done nothing,
-   *     and may be handled again; see {@link CallContext#waitsOut}
-   * @param refusalDelay null if every refusal is told at once
-   */
-  <Q> UnaryMethod unary(
-      String method,
-      RequestReader<Q> reader,
-      Handler<Q> handler,
-      boolean isRepeatable,
-      Manner manner,
-      @Nullable RefusalDelay refusalDelay) {
-    return new ServedMethod<>(this, method, reader, handler, isRepeatable, manner, refusalDelay);
-  }
-
   /** Anybody can send the header; it counts from nodes only. */
   static boolean isForwarded(Metadata headers, Permit permit) {
     return headers.containsKey(PeerCalls.FORWARDED_BY) && permit.isOfANode();
@@ -264,7 +221,7 @@ public final class CallRunner {
 
   /**
    * The bytes of a request, decompressed. Of one that is larger than it may be one byte more than
-   * that, by which the budget or {@link #accept} knows it.
+   * that, by which the budget or {@link #admit} knows it.
    */
   static byte[] read(InputStream request, InboundBudget.@Nullable Arriving arriving) {
     int bytesMax = arriving == null ? Limits.REQUEST_BYTES_MAX : arriving.bytesMax();
@@ -298,33 +255,28 @@ public final class CallRunner {
         ERROR_REASON_MALFORMED_REQUEST, "the call carries " + requests + " requests; send one");
   }
 
-  /** The request of a call that may begin; takes its memory. */
-  <Q> Q accept(
-      RequestReader<Q> reader,
-      byte @Nullable [] bytes,
-      boolean tooManyRequests,
-      CallContext context,
-      InboundBudget.@Nullable Arriving arriving)
-      throws InterruptedException {
-    requireServing();
-    if (bytes == null || tooManyRequests) {
-      throw notOne(bytes == null ? "no" : "several").toException();
+  /** Refuses a gRPC call that has not brought exactly one request. */
+  static byte[] requireOne(byte @Nullable [] request, boolean tooManyRequests) {
+    if (request == null || tooManyRequests) {
+      throw notOne(request == null ? "no" : "several").toException();
     }
+    return request;
+  }
+
+  /** Takes the memory of a request's bytes, or refuses its call. */
+  void admit(byte[] bytes, CallContext context) {
+    requireServing();
     if (bytes.length > Limits.REQUEST_BYTES_MAX) {
       throw InboundBudget.tooLarge().toException();
     }
-    context.refuseIfExpired();
     // The bytes themselves, and after them the keys and commands that are made of the objects.
     context.reserve(Math.max(CallMemory.CALL_BYTES_MIN, bytes.length));
-    if (arriving != null) {
-      arriving.release();
-    }
-    return parse(reader, bytes, context);
   }
 
-  /** Reads a request whose bytes have their memory. A large one waits for its turn. */
-  public static <Q> Q parse(RequestReader<Q> reader, byte[] bytes, CallContext context)
+  /** Reads a request that was admitted. A large one waits for its turn. */
+  static <Q> Q parse(RequestReader<Q> reader, byte[] bytes, CallContext context)
       throws InterruptedException {
+    context.refuseIfExpired();
     if (bytes.length > ORDINARY_BYTES_MAX) {
       context.beginHeavyWork();
     }

@@ -34,7 +34,7 @@ public final class ServiceTable {
   private final Map<String, ServerCallHandler<InputStream, InputStream>> handlers = new HashMap<>();
 
   /**
-   * @param isRepeatable as {@link CallRunner#unary} has it, for all methods
+   * @param isRepeatable as {@link ServedMethod} has it, for all methods
    */
   public ServiceTable(ServiceDescriptor contract, CallRunner runner, boolean isRepeatable) {
     this.isRepeatable = isRepeatable;
@@ -89,9 +89,8 @@ public final class ServiceTable {
     requireInContract(method);
     Handler<Q> either =
         (request, context) -> (context.isOfAUser() ? forUsers : handler).handle(request, context);
-    handlers.put(
-        method.getFullMethodName(),
-        runner.unary(shortName(method), reader, either, isRepeatable, manner, refusalDelay));
+    ServedMethod<Q> served = ServedMethod.of(method, reader, either, isRepeatable, refusalDelay);
+    handlers.put(method.getFullMethodName(), new UnaryMethod(runner, served, manner));
     return this;
   }
 
@@ -112,7 +111,8 @@ public final class ServiceTable {
         (request, context, out) ->
             (context.isOfAUser() ? forUsers : handler).open(request, context, out);
     handlers.put(
-        method.getFullMethodName(), runner.streaming(shortName(method), reader(method), either));
+        method.getFullMethodName(),
+        runner.streaming(MethodRule.of(method).name(), reader(method), either));
     return this;
   }
 
@@ -150,12 +150,6 @@ public final class ServiceTable {
     ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(descriptor.build());
     bound.forEach(service::addMethod);
     return service.build();
-  }
-
-  private static String shortName(MethodDescriptor<?, ?> method) {
-    String service = method.getServiceName();
-    String simple = service == null ? "" : service.substring(service.lastIndexOf('.') + 1);
-    return simple + "/" + method.getBareMethodName();
   }
 
   @SuppressWarnings("unchecked")

@@ -102,8 +102,10 @@ final class StreamListener<Q> extends ServerCall.Listener<InputStream> implement
     requestSize = CallRunner.sizeOf(request);
     CallContext context = newContext(Context.current().getDeadline());
     try {
-      Q accepted = runner.accept(reader, request, tooManyRequests, context, arriving);
-      stream = handler.open(accepted, context, this);
+      byte[] bytes = CallRunner.requireOne(request, tooManyRequests);
+      runner.admit(bytes, context);
+      arriving.release();
+      stream = handler.open(CallRunner.parse(reader, bytes, context), context, this);
       sendHeadersOnce();
       permit.answered(Status.Code.OK.name(), 0);
     } catch (Exception e) {

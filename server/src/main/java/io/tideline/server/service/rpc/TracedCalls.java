@@ -26,7 +26,7 @@ public final class TracedCalls implements ServerInterceptor {
       TimelineServiceGrpc.getMultiplexMethod().getFullMethodName();
 
   /** Logs the end of a traced call, so that a trace shows the nodes that it has passed. */
-  public static void ended(Trace trace, String method, Status.Code code) {
+  static void ended(Trace trace, String method, Status.Code code) {
     if (LOG.isDebugEnabled()) {
       trace.addedTo(Context.current()).run(() -> LOG.debug("{} has ended with {}", method, code));
     }

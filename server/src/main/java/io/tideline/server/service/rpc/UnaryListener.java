@@ -7,25 +7,25 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tideline.lsm.MemoryOnly;
-import io.tideline.server.metrics.RpcMetrics;
+import io.tideline.server.service.call.AtOnceOdds;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
-import io.tideline.server.service.call.RefusalDelay;
+import io.tideline.server.service.error.CallErrors;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
-import io.tideline.server.slowlog.Phase;
+import io.tideline.server.service.error.FailureException;
 import java.io.InputStream;
 import java.net.SocketAddress;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** One unary call; gRPC calls back one method at a time. */
-final class UnaryListener<Q> extends ServerCall.Listener<InputStream> {
+/** Carries a {@link ServedCall} as a unary call of gRPC, which calls back one method at a time. */
+final class UnaryListener extends ServerCall.Listener<InputStream> {
   private final CallRunner runner;
-  private final ServedMethod<Q> served;
+  private final ServedCall<?> served;
+  private final AtOnceOdds odds;
   private final ServerCall<InputStream, InputStream> call;
-  private final RpcMetrics.Call measured;
   private final CallContext context;
   private final InboundBudget.@Nullable Arriving arriving;
 
@@ -35,26 +35,23 @@ final class UnaryListener<Q> extends ServerCall.Listener<InputStream> {
    */
   private volatile byte @Nullable [] request;
 
-  private int requestSize;
   private boolean tooManyRequests;
-
-  /** From its parsing to its answer. */
-  private @Nullable Q accepted;
 
   /** Tells the refusal when it completes; null unless there is one that may be late. */
   private @Nullable CompletableFuture<Void> refusal;
 
   UnaryListener(
       CallRunner runner,
-      ServedMethod<Q> served,
+      ServedMethod<?> method,
+      AtOnceOdds odds,
       ServerCall<InputStream, InputStream> call,
-      RpcMetrics.Call measured,
       CallContext context,
       InboundBudget.@Nullable Arriving arriving) {
+    SocketAddress caller = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
     this.runner = runner;
-    this.served = served;
+    this.served = new ServedCall<>(runner, method, context, caller);
+    this.odds = odds;
     this.call = call;
-    this.measured = measured;
     this.context = context;
     this.arriving = arriving;
   }
@@ -76,114 +73,88 @@ final class UnaryListener<Q> extends ServerCall.Listener<InputStream> {
     if (arriving != null && !arriving.begins()) {
       return;
     }
-    requestSize = CallRunner.sizeOf(request);
-    context.cameFrom(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+    try {
+      served.admit(CallRunner.requireOne(request, tooManyRequests));
+    } catch (FailureException refused) {
+      fail(refused.failure());
+      return;
+    } finally {
+      request = null;
+    }
+    if (arriving != null) {
+      arriving.release();
+    }
     if (arriving != null && arriving.threads().isOnLoop()) {
       answerAtOnce(arriving.threads());
     } else {
-      answer(this::run);
+      answer(served::run);
     }
   }
 
   private void answerAtOnce(CallThreads threads) {
     long start = runner.nanos();
-    boolean isAnswered = answer(this::runAtOnce);
-    served.odds().note(isAnswered, runner.nanos() - start);
+    boolean isAnswered = answer(served::attempt);
+    odds.note(isAnswered, runner.nanos() - start);
     if (isAnswered) {
       runner.noteAnsweredAtOnce();
     } else {
-      context.forgetAttempt();
-      context.watch().begin(Phase.QUEUE);
-      threads.goOnElsewhere(Context.current().wrap((Runnable) () -> answer(this::run)));
+      served.forgetAttempt();
+      threads.goOnElsewhere(Context.current().wrap((Runnable) () -> answer(served::run)));
     }
   }
 
   /** Whether it has; if not, it would have had to wait, and was not allowed to. */
-  private boolean answer(Callable<Reply> run) {
-    context.watch().end(Phase.QUEUE);
-    context.claim(runner.rightOfWay());
+  private boolean answer(Callable<Reply> work) {
     try {
-      Reply reply = context.watch().call(run::call);
-      served.ended(context, Status.Code.OK, requestSize, reply.size());
+      Reply reply = work.call();
+      served.succeed(reply);
       call.sendHeaders(new Metadata());
       call.sendMessage(reply.toStream());
       // Before the caller can know of the answer: their next call must not be refused for this one.
       context.keepOnly(reply.size());
       call.close(Status.OK, context.trailers());
-      measured.finish(Status.Code.OK.name(), requestSize, reply.size());
+      served.finish();
     } catch (MemoryOnly.Miss wouldWait) {
       return false;
     } catch (Exception e) {
-      Failure failure = served.failed(e, context, requestSize);
-      RefusalDelay delay = served.refusalDelay();
-      if (delay == null) {
-        fail(failure, requestSize);
-      } else {
-        failAfter(delay, failure, requestSize);
-      }
-    } finally {
-      request = null;
-      context.giveUpRightOfWay();
+      fail(CallErrors.toFailure(e));
     }
-    accepted = null;
     return true;
   }
 
-  private void failAfter(RefusalDelay delay, Failure failure, int requestSize) {
-    context.releaseAll();
-    SocketAddress caller = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-    StatusRuntimeException status = ErrorMapper.toStatus(failure);
+  private void fail(Failure failure) {
+    Failure told = served.fail(failure);
     // Only the status is kept: the failure may quote all of the request.
-    refusal = delay.due(failure, caller, requestSize, context.millisLeft());
-    var _ = refusal.thenRun(() -> close(status, requestSize));
+    StatusRuntimeException status = ErrorMapper.toStatus(told);
+    refusal = served.delayOf(told);
+    if (refusal == null) {
+      close(status);
+    } else {
+      var _ = refusal.thenRun(() -> close(status));
+    }
   }
 
-  /** While its request arrives; on any thread. */
+  /** While its request arrives; on any thread. Never delayed, because the stream is reset next. */
   void refuse(Failure failure) {
     request = null;
-    fail(failure, 0);
+    close(ErrorMapper.toStatus(served.fail(failure)));
   }
 
-  private void fail(Failure failure, int requestSize) {
-    context.releaseAll();
-    close(ErrorMapper.toStatus(failure), requestSize);
-  }
-
-  private void close(StatusRuntimeException status, int requestSize) {
+  private void close(StatusRuntimeException status) {
     Metadata trailers = status.getTrailers();
     call.close(status.getStatus(), trailers == null ? new Metadata() : trailers);
-    measured.finish(status.getStatus().getCode().name(), requestSize, 0);
-  }
-
-  private Reply runAtOnce() throws Exception {
-    Q parsed = accepted();
-    return new MemoryOnly().call(() -> served.handle(parsed, context));
-  }
-
-  private Reply run() throws Exception {
-    return served.handle(accepted(), context);
-  }
-
-  private Q accepted() throws InterruptedException {
-    if (accepted == null) {
-      byte[] bytes = request;
-      // Nobody but the parser needs them any more.
-      request = null;
-      accepted = runner.accept(served.reader(), bytes, tooManyRequests, context, arriving);
-      context.accepted();
-    }
-    return accepted;
+    served.finish();
   }
 
   @Override
   public void onComplete() {
-    context.releaseAll();
+    served.release();
   }
 
   @Override
   public void onCancel() {
     request = null;
-    context.releaseAll();
+    served.release();
     if (refusal != null) {
       refusal.complete(null);
     }

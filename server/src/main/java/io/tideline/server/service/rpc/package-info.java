@@ -3,7 +3,7 @@
  * package sees handlers through the interfaces of {@code call} only, and knows no stores or
  * partitions.
  *
- * <p>Start reading at {@link io.tideline.server.service.rpc.CallRunner}, then {@link
+ * <p>Start reading at {@link io.tideline.server.service.rpc.ServedCall}, then {@link
  * io.tideline.server.service.rpc.ServiceTable}.
  */
 @NullMarked

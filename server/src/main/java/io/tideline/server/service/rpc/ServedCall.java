@@ -1,0 +1,237 @@
+package io.tideline.server.service.rpc;
+
+import io.grpc.Status;
+import io.tideline.lsm.MemoryOnly;
+import io.tideline.proto.v1.SlowCall;
+import io.tideline.server.access.AccessRefusal;
+import io.tideline.server.metrics.RpcMetrics;
+import io.tideline.server.service.call.CallContext;
+import io.tideline.server.service.call.Marshallers.Reply;
+import io.tideline.server.service.call.RefusalDelay;
+import io.tideline.server.service.error.ErrorMapper;
+import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.error.FailureException;
+import io.tideline.server.service.error.UserErrors;
+import io.tideline.server.slowlog.Phase;
+import io.tideline.server.slowlog.SlowLog;
+import io.tideline.server.trace.Trace;
+import java.net.SocketAddress;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The life cycle of a call with one reply, whether it comes by gRPC, on a Multiplex stream or from
+ * an adapter within the node. Its transport takes these steps:
+ *
+ * <ol>
+ *   <li>{@link #admit} when the request is there.
+ *   <li>{@link #attempt} or {@link #prepare} on an event loop, any number of times, and {@link
+ *       #run} where it may block, at most once. The first of them parses the request.
+ *   <li>{@link #succeed}, or {@link #fail}, which may come at any point.
+ *   <li>{@link #finish} as the answer leaves.
+ * </ol>
+ *
+ * <p>The transport gets the permit and chooses the threads. It also gives back the memory of a call
+ * that has succeeded, because only it knows how long the reply is held.
+ *
+ * <p>Threading: one thread at a time has it.
+ */
+public final class ServedCall<Q> {
+
+  /** A part of a handler's work. */
+  public interface Step<Q, R> {
+    R take(Q request, CallContext context) throws Exception;
+  }
+
+  private final CallRunner runner;
+  private final ServedMethod<Q> method;
+  private final CallContext context;
+  private final @Nullable SocketAddress caller;
+  private final RpcMetrics.Call measured;
+
+  // The request before and after parsing. Dropped as soon as no budget counts them: a caller can
+  // keep the stream of a call that is over, and this object with it.
+  private byte @Nullable [] wire;
+  private @Nullable Q request;
+
+  private int requestBytes;
+  private int replyBytes;
+  private Status.Code code = Status.Code.UNKNOWN;
+
+  /**
+   * Starts to measure a call, which counts as queued.
+   *
+   * @param context new
+   * @param caller null if the transport has no addresses
+   */
+  public ServedCall(
+      CallRunner runner,
+      ServedMethod<Q> method,
+      CallContext context,
+      @Nullable SocketAddress caller) {
+    this.runner = runner;
+    this.method = method;
+    this.context = context;
+    this.caller = caller;
+    this.measured = runner.measure(method.name(), context.isForwarded());
+    context.timeBy(runner.slowLog().watch(method.kind()));
+    context.cameFrom(caller);
+  }
+
+  /**
+   * Takes the memory of the request's bytes, and the right of way. Does not block.
+   *
+   * @throws FailureException if the node does not serve, or has no room
+   */
+  public void admit(byte[] bytes) {
+    requestBytes = bytes.length;
+    runner.admit(bytes, context);
+    wire = bytes;
+    context.claim(runner.rightOfWay());
+  }
+
+  /**
+   * Has the handler answer a small request from memory.
+   *
+   * @throws MemoryOnly.Miss if it would have to wait; the call is queued again then
+   */
+  public Reply attempt() throws Exception {
+    try {
+      return fromMemory(method::handle);
+    } catch (MemoryOnly.Miss wouldWait) {
+      context.watch().begin(Phase.QUEUE);
+      throw wouldWait;
+    }
+  }
+
+  /**
+   * Takes a step from memory, before work that calls share. The call is queued again afterwards.
+   *
+   * @throws MemoryOnly.Miss if it would have to wait
+   */
+  public <R> R prepare(Step<Q, R> step) throws Exception {
+    try {
+      return fromMemory(step);
+    } finally {
+      context.watch().begin(Phase.QUEUE);
+    }
+  }
+
+  /** Gives back what an attempt or a step has taken, if there was one. */
+  public void forgetAttempt() {
+    if (request != null) {
+      context.forgetAttempt();
+    }
+  }
+
+  /** Has the handler answer, unless the caller has gone while the call was queued. May block. */
+  public Reply run() throws Exception {
+    return work(
+        () -> {
+          context.refuseIfOver();
+          return method.handle(request(), context);
+        });
+  }
+
+  private <R> R fromMemory(Step<Q, R> step) throws Exception {
+    return work(
+        () -> {
+          Q parsed = request();
+          return new MemoryOnly().call(() -> step.take(parsed, context));
+        });
+  }
+
+  private <R> R work(ScopedValue.CallableOp<R, Exception> work) throws Exception {
+    context.watch().end(Phase.QUEUE);
+    try {
+      return context.watch().call(work);
+    } catch (Error defect) {
+      release(); // No transport answers such a call.
+      throw defect;
+    }
+  }
+
+  private Q request() throws InterruptedException {
+    if (request == null) {
+      byte[] bytes = Objects.requireNonNull(wire, "the call is not admitted, or has ended");
+      wire = null;
+      request = CallRunner.parse(method.reader(), bytes, context);
+      context.accepted();
+    }
+    return request;
+  }
+
+  /**
+   * Records the reply in the audit log and the slow log. The call keeps its memory.
+   *
+   * @throws AccessRefusal if an end user leaves too much untaken; the call must {@link #fail} then
+   */
+  public void succeed(Reply reply) {
+    endWork();
+    record(Status.Code.OK, reply.size());
+  }
+
+  /** Records a failure likewise, and gives back all memory. Returns what the caller is told. */
+  public Failure fail(Failure failure) {
+    release();
+    Failure told = UserErrors.told(context.withWhatWasSeen(failure), context.permit());
+    record(ErrorMapper.code(told.reason()), 0);
+    return told;
+  }
+
+  private void record(Status.Code result, int bytes) {
+    // First, because it may refuse the reply.
+    context.permit().answered(result.name(), bytes);
+    code = result;
+    replyBytes = bytes;
+    SlowLog slowLog = runner.slowLog();
+    if (slowLog.isSlow(method.kind(), context.watch())) {
+      slowLog.add(context.watch(), describe());
+    }
+  }
+
+  private SlowCall describe() {
+    return SlowCall.newBuilder()
+        .setMethod(method.name())
+        // The name of an end user is personal data.
+        .setAccount(context.permit().shareName())
+        .setStatus(code.name())
+        .setTraceId(context.traceId())
+        .setRequestBytes(requestBytes)
+        .setReplyBytes(replyBytes)
+        .build();
+  }
+
+  /** Completes when a failure is to be told; null if the method tells all at once. */
+  public @Nullable CompletableFuture<Void> delayOf(Failure failure) {
+    RefusalDelay delay = method.refusalDelay();
+    return delay == null ? null : delay.due(failure, caller, requestBytes, context.millisLeft());
+  }
+
+  /** Counts the call in the metrics. */
+  void finish() {
+    measured.finish(code.name(), requestBytes, replyBytes);
+  }
+
+  /** As {@link #finish}, of a call whose end the interceptor {@link TracedCalls} does not see. */
+  public void finishWithTrace() {
+    Trace trace = context.trace();
+    if (trace != null) {
+      TracedCalls.ended(trace, method.name(), code);
+    }
+    finish();
+  }
+
+  /** Gives back all that the call holds. Safe to call again. */
+  void release() {
+    endWork();
+    context.releaseAll();
+  }
+
+  private void endWork() {
+    wire = null;
+    request = null;
+    context.giveUpRightOfWay();
+  }
+}

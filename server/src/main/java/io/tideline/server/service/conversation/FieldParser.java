@@ -6,6 +6,7 @@ import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.ObjectSize;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.call.ReusedMemory;
+import io.tideline.server.service.call.WireFields;
 import java.io.IOException;
 import java.util.Map;
 

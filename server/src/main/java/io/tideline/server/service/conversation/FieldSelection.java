@@ -5,6 +5,7 @@ import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.Projection;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.projection.Projector;
+import io.tideline.server.service.call.WireFields;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -110,7 +111,7 @@ final class FieldSelection {
       WireFields entry = message.inner();
       Name name = find(wanted, entry);
       if (name != null) {
-        values.put(name.text(), entry.find(VALUE_FIELD_NUMBER).parseContent(Value.parser()));
+        values.put(name.text(), entry.find(VALUE_FIELD_NUMBER).parseValue(Value.parser()));
       }
     }
     return values;
@@ -123,7 +124,7 @@ final class FieldSelection {
     int high = names.size();
     while (low < high) {
       int middle = (low + high) >>> 1;
-      int order = key.compareContent(names.get(middle).utf8());
+      int order = key.compareValue(names.get(middle).utf8());
       if (order == 0) {
         return names.get(middle);
       } else if (order < 0) {

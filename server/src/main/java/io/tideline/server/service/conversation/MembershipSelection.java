@@ -23,6 +23,7 @@ import io.tideline.server.command.RecordTables;
 import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Pace;
+import io.tideline.server.service.call.WireFields;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;

@@ -5,6 +5,7 @@ import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
 import io.tideline.proto.v1.Entry;
 import io.tideline.server.service.call.Pace;
+import io.tideline.server.service.call.WireFields;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.read.StoredEntry;

@@ -16,6 +16,7 @@ import io.tideline.server.command.MetaRecord;
 import io.tideline.server.command.RecordTables;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Pace;
+import io.tideline.server.service.call.WireFields;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.PageReader;
 import io.tideline.server.service.read.Sight;

@@ -8,6 +8,8 @@ import io.tideline.it.harness.Cli;
 import io.tideline.it.harness.Launcher;
 import io.tideline.it.harness.Nodes;
 import io.tideline.it.harness.PreviousRelease;
+import io.tideline.it.harness.Programs;
+import io.tideline.manager.ClusterVersion;
 import java.io.IOException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -15,26 +17,56 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Short tortures: real processes, faults any user may inject, reads of every kind, every promise
- * checked.
+ * Short tortures: real processes, every kind of fault, reads of every kind, every promise checked.
  */
 @Tag("slow")
 class TortureIT {
 
+  private static final long SEED = Long.getLong("seed", 56);
+
+  /** At full pace, a torture would starve the tests beside it. */
+  private static final int THINK_MILLIS =
+      "full".equals(System.getProperty("tideline.scale")) ? 0 : 200;
+
   @RegisterExtension final Nodes nodes = new Nodes();
 
   @Test
-  void threeNodesKeepTheirPromisesWhileOneAfterTheOtherIsKilledAndPaused() throws IOException {
-    JsonNode result = torture("--nodes 3 --seconds 15 --faults kill,pause --seed 56 --lease-reads");
+  void threeNodesBearEachTroubleOfOne() throws IOException {
+    requireRoot();
+    Cli.Result run = torture("kill,pause,cut-leader,slow,wipe,full-disk", "--lease-reads");
 
-    assertThat(result.path("lease_reads").asBoolean()).isTrue();
-    assertThat(result.path("world").asText()).startsWith("world 56: ");
+    assertThat(run.output()).containsSubsequence("and is cut off", "has taken over");
+    assertThat(figures(run).path("lease_reads").asBoolean()).isTrue();
+    assertThat(figures(run).path("world").asText()).startsWith("world " + SEED + ": ");
   }
 
   @Test
+  void lostRequestsAndRepliesDoubleNothing() throws IOException {
+    JsonNode result = figures(torture("lose", "--keys", "client", "--changes", "2"));
+
+    assertThat(result.path("lost_or_delayed").asLong()).isPositive();
+  }
+
+  @Test
+  @Tag("long")
+  void delayedRequestsAndRepliesDoubleNothing() throws IOException {
+    JsonNode result = figures(torture("delay,kill", "--keys", "client"));
+
+    assertThat(result.path("lost_or_delayed").asLong()).isPositive();
+  }
+
+  @Test
+  @Tag("long")
+  void threeNodesBearBadLinesAndClocks() throws IOException {
+    requireRoot();
+    var _ = torture("cut,cut-leader,thin,clock");
+  }
+
+  @Test
+  @Tag("long")
   void fiveNodesDoWhilePartitionsAndMembersChange() throws IOException {
     JsonNode result =
-        torture("--nodes 5 --seconds 25 --faults split,merge,move,leave,join --changes 3 --seed 3");
+        figures(torture("split,merge,move,leave,join", "--nodes", "5", "--changes", "3"));
 
     assertThat(
             Stream.of("splits", "merges", "moves")
@@ -44,31 +76,62 @@ class TortureIT {
   }
 
   @Test
-  void threeNodesOfThePreviousReleaseDoWhileTheyAreUpgraded() throws IOException {
-    // It runs for minutes, and at full pace would starve the tests beside it.
-    int thinkMillis = "full".equals(System.getProperty("tideline.scale")) ? 0 : 300;
-    Cli.Result run =
-        run(
-            "--seconds 10 --faults kill,pause,split,merge --seed 56 --think-ms " + thinkMillis,
-            "--upgrade-from",
-            PreviousRelease.V0_2.distribution().toString());
+  void threeNodesOf02AreUpgradedUnderLoad() throws IOException {
+    assertFinalized(upgrade(PreviousRelease.V0_2, "none"));
+  }
 
-    var _ = figures(run);
+  @Test
+  @Tag("long")
+  void threeNodesOf02AreUpgradedBetweenFaults() throws IOException {
+    assertFinalized(upgrade(PreviousRelease.V0_2, "kill,pause,split,merge"));
+  }
+
+  @Test
+  @Tag("long")
+  void threeNodesOf04AreUpgradedBetweenFaults() throws IOException {
+    var _ = upgrade(PreviousRelease.V0_4, "pause,split,merge");
+  }
+
+  private Cli.Result upgrade(PreviousRelease from, String faults) throws IOException {
+    Cli.Result run = torture(faults, "--upgrade-from", from.distribution().toString());
     assertThat(run.output())
         .containsSubsequence(
             "node-1 is upgraded",
             "node-2 is upgraded",
             "node-1 goes back",
             "node-3 is upgraded",
-            "finalize is refused",
             "node-1 is upgraded",
-            "cluster version 0.4 is active",
-            "node-2 cannot go back any more",
             "the earlier client has passed");
+    return run;
   }
 
-  private JsonNode torture(String options) throws IOException {
-    return figures(run(options));
+  private static void assertFinalized(Cli.Result upgrade) {
+    assertThat(upgrade.output())
+        .containsSubsequence(
+            "node-3 is upgraded",
+            "finalize is refused",
+            "node-1 is upgraded",
+            "cluster version " + ClusterVersion.NEWEST + " is active",
+            "node-2 cannot go back any more");
+  }
+
+  private void requireRoot() {
+    var _ =
+        new Programs(nodes.directory()).require("Root with iproute2", "[ $(id -u) = 0 ]; ip -V");
+  }
+
+  /** Returns a run that has met each of these faults, and has kept all promises. */
+  private Cli.Result torture(String faults, String... more) throws IOException {
+    Cli.Result run =
+        run(
+            "--faults %s --each-fault --seconds 15 --seed %d --think-ms %d"
+                .formatted(faults, SEED, THINK_MILLIS),
+            more);
+    System.out.println(run.output());
+    String injected = figures(run).path("injected").asText().replaceAll(" \\d+", "");
+    assertThat(injected.split(", "))
+        .containsExactlyInAnyOrder(faults.replace("none", "").split(","));
+    return run;
   }
 
   private Cli.Result run(String options, String... more) {
@@ -85,7 +148,6 @@ class TortureIT {
     assertThat(lines).filteredOn(line -> line.startsWith("torture  100%")).hasSizeLessThan(2);
     JsonNode result = new ObjectMapper().readTree(lines[lines.length - 1]);
     assertThat(result.path("acked").asLong()).as(torture.output()).isPositive();
-    assertThat(result.path("faults").asInt()).isPositive();
     assertThat(result.path("session_reads").asLong()).isPositive();
     assertThat(result.path("hits_due").asLong()).isPositive();
     for (String count :

@@ -196,7 +196,7 @@ final class Endurance {
                 0,
                 Pace.STEADY,
                 nanoClock)
-            .run(plan.faults(), Torture.Errand.NONE, diary, (_, _) -> {}, endEarly);
+            .run(plan.faults(), false, Torture.Errand.NONE, diary, (_, _) -> {}, endEarly);
     result.findings().forEach(finding -> tally.find("round " + round + ": " + finding));
     if (result.unexpectedExits() > 0) {
       tally.find("round " + round + ": " + result.unexpectedExits() + " nodes ended by themselves");

@@ -138,7 +138,8 @@ public final class EnduranceCommand extends LabCommand {
 
   private List<Fault> faults(Output output) {
     List<Fault> faults = new ArrayList<>(List.of(Fault.values()));
-    faults.removeAll(List.of(Fault.LEAVE, Fault.JOIN, Fault.THIN, Fault.LOSE, Fault.DELAY));
+    faults.removeAll(
+        List.of(Fault.LEAVE, Fault.JOIN, Fault.CUT_LEADER, Fault.THIN, Fault.LOSE, Fault.DELAY));
     faults.removeIf(fault -> fault.needsSpareNodes() && nodes == Torture.COPIES);
     if (!Shell.isRoot()) {
       faults.removeIf(Fault::needsRoot);

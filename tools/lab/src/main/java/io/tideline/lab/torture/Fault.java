@@ -12,6 +12,8 @@ enum Fault {
   PAUSE(false),
   /** The node, or one pair of nodes, cannot reach the others. Needs network namespaces. */
   CUT(true),
+  /** See {@link LeaderCut}. Needs network namespaces. */
+  CUT_LEADER(true),
   /**
    * The lines of one node to the others, or of all, carry a few megabits a second, and an entry of
    * a megabyte must cross them. Needs network namespaces.
@@ -57,7 +59,7 @@ enum Fault {
   }
 
   boolean needsNamespaces() {
-    return this == CUT || this == THIN;
+    return this == CUT || this == CUT_LEADER || this == THIN;
   }
 
   /** Whether clients must call through {@link Relays}. */

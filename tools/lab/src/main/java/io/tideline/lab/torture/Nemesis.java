@@ -118,7 +118,8 @@ final class Nemesis {
     int node = spared + random.nextInt(others);
     int other = spared + (node - spared + 1 + random.nextInt(others - 1)) % others;
     long millis = between(TROUBLE_MILLIS_MIN, TROUBLE_MILLIS_MAX);
-    diary.accept(fault.word() + " node-" + (node + 1) + " for " + millis + " ms");
+    String victim = fault == Fault.CUT_LEADER ? "" : " node-" + (node + 1);
+    diary.accept(fault.word() + victim + " for " + millis + " ms");
     counts.merge(fault, 1, Integer::sum);
     switch (fault) {
       case KILL -> {
@@ -185,6 +186,7 @@ final class Nemesis {
           cluster.network().mend(node, other);
         }
       }
+      case CUT_LEADER -> cluster.leaderCut().inject(millis, diary);
       case THIN -> {
         int megabits = THIN_MEGABITS.get(random.nextInt(THIN_MEGABITS.size()));
         boolean all = random.nextBoolean();
@@ -300,6 +302,10 @@ final class Nemesis {
   /** Nodes that ended although nothing was done to them that may end a process. */
   int unexpectedExits() {
     return unexpectedExits;
+  }
+
+  boolean hasInjectedEach() {
+    return counts.keySet().containsAll(faults);
   }
 
   Map<Fault, Integer> injected() {

@@ -68,7 +68,7 @@ final class Network implements AutoCloseable {
         return ofNamespaces(nodes);
       } catch (IOException e) {
         note.accept(
-            "faults cut and thin are left out: no network namespaces here ("
+            "faults cut, cut-leader and thin are left out: no network namespaces here ("
                 + e.getMessage()
                 + ")");
       }

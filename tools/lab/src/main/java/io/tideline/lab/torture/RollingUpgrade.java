@@ -83,13 +83,7 @@ final class RollingUpgrade implements Torture.Errand, AutoCloseable {
     steps.add(() -> replace(1, present));
     steps.add(() -> replace(0, earlier));
     steps.add(() -> replace(2, present));
-    steps.add(
-        () -> {
-          expectRefusedFinalize(0);
-          replace(0, present);
-        });
-    steps.add(this::finalizeUpgrade);
-    steps.add(() -> expectRefusedReturn(1));
+    steps.add(this::upgradeLastNode);
   }
 
   /** The jar of an unpacked release that names all others; empty if the folder is no release. */
@@ -127,6 +121,18 @@ final class RollingUpgrade implements Torture.Errand, AutoCloseable {
     cluster.start(node);
     cluster.awaitServing(node);
     cluster.awaitCaughtUp(node);
+  }
+
+  /** A release that has this program's cluster version leaves nothing to finalize. */
+  private void upgradeLastNode() throws IOException, InterruptedException {
+    try (TidelineClient admin = connect(1)) {
+      if (admin.admin().versions().isUpgrading()) {
+        expectRefusedFinalize(0);
+        steps.add(this::finalizeUpgrade);
+        steps.add(() -> expectRefusedReturn(1));
+      }
+    }
+    replace(0, present);
   }
 
   private void expectRefusedFinalize(int oldNode) {

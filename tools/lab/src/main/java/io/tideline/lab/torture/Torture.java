@@ -19,6 +19,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -28,7 +29,7 @@ final class Torture {
 
   private static final Duration FINAL_DEADLINE = Duration.ofSeconds(120);
 
-  /** The progress that is shown while only an errand keeps the run going. */
+  /** The progress that is shown while only an errand or a missing fault keeps the run going. */
   private static final double ALMOST_DONE = 0.99;
 
   /**
@@ -163,11 +164,13 @@ final class Torture {
 
   /**
    * @param faults what may be injected; empty for none
+   * @param eachFault whether the run goes on until each of them was injected
    * @param diary told what happens, for people
    * @param endEarly once it is open no further fault begins
    */
   Result run(
       List<Fault> faults,
+      boolean eachFault,
       Errand errand,
       Consumer<String> diary,
       OnProgress progress,
@@ -205,7 +208,9 @@ final class Torture {
             new Reshaping(partitionChanges, anyTimeline, changes, canMove, seed, nanoClock)) {
       workload.start(pace.crowd(), seed, cluster.relays().isPresent());
       long passed = 0;
-      while ((passed < length.toNanos() || reshaping.goesOn() || errand.goesOn())
+      BooleanSupplier hasWorkLeft =
+          () -> errand.goesOn() || (eachFault && !nemesis.hasInjectedEach());
+      while ((passed < length.toNanos() || reshaping.goesOn() || hasWorkLeft.getAsBoolean())
           && endEarly.getCount() > 0) {
         if (errand.goesOn()) {
           errand.step();
@@ -221,7 +226,7 @@ final class Torture {
             history.acknowledged(),
             Math.min(
                 (double) passed / length.toNanos(),
-                Math.min(reshaping.fractionDone(), errand.goesOn() ? ALMOST_DONE : 1)));
+                Math.min(reshaping.fractionDone(), hasWorkLeft.getAsBoolean() ? ALMOST_DONE : 1)));
       }
       diary.accept("all is healed; the writers finish");
       reshaping.stop();

@@ -297,6 +297,10 @@ final class TortureCluster implements AutoCloseable {
     return rebuilds;
   }
 
+  LeaderCut leaderCut() {
+    return new LeaderCut(this, nanoClock);
+  }
+
   Network network() {
     return network;
   }

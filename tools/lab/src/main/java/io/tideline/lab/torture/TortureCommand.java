@@ -44,6 +44,7 @@ import picocli.CommandLine.Option;
       "miss its own writes or go back, what was trimmed stays gone, and all replicas must be",
       "equal. A search must find once what was acknowledged before it, and nothing that was not",
       "written; in the end every index must have exactly the rows.",
+      "The fault cut-leader cuts a leader off from the other nodes, but not from clients. It needs root.",
       "The faults lose and delay hit the requests and answers between clients and a node, so that",
       "appends are retried, and first attempts arrive after their retries. They need Linux.",
       "With --upgrade-from, the nodes begin with that release. Between the faults they are upgraded",
@@ -109,9 +110,12 @@ public final class TortureCommand extends LabCommand {
       paramLabel = "FAULT",
       defaultValue = "kill,pause,cut,slow,wipe,split,merge,full-disk",
       description =
-          "What may happen, with commas (default: ${DEFAULT-VALUE}); also 'clock', 'thin', 'lose' and 'delay'; 'move', 'leave' and 'join' too with 5 nodes;"
+          "What may happen, with commas (default: ${DEFAULT-VALUE}); also 'cut-leader', 'clock', 'thin', 'lose' and 'delay'; 'move', 'leave' and 'join' too with 5 nodes;"
               + " 'none' for nothing.")
   private List<String> faultWords;
+
+  @Option(names = "--each-fault", description = "Go on until each of the faults was injected.")
+  private boolean eachFault;
 
   @Option(
       names = "--changes",
@@ -265,7 +269,7 @@ public final class TortureCommand extends LabCommand {
             changes,
             Pace.FULL.withRestMillis(thinkMillis),
             context.nanoClock())
-        .run(faults, errand, diary, progress::update, new CountDownLatch(1));
+        .run(faults, eachFault, errand, diary, progress::update, new CountDownLatch(1));
   }
 
   private TortureWorld world() {
@@ -286,7 +290,7 @@ public final class TortureCommand extends LabCommand {
                       wrong(
                           "--faults: \""
                               + word
-                              + "\" is none of kill, pause, cut, thin, slow, wipe, split, merge, move, leave, join, full-disk,"
+                              + "\" is none of kill, pause, cut, cut-leader, thin, slow, wipe, split, merge, move, leave, join, full-disk,"
                               + " clock, lose, delay, none"));
       if (fault.needsRoot() && !Shell.isRoot()) {
         output.note("fault " + word + " is left out: it needs root");
@@ -301,7 +305,7 @@ public final class TortureCommand extends LabCommand {
     require(
         faults.stream().noneMatch(Fault::needsRelays)
             || faults.stream().noneMatch(Fault::needsNamespaces),
-        "--faults lose and delay do not go with cut and thin: their relays are on loopback");
+        "--faults lose and delay do not go with cut, cut-leader and thin: their relays are on loopback");
     return faults;
   }
 

@@ -71,15 +71,7 @@ class ErasureIT {
 
   @Test
   void nothingOfAnErasedUserIsLeftInAnyFile() throws Exception {
-    List<String> members = Nodes.members(3);
-    for (int i = 0; i < 3; i++) {
-      NodeConfig config =
-          NodeConfig.shortLived()
-              .with("engine.compression", "none")
-              .withFailpoints(Files.createDirectories(armed(i)));
-      cluster.add(nodes.launchMember(i, members, config, nodes.directory().resolve("data-" + i)));
-    }
-    cluster.forEach(ServerProcess::awaitReady);
+    start(3);
     try (TidelineClient client = client(0, 1, 2)) {
       fill(client);
       withAnOpenTail(client, 3);
@@ -93,6 +85,43 @@ class ErasureIT {
     }
   }
 
+  /** One node, because in a cluster either of two may come to these steps. Nobody asks again. */
+  @Test
+  @Tag("long")
+  void aNodeThatDiesAtALaterStepFinishesAfterItsRestart() throws Exception {
+    start(1);
+    try (TidelineClient client = client(0)) {
+      fill(client);
+      for (Failpoint point : List.of(Failpoint.ERASURE_DELIVERED, Failpoint.ERASURE_CLEARED)) {
+        int user = erased.size();
+        Path arming = Files.createFile(armed(0).resolve(point.name()));
+        assertThatThrownBy(
+                () -> client.withRetryPolicy(RetryPolicy.never()).stores().erase(prefix(user)))
+            .isInstanceOf(TidelineException.class);
+        assertThat(cluster.get(0).process().awaitExit(PATIENCE)).isEqualTo(Failpoint.EXIT_CODE);
+        Files.delete(arming);
+
+        cluster.set(0, cluster.get(0).restart());
+
+        assertGone(client, user);
+        client.stores().erase(ErasureSpec.of(STORE).withPrefix("nobody")); // None is open now.
+      }
+      assertOthersAreWhole(client);
+    }
+  }
+
+  private void start(int size) throws IOException {
+    List<String> members = Nodes.members(size);
+    for (int i = 0; i < size; i++) {
+      NodeConfig config =
+          NodeConfig.shortLived()
+              .with("engine.compression", "none")
+              .withFailpoints(Files.createDirectories(armed(i)));
+      cluster.add(nodes.launchMember(i, members, config, nodes.directory().resolve("data-" + i)));
+    }
+    cluster.forEach(ServerProcess::awaitReady);
+  }
+
   /** Part of each timeline is in tables and part in the log. */
   private void fill(TidelineClient client) {
     await().atMost(PATIENCE).until(() -> client.admin().nodes().stream().allMatch(NodeInfo::alive));
@@ -102,7 +131,7 @@ class ErasureIT {
             StoreSpec.builder(STORE)
                 .identifierField("user", IdentifierType.STRING)
                 .identifierField("folder", IdentifierType.STRING)
-                .replicas(3)
+                .replicas(cluster.size())
                 .messageIndex(Indexes.OF_TEXT)
                 .metaIndex(Indexes.OF_TEXT)
                 .build());
@@ -124,7 +153,7 @@ class ErasureIT {
         }
       }
       if (round < ROUNDS - 1) {
-        IntStream.range(0, 3).forEach(this::flush);
+        IntStream.range(0, cluster.size()).forEach(this::flush);
       }
     }
   }
@@ -257,7 +286,7 @@ class ErasureIT {
 
   private void assertGone(TidelineClient client, int user) {
     erased.add(user);
-    assertFilesAreClear(user, 0, 1, 2);
+    assertFilesAreClear(user, IntStream.range(0, cluster.size()).toArray());
     assertThat(client.timelines(TimelineListSpec.of(STORE).withPrefix(name(user)))).isEmpty();
     assertThat(client.meta().list(MetaListSpec.of(STORE).withPrefix(name(user)))).isEmpty();
     assertThat(client.search().allMessages(search(user))).isEmpty();

@@ -68,9 +68,6 @@ class FailpointIT {
   /** How often a node ends at each step; {@code -Dtideline.rounds=N} chooses. */
   private static final int ROUNDS = Integer.getInteger("tideline.rounds", FULL ? 5 : 1);
 
-  /** The small run takes one step in so many; {@code -Dseed=N} chooses which. */
-  private static final int SMALL_PART = 17;
-
   private static final List<TimelineKey> TIMELINES =
       IntStream.range(0, 100).mapToObj(i -> TimelineKey.of(STORE, "t%03d".formatted(i))).toList();
 
@@ -220,18 +217,8 @@ class FailpointIT {
 
   /** {@code -Dtideline.failpoint=SPLIT_} chooses those whose names begin so. */
   private static List<Step> steps() {
-    String only = System.getProperty("tideline.failpoint");
-    if (only != null) {
-      return STEPS.stream().filter(step -> step.point().name().startsWith(only)).toList();
-    }
-    if (FULL) {
-      return STEPS;
-    }
-    int first = Math.floorMod(Integer.getInteger("seed", 8), SMALL_PART);
-    return IntStream.range(0, STEPS.size())
-        .filter(i -> i % SMALL_PART == first)
-        .mapToObj(STEPS::get)
-        .toList();
+    String only = System.getProperty("tideline.failpoint", "");
+    return STEPS.stream().filter(step -> step.point().name().startsWith(only)).toList();
   }
 
   private void start() throws IOException {

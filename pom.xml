@@ -1047,6 +1047,7 @@
       <id>long</id>
       <properties>
         <tideline.test.groups>long</tideline.test.groups>
+        <tideline.test.timeoutSeconds>14400</tideline.test.timeoutSeconds>
       </properties>
     </profile>
 

@@ -9,12 +9,13 @@ const PATIENCE_MS = Number(process.env.PATIENCE_MS ?? 90_000);
 const TABS_MAX = 400;
 
 /** The last one is how a page is left. */
-const LOOKS = [
+const ALL_LOOKS = [
   { colorScheme: "dark", width: 1440 },
-  { colorScheme: "dark", width: 360 },
   { colorScheme: "light", width: 360 },
+  { colorScheme: "dark", width: 360 },
   { colorScheme: "light", width: 1440 },
 ];
+const LOOKS = process.env.LOOKS === "two" ? ALL_LOOKS.slice(-2) : ALL_LOOKS;
 
 export function launch() {
   return chromium.launch({ executablePath: CHROMIUM, args: ["--disable-gpu", "--disable-quic"] });

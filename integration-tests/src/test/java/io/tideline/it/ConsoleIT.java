@@ -20,13 +20,14 @@ import org.junit.jupiter.api.io.TempDir;
 final class ConsoleIT {
 
   private static final Path PROGRAM = Path.of("src", "test", "console");
+  private static final String NODES = System.getProperty("tideline.console.nodes", "3");
   private static final String PAGES = System.getProperty("tideline.console.pages", "");
 
   /** Just below the limit at which the watchdog ends this JVM. */
   private static final Duration PATIENCE = Duration.ofMinutes(19);
 
   private static final int NODE_JS_VERSION_MIN = 20;
-  private static final int TESTS_MIN = PAGES.isEmpty() ? 10 : 1;
+  private static final int TESTS_MIN = 10;
   private static final int CHAT_LINES = 1_000;
 
   /** Three for each node, also for those that single tests start. */
@@ -35,16 +36,29 @@ final class ConsoleIT {
   @TempDir private Path directory;
 
   @Test
+  @Tag("long")
   void open() throws IOException {
-    passTests("open");
+    passTests("open", "all", NODES, PAGES);
+  }
+
+  @Test
+  void theMenuOfAnOpenNode() throws IOException {
+    passTests("open", "two", "1", "menu");
   }
 
   @Test
   void secured() throws IOException {
-    passTests("secured");
+    passTests("secured", "two", NODES, PAGES);
   }
 
-  private void passTests(String mode) throws IOException {
+  @Test
+  @Tag("long")
+  void securedInAllLooks() throws IOException {
+    passTests("secured", "all", NODES, PAGES);
+  }
+
+  private void passTests(String mode, String looks, String nodes, String chosen)
+      throws IOException {
     Programs programs = new Programs(directory, PATIENCE);
     programs.requireNodeJs(NODE_JS_VERSION_MIN);
     String chromium = programs.requireChromium();
@@ -59,10 +73,12 @@ final class ConsoleIT {
         Map.of(
             "MODE",
             mode,
+            "LOOKS",
+            looks,
             "NODES",
-            System.getProperty("tideline.console.nodes", "3"),
+            nodes,
             "PAGES",
-            PAGES,
+            chosen,
             "PORTS",
             freePorts(),
             "CHAT_LOGS",
@@ -75,7 +91,7 @@ final class ConsoleIT {
             "1",
             "TIDELINE_JAVA_OPTS",
             "-Xmx512m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC"),
-        TESTS_MIN,
+        chosen.isEmpty() ? TESTS_MIN : 1,
         "console.test.mjs");
   }
 

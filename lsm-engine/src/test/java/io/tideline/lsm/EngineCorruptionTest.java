@@ -54,7 +54,7 @@ class EngineCorruptionTest {
     }
   }
 
-  @Tag("long")
+  @Tag("slow")
   @Test
   void aFlippedBitInAnyByteOfATableIsReportedOrHarmless() throws Exception {
     sweep(table(), 7);

@@ -62,12 +62,23 @@ class GuidesIT {
     follow("java.md", page -> besideProtobuf(page, "3.25.5"));
   }
 
-  @ParameterizedTest
-  @CsvSource({"3.5.16, 3.25.5", "4.0.10, 4.31.1", "4.1.3, 4.36.2"})
-  void springBoot(String boot, String protobuf) throws IOException {
+  @Test
+  void springBoot() throws IOException {
+    follow("spring-boot.md", page -> besideProtobuf(page, "4.36.2"));
+  }
+
+  @Test
+  void oldestSpringBootUpToItsTest() throws IOException {
     follow(
         "spring-boot.md",
-        page -> besideProtobuf(changed(page, ">4.1.3<", ">" + boot + "<"), protobuf));
+        page -> onSpringBoot(page.substring(0, page.indexOf("## 5. Run it")), "3.5.16", "3.25.5"));
+  }
+
+  @ParameterizedTest
+  @Tag("long")
+  @CsvSource({"3.5.16, 3.25.5", "4.0.10, 4.31.1"})
+  void olderSpringBoot(String boot, String protobuf) throws IOException {
+    follow("spring-boot.md", page -> onSpringBoot(page, boot, protobuf));
   }
 
   @Test
@@ -115,6 +126,10 @@ class GuidesIT {
     try (Reader reader = new Reader(nodes.directory(), TALLY)) {
       reader.follow(guide, variation);
     }
+  }
+
+  private static String onSpringBoot(String page, String boot, String protobuf) {
+    return besideProtobuf(changed(page, ">4.1.3<", ">" + boot + "<"), protobuf);
   }
 
   private static String besideProtobuf(String page, String version) {

@@ -1,4 +1,4 @@
-# Prometheus' rules for Tideline. docs/reference/metrics.md says how to scrape the nodes and lists the alerts.
+# Prometheus' rules for Tideline. docs/operating/monitoring.md says how to scrape the nodes.
 # The job's name must begin with "tideline". Give each cluster a job of its own.
 groups:
   - name: tideline
@@ -11,7 +11,7 @@ groups:
         annotations:
           summary: >-
             Prometheus has no node in a job whose name begins with tideline, so it cannot tell that one is down. Name
-            the job so; see docs/reference/metrics.md#scraping.
+            the job so; see docs/operating/monitoring.md#scraping.
 
       - alert: TidelineNodeDown
         expr: up{job=~"tideline.*"} == 0

@@ -13,13 +13,15 @@ import java.util.stream.Stream;
 
 /**
  * A document. The line {@code <!-- Run by NameTest -->} leaves all its blocks to a test of its own,
- * and the mark {@code by=NameTest} one of them.
+ * and the mark {@code by=NameTest} one of them. The blocks of a generated page are left to its
+ * generator.
  *
  * @param name its path in the checkout
  */
 public record Page(String name, String text) {
 
-  private static final Pattern RUN_BY = Pattern.compile("(?m)^<!-- Run by (\\w+) -->$");
+  private static final Pattern RUN_BY =
+      Pattern.compile("(?m)^<!-- (?:Run|generated) by (\\w+) .*-->$");
   private static final Pattern FENCED = Pattern.compile("(?ms)^```.*?^```$");
   private static final Pattern CODE = Pattern.compile("`([^`]+)`");
 
@@ -32,11 +34,12 @@ public record Page(String name, String text) {
     }
   }
 
-  /** Those at the top of the checkout, and all below {@code docs}. */
+  /** Those at the top of the checkout, the lab's, and all below {@code docs}. */
   static List<Page> all() throws IOException {
     try (Stream<Path> top = Files.list(CHECKOUT);
+        Stream<Path> lab = Files.list(CHECKOUT.resolve("tools/lab"));
         Stream<Path> docs = Files.walk(CHECKOUT.resolve("docs"))) {
-      return Stream.concat(top, docs)
+      return Stream.concat(Stream.concat(top, lab), docs)
           .map(file -> CHECKOUT.relativize(file).toString())
           .filter(name -> name.endsWith(".md"))
           .sorted()

@@ -273,8 +273,8 @@ class PagesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "docs/start/day-2.md, PackagesIT, sudo systemctl frobnicate tideline",
-    "docs/start/day-2.md, PackagesIT, sudo apt-get install ./tideline_*.deb",
+    "docs/operating/upgrades.md, PackagesIT, sudo systemctl frobnicate tideline",
+    "docs/operating/upgrades.md, PackagesIT, sudo apt-get install ./tideline_*.deb",
     "docs/coding/end-users.md, UserTokenLibrariesIT, node other.mjs"
   })
   void aBlockCannotBeLeftToATestThatDoesNotKnowIt(String name, String test, String command) {

@@ -53,9 +53,6 @@ final class Scenes {
   /** The partition that partitions.md makes by merging, and then moves. */
   private static final long MERGED = 6;
 
-  /** The partition of the store "log" in cli.md. */
-  private static final long LOG = 4;
-
   private final Terminal terminal;
   private final Cli cli;
 
@@ -67,13 +64,9 @@ final class Scenes {
   void set(Page page) throws Exception {
     switch (page.name()) {
       case "README.md" -> readme();
-      case "docs/operating/balancing.md" ->
-          terminal.instead("tideline simulate hot-range measured.json", this::compareWithRealNodes);
+      case "tools/lab/README.md" -> lab();
       case "docs/reference/benchmarks.md" -> benchmarks();
-      case "docs/reference/cli.md" -> {
-        commandsOfClusters();
-        commandsOfOneNode();
-      }
+      case "docs/reference/cli.md" -> commandsOfOneNode();
       case "docs/coding/end-users.md" -> {
         terminal.startClosedNodes(1);
         keysAreInTheirFolder("tideline issuer create", "tideline issuer key add");
@@ -82,12 +75,14 @@ final class Scenes {
       case "docs/operating/nodes.md" -> nodes();
       case "docs/operating/partitions.md" -> partitions();
       case "docs/operating/recovery.md" -> lostLogs();
-      case "docs/operating/restore.md" -> restores();
+      case "docs/operating/restore.md" -> {
+        restores();
+        droppedStore();
+      }
       case "docs/coding/search.md" -> chat("conversations");
       case "docs/operating/security.md" -> security();
       case "docs/operating/storage-types.md" ->
           terminal.startNodes(1, "node.disks=hdd=" + Files.createDirectory(terminal.file("hdd")));
-      case "docs/operating/undo.md" -> droppedStore();
       default -> {}
     }
   }
@@ -169,7 +164,8 @@ final class Scenes {
   }
 
   /** The older build is this one. */
-  private void benchmarks() throws IOException {
+  private void lab() throws IOException {
+    terminal.instead("tideline simulate hot-range measured.json", this::compareWithRealNodes);
     String line = "{\"conversation\":\"c%d\",\"sender\":\"ana\",\"ts_ms\":%d,\"text\":\"hello\"}\n";
     try (OutputStream log =
         new GZIPOutputStream(Files.newOutputStream(terminal.file("chat.jsonl.gz")))) {
@@ -180,7 +176,10 @@ final class Scenes {
     Files.createSymbolicLink(
         Files.createDirectories(terminal.file("../older/tools/target/dist")).resolve("lib"),
         Launcher.distribution());
-    // Short runs must measure what the page says, too.
+  }
+
+  /** Short runs must measure something, too. */
+  private void benchmarks() {
     Map.of(
             "tideline bench fanout --nodes 3", "\"write\":\"append\"[^}]*\"p50_ms\":(?!0\\.0,)",
             "tideline bench sync --users 10000", "\"entries_per_pull\":\\d\\.",
@@ -260,7 +259,7 @@ final class Scenes {
     terminal.given("store create inbox --id user:string", drop);
     terminal.instead(
         "tideline store list", list -> assertThat(terminal.run(list)).contains("inbox"));
-    terminal.before("tideline store purge", _ -> terminal.given(drop));
+    terminal.before("tideline store purge inbox", _ -> terminal.given(drop));
   }
 
   /** They go to a real {@code tideline dev}, whose files are inspected at the end. */
@@ -287,69 +286,6 @@ final class Scenes {
           dev.get().kill9();
           flipBits(data);
         });
-    terminal.before(
-        "tideline doctor",
-        _ -> {
-          flipBits(data);
-          for (String use : List.of("GRPC", "RAFT", "HTTP")) {
-            terminal.environment().put("TIDELINE_" + use + "_PORT", "" + FreePorts.take());
-          }
-        });
-  }
-
-  private void commandsOfClusters() {
-    AtomicReference<Terminal.Step> kill = new AtomicReference<>();
-    terminal.instead(
-        "tideline dev --nodes 3",
-        command -> kill.set(terminal.isChosen(command) ? processes(command) : standIns(command)));
-    terminal.instead(
-        "kill -9",
-        command -> {
-          // Else the split before it would wait for that node.
-          try (TidelineClient client = terminal.connect()) {
-            await().atMost(Terminal.PATIENCE).until(() -> client.admin().operators().isEmpty());
-          }
-          kill.get().take(command);
-        });
-    terminal.instead(
-        "tideline operator list",
-        command -> {
-          terminal.given("store create log --id name:string --replicas 1");
-          duringAMove(command, LOG, 2);
-        });
-    terminal.instead("tideline operator cancel", command -> duringAMove(command, LOG, 2));
-    terminal.before(
-        "tideline top",
-        _ -> {
-          append("inbox", "general", 110);
-          append("inbox", "lobby", 43);
-          append("inbox", "ana", 20);
-        });
-  }
-
-  /**
-   * Starts the cluster; returns how a command is run that names the page's ids of its processes.
-   */
-  private Terminal.Step processes(Command dev) throws IOException {
-    Served nodes = terminal.serve(dev);
-    String output = nodes.process().output();
-    terminal.use(nodes);
-    terminal.compare(dev, new Printed(0, "", output));
-    return kill -> {
-      String shown = kill.words().getLast();
-      String pid = find(find("(node-\\d) .* pid " + shown, dev.shown()) + " .* pid (\\d+)", output);
-      terminal.run(kill.map(word -> word.equals(shown) ? pid : word));
-    };
-  }
-
-  /** Nodes in this process, which cost less; the third is stopped in order. */
-  private Terminal.Step standIns(Command dev) throws Exception {
-    terminal.leave(dev);
-    TestCluster cluster = terminal.startNodes(3);
-    return kill -> {
-      cluster.stop(2);
-      terminal.leave(kill);
-    };
   }
 
   /** The node has the certificate that the page has made and renewed. */
@@ -509,7 +445,7 @@ final class Scenes {
     }
   }
 
-  /** Damages the log, or mends it again. */
+  /** Damages the log. */
   private static void flipBits(Path data) throws IOException {
     try (RandomAccessFile log =
         new RandomAccessFile(data.resolve("log/0000000000000001.log").toFile(), "rw")) {

@@ -49,13 +49,10 @@ final class Sizes {
           row(
               "tideline bench failover",
               "--kills 1 --transfers 1 --warm-up 0 --partitions 3 --writers 3"),
-          row("--hot-ranges 0", "--splits 1 --moves 1 --warm-up 0 --writers 4"),
           row(
               "tideline bench split",
               "--splits 1 --moves 1 --warm-up 0 --writers 4 --hot-ranges 1"),
           row("tideline bench hot-range", "--ranges 1 --seconds 5"),
-          // It starts its nodes anew for each limit.
-          row("--limits 0,5000,20000,50000", "--seconds 1 --writers 1 --limits 5000"),
           row("tideline bench hot-timeline", "--seconds 1 --writers 1"),
           row("tideline bench catch-up", "--gib 0.005 --before 1"),
           row("tideline bench restart", "--log-mib 1"),
@@ -63,16 +60,10 @@ final class Sizes {
           // Without -foe JMH ends with 0 whatever a benchmark throws.
           row("org.openjdk.jmh.Main", "-wi 0 -i 1 -r 100ms -foe true"),
           row("-Dtideline.worlds.seconds=3600", "-Dtideline.worlds.seconds=1"),
-          row("-Dit.test=FailpointIT", "-Dtideline.rounds=1 -Dtideline.failpoint=SPLIT_PLANNED"),
           row("-Dit.test=PagesIT", ""),
-          // That test needs root, and is one of the full size itself. The packages are made.
-          row(
-              "-Dit.test=PackagesIT",
-              "-Dit.test=PagesIT#javaCompilesForJava17AndRuns -Dtideline.scale=small"),
           row("-Djazzer.hooks=true", "-Djazzer.max_duration=3s"),
           // Continuous integration runs it whole.
           row("mvn verify", ONE_TEST),
-          row("-Dtest=NodeReportsTest#aThousandPartitionsCostLittle", ""),
           row("test-compile", ""),
           row("-DskipTests", ""));
 

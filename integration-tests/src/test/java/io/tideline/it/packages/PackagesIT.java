@@ -33,7 +33,7 @@ class PackagesIT {
       System.getProperty("tideline.debian.mirror", "http://deb.debian.org/debian");
 
   private static final Page THREE_MACHINES = Page.read("docs/start/three-machines.md");
-  private static final Page DAY_TWO = Page.read("docs/start/day-2.md");
+  private static final Page UPGRADES = Page.read("docs/operating/upgrades.md");
 
   private static final String INSTALL = "sudo apt-get install ./tideline_*.deb";
   private static final String DEMO = "tideline demo --exit";
@@ -114,7 +114,7 @@ class PackagesIT {
           .as("and leaves the node's files alone")
           .contains("/runtime/bin/java", "/lib/tideline-server-")
           .doesNotContain("(deleted)");
-      machine.run(block(DAY_TWO, INSTALL));
+      machine.run(block(UPGRADES, INSTALL));
       assertThat(machine.run(NODE_PID).strip()).isNotEqualTo(pid);
       assertThat(machine.run(READ)).contains("hello").doesNotContain("WARN");
       machine.run("systemctl kill --signal KILL tideline");

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a partition costs the node that leads it, and which of its timelines do. The unit is one
  * small entry written, which takes a node some 10 µs of processor time. Other costs are multiples
- * of it, taken from measurements ({@code docs/reference/benchmarks.md}).
+ * of it, taken from measurements.
  *
  * <p>Threading: safe for many threads.
  */

@@ -24,13 +24,14 @@ import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.SequenceMode;
+import io.tideline.server.GeneratedPage;
 import io.tideline.server.access.Visitor.Answer;
 import io.tideline.server.access.Visitor.Way;
 import io.tideline.server.node.TestNode;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -44,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Calls every method that a node serves, as every kind of caller, about his own and another store.
- * What happens must be the table in docs/operating/security.md, by gRPC and in each dialect of
+ * What happens must be the table in docs/reference/permissions.md, by gRPC and in each dialect of
  * HTTP.
  */
 @Tag("slow")
@@ -65,23 +66,18 @@ final class AccessMatrixTest {
       node.createStore(OTHER, SequenceMode.SEQUENCE_MODE_DENSE);
       Map<String, Visitor> all = callers(callers, node);
 
-      Map<String, Set<String>> methodsByRow = new TreeMap<>();
+      Map<List<String>, Set<String>> methodsByRow =
+          new TreeMap<>(Comparator.comparing(List::toString));
       for (MethodDescriptor<?, ?> method : Visitor.served(node)) {
         MethodRule rule = MethodRule.of(method);
         List<String> cells = new ArrayList<>(List.of(needs(rule)));
         for (Map.Entry<String, Visitor> caller : all.entrySet()) {
           cells.add(cell(method, rule, caller.getKey(), caller.getValue()));
         }
-        methodsByRow
-            .computeIfAbsent(String.join(" | ", cells), row -> new TreeSet<>())
-            .add(name(method, rule));
+        methodsByRow.computeIfAbsent(cells, row -> new TreeSet<>()).add(name(method, rule));
       }
 
-      List<String> table = new ArrayList<>();
-      table.add("| methods | need | " + String.join(" | ", all.keySet()) + " |");
-      methodsByRow.forEach(
-          (row, methods) -> table.add("| " + String.join(" ", methods) + " | " + row + " |"));
-      assertThat(documented()).containsExactlyInAnyOrderElementsOf(table);
+      page(all.keySet(), methodsByRow).assertIsCurrent();
     }
   }
 
@@ -190,11 +186,26 @@ final class AccessMatrixTest {
     return request.build();
   }
 
-  private static List<String> documented() throws Exception {
-    return Files.readAllLines(Path.of("..", "docs", "operating", "security.md")).stream()
-        .dropWhile(line -> !line.startsWith("| methods |"))
-        .takeWhile(line -> line.startsWith("|"))
-        .filter(line -> !line.startsWith("| ---"))
-        .toList();
+  private static GeneratedPage page(
+      Set<String> callers, Map<List<String>, Set<String>> methodsByRow) {
+    GeneratedPage page = new GeneratedPage("permissions.md", AccessMatrixTest.class);
+    page.add(
+        """
+        # Permissions of each method
+
+        This is what a secured node allows each [role](../operating/security.md#permissions), over gRPC and HTTP.
+        *own* means only the granted stores, or what an end user's policy allows.
+        A refusal is UNAUTHENTICATED for *nobody*, and otherwise PERMISSION_DENIED.
+        """);
+    List<String> headers = new ArrayList<>(List.of("methods", "need"));
+    headers.addAll(callers);
+    page.table(headers);
+    methodsByRow.forEach(
+        (cells, methods) -> {
+          List<String> row = new ArrayList<>(cells);
+          row.addFirst(String.join(" ", methods));
+          page.row(row);
+        });
+    return page;
   }
 }

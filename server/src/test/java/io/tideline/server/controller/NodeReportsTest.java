@@ -162,8 +162,7 @@ class NodeReportsTest {
   }
 
   /**
-   * What the reports of a node cost that leads 1,000 partitions with some load. Prints the figures
-   * that are in {@code docs/reference/benchmarks.md}.
+   * What the reports of a node cost that leads 1,000 partitions with some load. Prints the figures.
    */
   @Test
   void aThousandPartitionsCostLittle() throws InvalidProtocolBufferException {

@@ -11,6 +11,7 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.server.GeneratedPage;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.tls.CertifiedKey;
 import io.tideline.server.tls.TestCertificates;
@@ -42,6 +43,7 @@ final class MonitoringTest {
   private static final Path ALERTS = Path.of("..", "conf", "monitoring", "alerts.yaml");
   private static final Path DASHBOARD = Path.of("..", "conf", "monitoring", "dashboard.json");
   private static final Path DOCS = Path.of("..", "docs", "reference", "metrics.md");
+  private static final Path GUIDE = Path.of("..", "docs", "operating", "monitoring.md");
   private static final Path ALERTS_TEST =
       Path.of("src/test/resources/io/tideline/server/metrics/alerts-test.yaml");
 
@@ -120,6 +122,57 @@ final class MonitoringTest {
   }
 
   @Test
+  void theReferenceHasEveryMetricAndAlert() throws IOException {
+    GeneratedPage reference = new GeneratedPage("metrics.md", MonitoringTest.class);
+    reference.add(
+        """
+        # Metrics and alerts
+
+        A secured node has these metrics. [Monitoring](../operating/monitoring.md) says how to collect them.
+        """);
+    listMetrics(reference, found("(?m)^# HELP (tideline_\\w+) (?!Deprecated)", page));
+    reference.add("## Deprecated names");
+    listMetrics(reference, found("(?m)^# HELP (\\w+) Deprecated", page));
+    reference.add("## Alerts");
+    listAlerts(reference);
+    reference.assertIsCurrent();
+  }
+
+  private static void listMetrics(GeneratedPage reference, List<String> names) {
+    reference.table(List.of("metric", "type", "labels", "meaning"));
+    for (String name : names.stream().sorted().toList()) {
+      String sample = series(name + "(?:_count)?").getFirst();
+      reference.row(
+          List.of(
+              "`" + name + "`",
+              found("# TYPE " + name + " (.*)", page).getFirst(),
+              String.join(", ", found(MATCHER.pattern(), sample)),
+              found("# HELP " + name + " (.*)", page).getFirst()));
+    }
+  }
+
+  private static void listAlerts(GeneratedPage reference) throws IOException {
+    List<String> rules = found("(?s)- alert: (.*?)annotations:", Files.readString(ALERTS));
+    List<String> expressions = values(ALERTS, "expr");
+    List<String> summaries = values(ALERTS, "summary");
+    reference.table(List.of("alert", "severity", "condition", "for", "summary"));
+    for (int i = 0; i < rules.size(); i++) {
+      String rule = rules.get(i);
+      reference.row(
+          List.of(
+              "`" + rule.lines().findFirst().orElseThrow() + "`",
+              found("severity: (.*)", rule).getFirst(),
+              "`" + expressions.get(i).strip().replaceAll("\\s+", " ") + "`",
+              String.join("", found(" for: (.*)", rule)),
+              summaries
+                  .get(i)
+                  .replaceAll("\\{\\{ \\$(?:labels\\.)?(\\w+).*?}}", "*$1*")
+                  .replaceAll("'(tideline [a-z ]+)'", "`$1`")
+                  .replaceAll("docs/([\\w/#.-]*\\w)", "[$1](../$1)")));
+    }
+  }
+
+  @Test
   void o1EachAlertIsDocumentedAndHasACase() throws IOException {
     List<String> alerts = values(ALERTS, "alert");
     assertThat(found("(?m)^\\| `(Tideline\\w+)`", Files.readString(DOCS))).isEqualTo(alerts);
@@ -179,7 +232,7 @@ final class MonitoringTest {
   @Test
   void o1PromtoolTakesTheConfigurationOfTheDocs() throws Exception {
     List<String> blocks =
-        found("(?s)`prometheus.yml`:\n\n```yaml[^\n]*\n(.*?)```", Files.readString(DOCS));
+        found("(?s)`prometheus.yml`:\n\n```yaml[^\n]*\n(.*?)```", Files.readString(GUIDE));
     assertThat(blocks).hasSize(1);
     Files.writeString(directory.resolve("prometheus.yml"), blocks.getFirst());
     Files.copy(ALERTS, directory.resolve("alerts.yaml"));

@@ -178,33 +178,6 @@ final class TidelineServerTest {
   }
 
   @Test
-  void everyCounterOfTheEnginesIsInTheMetrics() throws Exception {
-    try (TestNode node = TestNode.start(directory.resolve("data"))) {
-      String http = "http://" + node.server().info().address().httpAddress();
-      List<String> exported =
-          get(http + "/metrics")
-              .body()
-              .lines()
-              .filter(line -> !line.startsWith("#"))
-              .map(line -> line.replaceFirst("[ {].*", ""))
-              .distinct()
-              .toList();
-      List<String> documented =
-          Files.readAllLines(Path.of("..", "docs", "reference", "metrics.md")).stream()
-              .filter(line -> line.startsWith("| `tideline_"))
-              .map(line -> line.substring(3, line.indexOf('`', 3)))
-              .toList();
-      assertThat(exported).containsAll(documented);
-      assertThat(documented)
-          .containsAll(
-              exported.stream()
-                  .filter(name -> name.startsWith("tideline_"))
-                  .filter(name -> !name.startsWith("tideline_rpc"))
-                  .toList());
-    }
-  }
-
-  @Test
   void portInUseIsNamedWithItsKey() throws Exception {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
       for (String key : new String[] {"grpc.port", "http.port", "raft.port"}) {

@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
       "",
       "Every system has a JVM of its own; they take turns, each in a fresh directory, after rounds to",
       "warm up that are thrown away. Figures are medians with their range; a ratio is RocksDB's best divided by",
-      "ours, so more is better for us. docs/reference/benchmarks.md defines every figure.",
+      "ours, so more is better for us. tools/lab/README.md defines every figure.",
       "With --output json the last line is one object: append_cpu_ratio, scan_cpu_ratio,",
       "empty_poll_per_second, disk_ratio, write_amplification, and under \"cells\" everything else.",
       "",

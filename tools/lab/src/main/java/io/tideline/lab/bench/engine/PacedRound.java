@@ -16,8 +16,7 @@ import org.HdrHistogram.Histogram;
  * is due, and its latency counts from then, so a pause is charged to every batch that it delays.
  * Flushes and compactions go on meanwhile.
  *
- * <p>Figures are named {@code paced.figure_unit}; {@code docs/reference/benchmarks.md} defines
- * them.
+ * <p>Figures are named {@code paced.figure_unit}; {@code tools/lab/README.md} defines them.
  */
 final class PacedRound {
   /**

@@ -17,8 +17,7 @@ import org.HdrHistogram.Histogram;
  * One turn of one system: appends to quiescence, then reads, then opening again; each phase
  * measured on its own. What is read is checked, so that nobody is fast by being wrong.
  *
- * <p>Figures are named {@code phase.figure_unit}; {@code docs/reference/benchmarks.md} defines
- * them.
+ * <p>Figures are named {@code phase.figure_unit}; {@code tools/lab/README.md} defines them.
  */
 final class Round {
   /** How much of a round's CPU time the JIT took, 0 to about 1. */

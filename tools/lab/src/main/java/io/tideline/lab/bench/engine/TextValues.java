@@ -7,7 +7,7 @@ import java.util.SplittableRandom;
 
 /**
  * Generated values of one size: a header of eight bytes that look random, then words. They compress
- * about as chat does ({@code docs/reference/benchmarks.md} has the ratio), and no two are equal.
+ * about as chat does, and no two are equal.
  */
 final class TextValues implements Values {
   /** Smallest value: the header. */

@@ -5,7 +5,7 @@
  * system under test. This separates compiled code, heap and resident memory. The systems take
  * turns: A B A B. {@code Round} and {@code PacedRound} run one turn. {@code Subject} is the
  * interface of a system. {@code RoundSpec} has the settings that all systems share; start reading
- * there. {@code docs/reference/benchmarks.md} defines the figures.
+ * there. {@code tools/lab/README.md} defines the figures.
  */
 @NullMarked
 package io.tideline.lab.bench.engine;

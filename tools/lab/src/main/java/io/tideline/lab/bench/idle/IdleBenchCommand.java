@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
       "every node), are stopped and started again, left alone until their use of the CPU no longer falls,",
       "and then watched. Linux only. Figures are those of the node that needs most.",
       "With --output json the last line is one object: threads, cpu_percent_of_core, rss_mib,",
-      "start_seconds and more; docs/reference/benchmarks.md defines them.",
+      "start_seconds and more; tools/lab/README.md defines them.",
       "",
       "Examples:",
       "  tideline bench idle --partitions 1000",

@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
       "  idle      indexes that nobody uses: idle_heap_kib, idle_maps",
       "Texts are from the chat logs in the directory $TIDELINE_CHAT_LOGS; without it, generated.",
       "Nodes are processes of its own, on fresh directories. Linux only. With --output json the last",
-      "line is one object; docs/reference/benchmarks.md defines its figures.",
+      "line is one object; tools/lab/README.md defines its figures.",
       "",
       "Examples:",
       "  tideline bench search --output json",

@@ -1,6 +1,6 @@
 package io.tideline.client;
 
-import io.grpc.Context;
+import io.grpc.ClientCall;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -34,12 +34,9 @@ final class FirstNodeStream {
     if (caller.isClosed()) {
       throw new TidelineException(Caller.closedFailure(), null);
     }
-    Context.CancellableContext call = Context.current().withCancellation();
-    Context outer = call.attach();
+    ClientCall<Q, R> call = caller.channels().first().newCall(method, settings.callOptions());
     try {
-      Iterator<R> replies =
-          ClientCalls.blockingServerStreamingCall(
-              caller.channels().first(), method, settings.callOptions(), request);
+      Iterator<R> replies = ClientCalls.blockingServerStreamingCall(call, request);
       R last = null;
       while (replies.hasNext()) {
         last = replies.next();
@@ -54,7 +51,8 @@ final class FirstNodeStream {
     } catch (StatusRuntimeException e) {
       throw new TidelineException(failure(e), e.getCause());
     } finally {
-      call.detachAndCancel(outer, null);
+      // Not through a gRPC context: ClusterBinding starts each call outside it.
+      call.cancel("the caller has left", null);
     }
   }
 

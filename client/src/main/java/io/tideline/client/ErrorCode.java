@@ -122,7 +122,11 @@ public enum ErrorCode {
   /** The client or the batching appender is closed. Nothing was sent. */
   CLIENT_CLOSED(-1, Effect.REFUSED),
   /** A gRPC failure that carried no detail; see the status. A write may have happened. */
-  OTHER(-1, Effect.BY_STATUS);
+  OTHER(-1, Effect.BY_STATUS),
+
+  // --- Told by the server; listed last, so that the others keep their ordinals. ---
+  /** No such job is known. A node forgets its jobs when it restarts. */
+  JOB_NOT_FOUND(58, Effect.REFUSED);
 
   /** What a failure with this code says about a write and about trying again. */
   enum Effect {

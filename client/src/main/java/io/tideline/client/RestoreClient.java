@@ -1,5 +1,6 @@
 package io.tideline.client;
 
+import io.tideline.proto.v1.RestoreRequest;
 import io.tideline.proto.v1.RestoreResponse;
 import io.tideline.proto.v1.RestoreServiceGrpc;
 import io.tideline.proto.v1.RestoreStage;
@@ -12,7 +13,8 @@ import java.util.function.Consumer;
  * and SECURE.
  *
  * <p>The first node among the client's addresses restores, so a folder is on that node's machine. A
- * restore has no deadline and is not retried. Interrupting the thread cancels it.
+ * restore has no deadline and is not retried. Interrupting the thread or losing the connection
+ * cancels it, except with {@link #restoreAsJob}.
  *
  * <p>Thread-safe. Every method blocks and throws {@link TidelineException}.
  */
@@ -50,12 +52,33 @@ public final class RestoreClient {
    *     cancelled
    */
   public RestorePlan restore(RestoreSpec spec, Consumer<RestoreProgress> progress) {
+    return follow(spec.request, jobId -> {}, progress);
+  }
+
+  /**
+   * As {@link #restore(RestoreSpec, Consumer)}, but once it is planned, the restore goes on if the
+   * connection breaks, the thread is interrupted or a callback throws. {@link
+   * TidelineClient#jobs()} follows and cancels it.
+   *
+   * @param started told of the job's id before any progress. A node before 0.5.0 tells none, and
+   *     ends the restore with the call
+   */
+  public RestorePlan restoreAsJob(
+      RestoreSpec spec, Consumer<String> started, Consumer<RestoreProgress> progress) {
+    return follow(spec.request.toBuilder().setOutliveCall(true).build(), started, progress);
+  }
+
+  private RestorePlan follow(
+      RestoreRequest request, Consumer<String> started, Consumer<RestoreProgress> progress) {
     AtomicReference<RestorePlan> plan = new AtomicReference<>();
     RestoreResponse last =
         stream.follow(
             RestoreServiceGrpc.getRestoreMethod(),
-            spec.request,
+            request,
             reply -> {
+              if (plan.get() == null && !reply.getJobId().isEmpty()) {
+                started.accept(reply.getJobId());
+              }
               RestorePlan known =
                   plan.updateAndGet(
                       before ->

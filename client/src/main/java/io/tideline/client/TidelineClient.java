@@ -180,6 +180,11 @@ public final class TidelineClient implements AutoCloseable {
     return new RestoreClient(core.caller(), settings);
   }
 
+  /** Follows and cancels long jobs. */
+  public JobClient jobs() {
+    return new JobClient(core.caller(), settings);
+  }
+
   /** Manages accounts, their rights and their tokens. */
   public AccessClient access() {
     return new AccessClient(core.caller(), settings);

@@ -53,6 +53,7 @@ final class ArchitectureTest {
           .layer("service")
           .layer("backup")
           .layer("erasure")
+          .layer("job")
           .layer("controller")
           .layer("heat")
           .layer("recovery")

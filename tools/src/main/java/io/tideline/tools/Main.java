@@ -17,6 +17,7 @@ import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolContext;
 import io.tideline.tools.cluster.ClusterCommands;
 import io.tideline.tools.cluster.ConfigCommands;
+import io.tideline.tools.cluster.JobCommands;
 import io.tideline.tools.cluster.NodeCommands;
 import io.tideline.tools.cluster.OperatorCommands;
 import io.tideline.tools.cluster.PartitionCommands;
@@ -335,7 +336,12 @@ public final class Main implements Runnable {
             new OperatorCommands.Group(),
             new OperatorCommands.ListOperators(context),
             new OperatorCommands.Show(context),
-            new OperatorCommands.Cancel(context)));
+            new OperatorCommands.Cancel(context)),
+        CommandTree.of(
+            new JobCommands.Group(),
+            new JobCommands.ListJobs(context),
+            new JobCommands.Show(context),
+            new JobCommands.Cancel(context)));
   }
 
   private static List<Object> accessCommands(ToolContext context) {

@@ -89,6 +89,7 @@ class BadInputIT {
             BadCursors.all(),
             BadDeliveries.all(),
             BadErasures.all(),
+            BadJobRequests.all(),
             BadLoads.all(),
             BadTails.all(),
             BadEdits.all(),

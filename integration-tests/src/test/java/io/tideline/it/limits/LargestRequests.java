@@ -487,6 +487,8 @@ final class LargestRequests {
             smallest("AdminService/FinalizeUpgrade"),
             smallest("AdminService/ReloadConfig"),
             smallest("AdminService/ListOperators"),
+            smallest("AdminService/ListJobs"),
+            smallest("AdminService/CancelJob"),
             smallest("AdminService/GetHeatMap"),
             smallest("AdminService/ListSlowCalls"),
             smallest("AdminService/ListHotTimelines")));

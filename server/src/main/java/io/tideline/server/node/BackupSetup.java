@@ -16,6 +16,7 @@ import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.LiveConfig;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.host.ReplicaHost;
+import io.tideline.server.job.Jobs;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.partition.PartitionDisks;
 import java.nio.file.Path;
@@ -41,7 +42,7 @@ final class BackupSetup {
   private final BackupOverview overview;
   private volatile BackupSettings settings;
 
-  BackupSetup(LiveConfig live, ReplicaHost host, Scheduler monotonic) {
+  BackupSetup(LiveConfig live, ReplicaHost host, Jobs jobs, Scheduler monotonic) {
     Cluster cluster =
         new Cluster(
             host.catalog(),
@@ -59,7 +60,7 @@ final class BackupSetup {
             monotonic);
     this.settings = settings(live.current(), host);
     live.follow(config -> settings = settings(config, host));
-    this.backups = new Backups(cluster, () -> settings);
+    this.backups = new Backups(cluster, jobs, () -> settings);
     this.duty =
         new BackupDuty(
             host.catalog(), host.members(), host.peerCalls(), () -> settings.target().isPresent());

@@ -14,12 +14,13 @@ import io.netty.channel.FixedRecvByteBufAllocator;
 import io.tideline.proto.v1.AccessMode;
 import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.backup.restore.Restores;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.erasure.Eraser;
 import io.tideline.server.host.ReplicaHost;
 import io.tideline.server.http.HttpPort;
+import io.tideline.server.job.Jobs;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.service.GrpcServices;
 import io.tideline.server.service.admin.JavaCallers;
@@ -107,6 +108,7 @@ final class GrpcPort {
       InetSocketAddress address,
       HttpPort http,
       ReplicaHost host,
+      Jobs jobs,
       Restores restores,
       BackupSetup backups,
       Doorkeeper door,
@@ -116,7 +118,7 @@ final class GrpcPort {
       InboundBudget inbound,
       NodeMetrics metrics,
       InstantSource clock,
-      MonotonicClock monotonic,
+      Scheduler monotonic,
       Supplier<NodeInfo> info)
       throws StartException {
     this.config = config;
@@ -161,6 +163,7 @@ final class GrpcPort {
             host.router(),
             host.localReplicas(),
             host.controller(),
+            jobs,
             restores,
             host.reclaimer(),
             host.members(),

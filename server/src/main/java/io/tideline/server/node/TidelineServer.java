@@ -23,6 +23,7 @@ import io.tideline.server.config.NodeConfig;
 import io.tideline.server.config.SecurityMode;
 import io.tideline.server.console.ConsoleAddress;
 import io.tideline.server.erasure.Eraser;
+import io.tideline.server.erasure.ErasureJobs;
 import io.tideline.server.host.ClosingStack;
 import io.tideline.server.host.HostSettings;
 import io.tideline.server.host.NotAMemberException;
@@ -30,6 +31,7 @@ import io.tideline.server.host.OnlyCopiesException;
 import io.tideline.server.host.ReplicaHost;
 import io.tideline.server.host.ReplicaMetrics;
 import io.tideline.server.http.HttpPort;
+import io.tideline.server.job.Jobs;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.partition.PartitionFailure;
@@ -261,7 +263,12 @@ public final class TidelineServer implements AutoCloseable {
             monotonic);
     Eraser eraser = opened("eraser", ErasureSetup.eraser(live, host, door, slowLog, monotonic));
     InboundBudget inbound = new InboundBudget(memory.networkBytes(), monotonic);
-    BackupSetup backups = new BackupSetup(live, host, monotonic);
+    Jobs jobs =
+        new Jobs(
+            host.members().self().nodeId(),
+            host.clock(),
+            () -> ErasureJobs.list(host.catalog().image(), eraser));
+    BackupSetup backups = new BackupSetup(live, host, jobs, monotonic);
     // Before the host serves: other members may need its snapshots to make a majority with it.
     GrpcPort grpc =
         new GrpcPort(
@@ -269,6 +276,7 @@ public final class TidelineServer implements AutoCloseable {
             grpcAddress,
             http,
             host,
+            jobs,
             new Restores(
                 host.restoreParts(),
                 () -> live.current().backupTarget().orElse(""),

@@ -29,11 +29,13 @@ import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.LocalReplicas;
 import io.tideline.server.catalog.Router;
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerAdmin;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.controller.Controller;
 import io.tideline.server.erasure.Eraser;
+import io.tideline.server.job.Jobs;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.reclaim.Reclaimer;
 import io.tideline.server.replica.TimelineWatchers;
@@ -49,6 +51,7 @@ import io.tideline.server.service.admin.DiskMoveListing;
 import io.tideline.server.service.admin.DroppedStoreCalls;
 import io.tideline.server.service.admin.ErasureCalls;
 import io.tideline.server.service.admin.HotTimelineCalls;
+import io.tideline.server.service.admin.JobCalls;
 import io.tideline.server.service.admin.LeaderCalls;
 import io.tideline.server.service.admin.MergeCalls;
 import io.tideline.server.service.admin.MoveCalls;
@@ -235,6 +238,7 @@ public final class GrpcServices {
       Router router,
       LocalReplicas localReplicas,
       Controller controller,
+      Jobs jobs,
       Restores restores,
       Reclaimer reclaimer,
       Members members,
@@ -257,7 +261,7 @@ public final class GrpcServices {
       LongSupplier writtenEntries,
       Supplier<List<String>> warnings,
       ConfigCalls.Reloader reloader,
-      MonotonicClock monotonic) {
+      Scheduler monotonic) {
     StoreProtos protos = new StoreProtos(catalog, localReplicas, members, node);
     Stores stores = new Stores(catalog, router, localReplicas, members, protos);
     Forwarding.Peer peer = calls::call;
@@ -344,7 +348,8 @@ public final class GrpcServices {
             new VersionGate(catalog, stores),
             cluster,
             new RestoredIndexes(catalog, descriptions, monotonic),
-            monotonic);
+            monotonic,
+            jobs);
     HeatCalls heat = new HeatCalls(catalog, stores, members, calls, controller.heat());
     TrafficHistory traffic =
         new TrafficHistory(clock, runner::totals, writtenEntries).recordBy(tailThreads.timer());
@@ -435,7 +440,8 @@ public final class GrpcServices {
                 new ConfigCalls(members, cluster, calls, reloader),
                 new TrafficCalls(members, peers, traffic),
                 new SlowCalls(runner.slowLog(), catalog, members, calls),
-                new CompactCalls(reclaimer, members, peers, stores),
+                new CompactCalls(jobs, reclaimer, members, peers, stores),
+                new JobCalls(jobs, members, calls),
                 catalog,
                 localReplicas,
                 controller,
@@ -634,6 +640,7 @@ public final class GrpcServices {
       TrafficCalls traffic,
       SlowCalls slowCalls,
       CompactCalls compaction,
+      JobCalls jobs,
       Catalog catalog,
       LocalReplicas localReplicas,
       Controller controller,
@@ -691,6 +698,8 @@ public final class GrpcServices {
             new UsageCalls(catalog, localReplicas, members, peers, stores)::get)
         .on(AdminServiceGrpc.getFlushPartitionsMethod(), admin::flush)
         .on(AdminServiceGrpc.getCompactStoreMethod(), compaction::compact)
+        .on(AdminServiceGrpc.getListJobsMethod(), jobs::list)
+        .on(AdminServiceGrpc.getCancelJobMethod(), jobs::cancel)
         .on(AdminServiceGrpc.getTransferLeaderMethod(), leaders::transferLeader)
         .on(AdminServiceGrpc.getSplitPartitionMethod(), splits::splitPartition)
         .on(AdminServiceGrpc.getMergePartitionsMethod(), merges::merge)

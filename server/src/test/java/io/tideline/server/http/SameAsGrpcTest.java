@@ -69,6 +69,7 @@ final class SameAsGrpcTest {
       """
       ListHotTimelines {"limit":5,"allNodes":true}
       ListOperators {}
+      ListJobs {"kind":"JOB_KIND_RESTORE","limit":5}
       GetHeatMap {"hotRangesOnly":true}
       ListSlowCalls {"method":"none","limit":5}
       CreateStore {"name":$N,"identifierSchema":[{"name":"c","type":"IDENTIFIER_TYPE_STRING"}],"options":{"messageIndex":{"fields":[{"name":"n","type":"INDEX_FIELD_TYPE_LONG"}]},"metaIndex":{"fields":[{"name":"n","type":"INDEX_FIELD_TYPE_LONG"}]}}}
@@ -165,6 +166,7 @@ final class SameAsGrpcTest {
           "Restore", "needs a backup",
           "TransferLeader", "needs a second replica",
           "MoveReplica", "needs a second node",
+          "CancelJob", "needs a running job",
           "CancelMove", "needs a move");
 
   private static final String MESSAGE =

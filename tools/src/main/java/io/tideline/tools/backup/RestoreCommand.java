@@ -45,6 +45,7 @@ import picocli.CommandLine.Spec;
       "",
       "The first node of --endpoint restores, so a folder is on that node's machine.",
       "No live store is changed. The new ones appear together, or not at all. Ctrl-C cancels.",
+      "If the command is killed or loses its connection, the restore goes on: see 'tideline job'.",
       "",
       "Examples:",
       "  tideline restore --from /var/backups/tideline",
@@ -126,17 +127,21 @@ public final class RestoreCommand implements Callable<Integer> {
     RestoreSpec spec = spec();
     long startNanos = context.nanoClock().getAsLong();
     RestorePlan plan;
+    String jobId;
     try (TidelineClient client = connection.connect();
         Watch watch = new Watch(output)) {
       RestoreClient restores = client.restores();
       spec = withTimelines(spec, restores);
-      plan = isDryRun ? restores.plan(spec) : restores.restore(spec, watch::update);
+      FollowedRestore restore = new FollowedRestore(client, output);
+      plan = isDryRun ? restores.plan(spec) : restore.run(spec, watch::update);
+      jobId = restore.jobId();
       watch.warn(plan);
     } catch (TidelineException refused) {
       throw explained(refused);
     }
     Duration took = Duration.ofNanos(context.nanoClock().getAsLong() - startNanos);
-    output.done(lines(plan, took), json(plan).put("duration_ms", took.toMillis()));
+    output.done(
+        lines(plan, took), json(plan).put("duration_ms", took.toMillis()).put("job_id", jobId));
     return ExitCode.OK;
   }
 
@@ -195,7 +200,9 @@ public final class RestoreCommand implements Callable<Integer> {
           case STORE_ALREADY_EXISTS ->
               "Nothing was restored. --store STORE --as NAME restores one beside the live one.";
           case BACKUP_FAILED ->
-              "'tideline backup list' shows what the target has, and 'tideline backup verify' checks it.";
+              refused.field().equals("job_id")
+                  ? "Run the restore again if it is still wanted."
+                  : "'tideline backup list' shows what the target has, and 'tideline backup verify' checks it.";
           case OUTCOME_UNKNOWN -> "Run the restore again if the stores are missing.";
           default -> null;
         };

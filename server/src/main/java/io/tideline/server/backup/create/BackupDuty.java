@@ -7,11 +7,11 @@ import io.tideline.proto.internal.v1.BackupNodeServiceGrpc;
 import io.tideline.proto.internal.v1.HasTargetRequest;
 import io.tideline.proto.internal.v1.HasTargetResponse;
 import io.tideline.server.catalog.Catalog;
+import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerCalls;
-import java.io.IOException;
-import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -101,16 +101,15 @@ public final class BackupDuty {
 
   /** A node that says no counts as a miss too: it may have just started. */
   private boolean isFirst() throws InterruptedException {
-    Map<String, CompletableFuture<Boolean>> asked = new LinkedHashMap<>();
-    members.all().stream()
-        .takeWhile(member -> !member.equals(members.self()))
-        .forEach(member -> asked.put(member.nodeId(), ask(member)));
-    misses.keySet().retainAll(asked.keySet());
-    for (Map.Entry<String, CompletableFuture<Boolean>> one : asked.entrySet()) {
-      if (answer(one.getValue()).orElse(false)) {
-        misses.put(one.getKey(), 0);
+    List<Member> before =
+        members.all().stream().takeWhile(member -> !member.equals(members.self())).toList();
+    List<Member> able = withTarget(before);
+    misses.keySet().retainAll(before.stream().map(Member::nodeId).toList());
+    for (Member member : before) {
+      if (able.contains(member)) {
+        misses.put(member.nodeId(), 0);
       } else {
-        misses.merge(one.getKey(), 1, (before, _) -> Math.min(MISSES_MAX, before + 1));
+        misses.merge(member.nodeId(), 1, (count, _) -> Math.min(MISSES_MAX, count + 1));
       }
     }
     return misses.values().stream().allMatch(count -> count == MISSES_MAX);
@@ -118,33 +117,21 @@ public final class BackupDuty {
 
   /** The first other node that has a target, for a caller who has asked the wrong one. */
   public Optional<Member> otherWithTarget() throws InterruptedException {
-    Map<Member, CompletableFuture<Boolean>> asked = new LinkedHashMap<>();
-    members.others().forEach(member -> asked.put(member, ask(member)));
-    for (Map.Entry<Member, CompletableFuture<Boolean>> one : asked.entrySet()) {
-      if (answer(one.getValue()).orElse(false)) {
-        return Optional.of(one.getKey());
-      }
-    }
-    return Optional.empty();
+    return withTarget(members.others()).stream().findFirst();
   }
 
-  private CompletableFuture<Boolean> ask(Member member) {
-    return calls
-        .call(
-            member,
-            BackupNodeServiceGrpc.getHasTargetMethod(),
-            new byte[0],
-            ANSWER_MILLIS,
-            PeerCalls.NO_LIMIT)
-        .thenCompose(
-            reply -> {
-              try {
-                return CompletableFuture.completedFuture(
-                    HasTargetResponse.parseFrom(reply).getHasTarget());
-              } catch (IOException e) {
-                return CompletableFuture.failedFuture(e);
-              }
-            });
+  private List<Member> withTarget(List<Member> nodes) throws InterruptedException {
+    Map<String, Boolean> answers =
+        Broadcast.call(
+                nodes,
+                calls,
+                BackupNodeServiceGrpc.getHasTargetMethod(),
+                HasTargetRequest.getDefaultInstance(),
+                ANSWER_MILLIS)
+            .await()
+            .parse(reply -> HasTargetResponse.parseFrom(reply).getHasTarget())
+            .answers();
+    return nodes.stream().filter(node -> answers.getOrDefault(node.nodeId(), false)).toList();
   }
 
   private static Optional<Boolean> answer(CompletableFuture<Boolean> asked)

@@ -13,8 +13,11 @@ import io.tideline.server.backup.repository.ErasureCopies;
 import io.tideline.server.backup.repository.Lease;
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.backup.storage.TargetException;
+import io.tideline.server.clock.Backoff;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.Member;
+import io.tideline.server.job.Job;
+import io.tideline.server.job.TaskGroup;
 import io.tideline.server.transfer.OfferedSnapshot;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -104,7 +107,8 @@ final class BackupJob {
       Repository repository,
       long patienceMillis,
       Throttle throttle,
-      BackupProgress progress)
+      BackupProgress progress,
+      Job<?> job)
       throws IOException, InterruptedException {
     try (Lease lease = repository.lease(Lease.Purpose.BACKUP, cluster.monotonic())) {
       long startedMillis = cluster.clock().millis();
@@ -124,6 +128,7 @@ final class BackupJob {
                 .build();
       }
       ErasureCopies.copy(cluster.catalog().erasures(), repository);
+      job.beginCommit("the backup is copied, and is being made visible");
       repository.putBackup(manifest, lease);
       return manifest;
     }
@@ -133,12 +138,10 @@ final class BackupJob {
       throws BackupException, InterruptedException {
     Timeout patience = cluster.monotonic().after(patienceMillis, TimeUnit.MILLISECONDS);
     try {
-      while (!cluster.catalog().current().get()) {
-        if (patience.isExpired()) {
-          throw new BackupException(
-              "this node reaches no majority of the catalog; see `tideline cluster health`");
-        }
-        TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+      if (!Backoff.fixed(cluster.monotonic(), RETRY_MILLIS)
+          .until(patience, () -> cluster.catalog().current().get())) {
+        throw new BackupException(
+            "this node reaches no majority of the catalog; see `tideline cluster health`");
       }
     } catch (ExecutionException e) {
       throw new IllegalStateException("a defect while reading the catalog", e.getCause());
@@ -176,7 +179,11 @@ final class BackupJob {
   /** Returns when snapshots cover all keys of all stores. */
   private void copyTables() throws IOException, InterruptedException {
     for (List<PartitionLineage> round = plan(); !round.isEmpty(); round = plan()) {
-      Workers.forEach("backup-partition", PARTITIONS_AT_ONCE, round, this::copyPatiently);
+      TaskGroup.forEach(
+          Thread.ofPlatform().daemon().name("backup-partition"),
+          PARTITIONS_AT_ONCE,
+          round,
+          this::copyPatiently);
     }
   }
 
@@ -245,35 +252,51 @@ final class BackupJob {
   /** Tries the partition's replicas until one is copied, or the partition is no longer in use. */
   private void copyPatiently(PartitionLineage partition) throws IOException, InterruptedException {
     Map<String, String> obstacles = new TreeMap<>();
-    long failingSinceMillis = 0;
-    for (List<Member> holders = holders(partition); !holders.isEmpty(); ) {
-      long now = cluster.monotonic().millis();
-      long failingMillis = obstacles.isEmpty() ? 0 : now - failingSinceMillis;
-      List<Member> asked = choice.order(partition, holders);
-      if (choice.wasCopied(partition, asked.getFirst())
-          && failingMillis < patienceMillis / LOYALTY_SHARE) {
-        asked = asked.subList(0, 1);
-      }
-      for (Member holder : asked) {
-        try {
-          copy(partition, holder);
-          return;
-        } catch (TargetException e) {
-          throw e;
-        } catch (IOException e) {
-          LOG.debug("partition {} is not copied from {}", partition.getPartitionId(), holder, e);
-          failingSinceMillis =
-              obstacles.isEmpty() ? cluster.monotonic().millis() : failingSinceMillis;
-          obstacles.put(holder.nodeId(), String.valueOf(e.getMessage()));
-        }
-      }
-      TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
-      holders = holders(partition);
-      if (!holders.isEmpty() && failingMillis >= patienceMillis) {
-        throw noReplica(partition, obstacles);
+    if (tryCopy(partition, true, obstacles)) {
+      return;
+    }
+    Timeout affinity =
+        cluster.monotonic().after(patienceMillis / LOYALTY_SHARE, TimeUnit.MILLISECONDS);
+    Timeout timeout = cluster.monotonic().after(patienceMillis, TimeUnit.MILLISECONDS);
+    Backoff backoff = Backoff.fixed(cluster.monotonic(), RETRY_MILLIS);
+    backoff.pause();
+    // The last attempt asks all replicas, even if a silent one has used up the time.
+    if (!backoff.until(timeout, () -> tryCopy(partition, !affinity.isExpired(), obstacles))
+        && !tryCopy(partition, false, obstacles)) {
+      throw noReplica(partition, obstacles);
+    }
+  }
+
+  /**
+   * Asks each replica once, and returns whether nothing is left to do.
+   *
+   * @param hasAffinity asks only the replica of the last backup, if there is one
+   * @param obstacles gets why replicas were not copied, by node
+   */
+  private boolean tryCopy(
+      PartitionLineage partition, boolean hasAffinity, Map<String, String> obstacles)
+      throws IOException, InterruptedException {
+    List<Member> holders = holders(partition);
+    if (holders.isEmpty()) {
+      progress.forget(partition.getPartitionId());
+      return true;
+    }
+    List<Member> asked = choice.order(partition, holders);
+    if (hasAffinity && choice.wasCopied(partition, asked.getFirst())) {
+      asked = asked.subList(0, 1);
+    }
+    for (Member holder : asked) {
+      try {
+        copy(partition, holder);
+        return true;
+      } catch (TargetException e) {
+        throw e;
+      } catch (IOException e) {
+        LOG.debug("partition {} is not copied from {}", partition.getPartitionId(), holder, e);
+        obstacles.put(holder.nodeId(), String.valueOf(e.getMessage()));
       }
     }
-    progress.forget(partition.getPartitionId());
+    return false;
   }
 
   /** None if the partition is no longer in use. */

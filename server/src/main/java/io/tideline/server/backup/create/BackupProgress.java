@@ -1,6 +1,7 @@
 package io.tideline.server.backup.create;
 
 import io.tideline.proto.v1.CreateBackupResponse;
+import io.tideline.server.job.Job;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
@@ -57,6 +58,14 @@ final class BackupProgress {
 
   long sentBytes() {
     return sentBytes.get();
+  }
+
+  Job.Progress ofJob() {
+    CreateBackupResponse.Builder now = report();
+    return Job.Progress.of(
+        "%d of %d partitions copied".formatted(now.getPartitionsDone(), now.getPartitions()),
+        now.getBytesDone(),
+        now.getBytes());
   }
 
   synchronized CreateBackupResponse.Builder report() {

@@ -4,12 +4,13 @@ import io.tideline.proto.internal.v1.BackupManifest;
 import io.tideline.proto.v1.CreateBackupResponse;
 import io.tideline.server.backup.repository.Prune;
 import io.tideline.server.backup.repository.Repository;
+import io.tideline.server.clock.Backoff;
+import io.tideline.server.clock.Periodic;
 import io.tideline.server.clock.Timeout;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -60,17 +61,15 @@ public final class BackupSchedule {
   private final BackupDuty duty;
   private final Supplier<BackupSettings> settings;
   private final AtomicBoolean isWanted = new AtomicBoolean();
-  private final ScheduledExecutorService threads =
-      Executors.newScheduledThreadPool(
-          2, Thread.ofPlatform().daemon().name("backup-schedule").factory());
 
+  private volatile List<Periodic> tasks = List.of();
   private volatile long newestMillis;
   private volatile String failure = "";
 
   // Confined to the task that makes backups.
   private @Nullable Checked checked;
   private boolean isPruneDue;
-  private long pauseMillis;
+  private final Backoff backoff;
   private @Nullable Timeout pause;
   private @Nullable BackupSettings failedWith;
 
@@ -80,28 +79,16 @@ public final class BackupSchedule {
     this.backups = backups;
     this.duty = duty;
     this.settings = settings;
+    this.backoff = Backoff.exponential(cluster.monotonic(), PAUSE_MILLIS_MIN, PAUSE_MILLIS_MAX);
   }
 
   /** Call it once the node serves. */
   public void start() {
-    for (Step step : List.<Step>of(duty::look, this::look)) {
-      var _ =
-          threads.scheduleWithFixedDelay(() -> run(step), 0, LOOK_MILLIS, TimeUnit.MILLISECONDS);
-    }
-  }
-
-  private interface Step {
-    void run() throws InterruptedException;
-  }
-
-  private static void run(Step step) {
-    try {
-      step.run();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (RuntimeException e) {
-      LOG.error("a defect in the backup schedule", e);
-    }
+    Thread.Builder thread = Thread.ofPlatform().daemon().name("backup-schedule");
+    tasks =
+        List.of(
+            cluster.monotonic().repeat(thread, 0, LOOK_MILLIS, duty::look),
+            cluster.monotonic().repeat(thread, 0, LOOK_MILLIS, this::look));
   }
 
   /** Has a backup made soon, even if none is due. Returns at once. */
@@ -140,6 +127,8 @@ public final class BackupSchedule {
       succeeded();
     } catch (CancellationException e) {
       LOG.debug("the scheduled backup was cancelled", e);
+      // It is still due, but whoever has cancelled it does not want another at once.
+      pause(now, PAUSE_MILLIS_MAX);
     } catch (IOException e) {
       failed(now, String.valueOf(e.getMessage()));
     } catch (RuntimeException e) {
@@ -204,6 +193,11 @@ public final class BackupSchedule {
       // Whoever still wants one after this backup asks again.
       isWanted.set(false);
       failure = "";
+    } catch (IOException e) {
+      if (backup.isCancelled()) {
+        throw new CancellationException(e.getMessage());
+      }
+      throw e;
     } finally {
       backup.cancel();
     }
@@ -233,21 +227,28 @@ public final class BackupSchedule {
   private void succeeded() {
     failure = "";
     pause = null;
-    pauseMillis = 0;
+    backoff.reset();
   }
 
   private void failed(BackupSettings with, String why) {
     failure = why;
-    failedWith = with;
-    pauseMillis = Math.clamp(2 * pauseMillis, PAUSE_MILLIS_MIN, PAUSE_MILLIS_MAX);
-    pause = cluster.monotonic().after(pauseMillis, TimeUnit.MILLISECONDS);
+    long pauseMillis = backoff.nextMillis();
+    pause(with, pauseMillis);
     LOG.warn("the backup schedule tries again in {} s: {}", pauseMillis / 1_000, why);
   }
 
+  /** A change of the settings ends the pause. */
+  private void pause(BackupSettings with, long millis) {
+    failedWith = with;
+    pause = cluster.monotonic().after(millis, TimeUnit.MILLISECONDS);
+  }
+
   public void close() throws InterruptedException {
-    threads.shutdownNow();
-    if (!threads.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {
-      LOG.warn("the backup schedule does not end; its target may hang");
+    tasks.forEach(Periodic::cancel);
+    for (Periodic task : tasks) {
+      if (!task.awaitEnd(Duration.ofSeconds(STOP_SECONDS))) {
+        LOG.warn("the backup schedule does not end; its target may hang");
+      }
     }
   }
 }

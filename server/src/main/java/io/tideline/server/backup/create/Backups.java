@@ -4,23 +4,21 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.BackupManifest;
 import io.tideline.proto.v1.CreateBackupResponse;
 import io.tideline.proto.v1.CreatedBackup;
+import io.tideline.proto.v1.JobKind;
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.backup.storage.TargetException;
 import io.tideline.server.backup.storage.TargetName;
+import io.tideline.server.job.Job;
+import io.tideline.server.job.Jobs;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.replica.WriteOutcome;
-import io.tideline.server.trace.Trace;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
@@ -45,14 +43,7 @@ public final class Backups {
 
   private final Cluster cluster;
   private final Supplier<BackupSettings> settings;
-  private final ThreadPoolExecutor turns =
-      new ThreadPoolExecutor(
-          1,
-          1,
-          0,
-          TimeUnit.SECONDS,
-          new ArrayBlockingQueue<>(WAITING_MAX),
-          Thread.ofPlatform().daemon().name("backup").factory());
+  private final Jobs jobs;
   private final LongAdder failures = new LongAdder();
   private final LongAdder sentBytes = new LongAdder();
 
@@ -64,8 +55,9 @@ public final class Backups {
   /** Of the last backup to this node's own target; null if that succeeded. */
   private volatile @Nullable Failed failed;
 
-  public Backups(Cluster cluster, Supplier<BackupSettings> settings) {
+  public Backups(Cluster cluster, Jobs jobs, Supplier<BackupSettings> settings) {
     this.cluster = cluster;
+    this.jobs = jobs;
     this.settings = settings;
   }
 
@@ -82,23 +74,31 @@ public final class Backups {
    */
   public synchronized RunningBackup start(String target) throws IOException {
     requireOutsideData(target);
-    BackupProgress progress = new BackupProgress(sentBytes::add);
-    FutureTask<CreatedBackup> task =
-        new FutureTask<>(Trace.carriedCall(() -> make(target, progress)));
-    turns.getQueue().removeIf(waiting -> ((Future<?>) waiting).isCancelled());
-    try {
-      turns.execute(task);
-    } catch (RejectedExecutionException e) {
+    List<Job<?>> earlier = unfinished();
+    if (earlier.size() > WAITING_MAX) {
       throw new BackupException(
-          turns.isShutdown()
-              ? "the node is stopping"
-              : "this node is making a backup, and "
-                  + WAITING_MAX
-                  + " more are waiting; try again when they are done");
+          "this node is making a backup, and "
+              + WAITING_MAX
+              + " more are waiting; try again when they are done");
+    }
+    BackupProgress progress = new BackupProgress(sentBytes::add);
+    Job<CreatedBackup> job;
+    try {
+      job =
+          jobs.start(
+              JobKind.JOB_KIND_BACKUP,
+              "to " + target,
+              own -> makeAfter(earlier, target, progress, own));
+    } catch (RejectedExecutionException _) {
+      throw new BackupException("the node is stopping");
     }
     started.removeIf(RunningBackup::isOver);
-    started.add(new RunningBackup(cluster.members().self().nodeId(), target, progress, task));
+    started.add(new RunningBackup(cluster.members().self().nodeId(), target, progress, job));
     return started.getLast();
+  }
+
+  private List<Job<?>> unfinished() {
+    return jobs.running(JobKind.JOB_KIND_BACKUP);
   }
 
   /** Begins a backup that nobody waits for; false if one to this target has not ended yet. */
@@ -143,7 +143,20 @@ public final class Backups {
     }
   }
 
-  private CreatedBackup make(String target, BackupProgress progress)
+  private CreatedBackup makeAfter(
+      List<Job<?>> earlier, String target, BackupProgress progress, Job<?> job)
+      throws IOException, InterruptedException {
+    for (Job<?> other : earlier) {
+      job.report(Job.Progress.of("waiting for " + other.id()));
+      other.awaitEnd();
+    }
+    job.reportFrom(progress::ofJob);
+    CreatedBackup made = make(target, progress, job);
+    job.report(Job.Progress.of("made backup " + made.getBackupId()));
+    return made;
+  }
+
+  private CreatedBackup make(String target, BackupProgress progress, Job<?> job)
       throws IOException, InterruptedException {
     long beganMillis = cluster.monotonic().millis();
     LOG.info("starting a backup to {}", target);
@@ -153,7 +166,8 @@ public final class Backups {
           new Throttle(
               () -> settings.get().bytesPerSecond(), cluster.logSyncs(), cluster.monotonic());
       backup =
-          BackupJob.run(cluster, repository, settings.get().patienceMillis(), throttle, progress);
+          BackupJob.run(
+              cluster, repository, settings.get().patienceMillis(), throttle, progress, job);
     } catch (InterruptedException e) {
       LOG.info("the backup to {} was cancelled", target);
       throw e;
@@ -236,16 +250,21 @@ public final class Backups {
         "Time of the cluster's last backup, to any target; 0 if there is none",
         this::lastMillis);
     metrics.gauge(
-        "tideline.backup.running", "1 while this node makes a backup", "", turns::getActiveCount);
+        "tideline.backup.running",
+        "1 while this node makes a backup",
+        "",
+        () -> unfinished().isEmpty() ? 0 : 1);
     metrics.counter("tideline.backup.failures", "Backups of this node that failed", failures::sum);
     metrics.counter(
         "tideline.backup.sent.bytes", "Bytes that this node's backups have sent", sentBytes::sum);
   }
 
   public void close() throws InterruptedException {
-    turns.shutdownNow().forEach(waiting -> ((Future<?>) waiting).cancel(false));
-    if (!turns.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {
-      LOG.warn("a backup does not end; its target may hang");
+    jobs.stop(JobKind.JOB_KIND_BACKUP);
+    for (Job<?> job : unfinished()) {
+      if (!job.awaitEnd(TimeUnit.SECONDS.toMillis(STOP_SECONDS))) {
+        LOG.warn("a backup does not end; its target may hang");
+      }
     }
   }
 }

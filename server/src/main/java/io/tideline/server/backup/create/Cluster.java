@@ -2,7 +2,7 @@ package io.tideline.server.backup.create;
 
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.LocalReplicas;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.cluster.ClusterLogs;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.ReplicaSnapshots;
@@ -25,4 +25,4 @@ public record Cluster(
     ClusterLogs logs,
     LongSupplier logSyncs,
     InstantSource clock,
-    MonotonicClock monotonic) {}
+    Scheduler monotonic) {}

@@ -3,6 +3,7 @@ package io.tideline.server.backup.create;
 import io.tideline.lsm.EngineSnapshot.FileInfo;
 import io.tideline.proto.internal.v1.SnapshotFile;
 import io.tideline.server.backup.repository.Tables;
+import io.tideline.server.job.TaskGroup;
 import io.tideline.server.transfer.OfferedSnapshot;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -54,8 +55,11 @@ final class TableUploads {
   List<SnapshotFile> upload(long partitionId, OfferedSnapshot snapshot)
       throws IOException, InterruptedException {
     progress.expect(partitionId, snapshot.files().stream().mapToLong(FileInfo::size).sum());
-    Workers.forEach(
-        "backup-table", STREAMS_MAX, snapshot.files(), file -> upload(partitionId, snapshot, file));
+    TaskGroup.forEach(
+        Thread.ofPlatform().daemon().name("backup-table"),
+        STREAMS_MAX,
+        snapshot.files(),
+        file -> upload(partitionId, snapshot, file));
     progress.finish(partitionId);
     return snapshot.files().stream().map(Tables::describe).toList();
   }

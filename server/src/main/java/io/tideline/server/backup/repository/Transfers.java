@@ -1,12 +1,9 @@
 package io.tideline.server.backup.repository;
 
+import io.tideline.server.job.TaskGroup;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
+import java.util.concurrent.atomic.LongAdder;
 
 /** Moves several objects to or from a target at once, because each spends its time waiting. */
 public final class Transfers {
@@ -23,25 +20,12 @@ public final class Transfers {
   /** Returns the bytes of all. When it returns or throws, no transfer is running. */
   public static <T> long run(List<T> objects, Transfer<T> transfer)
       throws IOException, InterruptedException {
-    List<Future<Long>> running = new ArrayList<>();
-    try (ExecutorService threads =
-        Executors.newFixedThreadPool(
-            PARALLEL, Thread.ofVirtual().name("backup-transfer").factory())) {
-      objects.forEach(object -> running.add(threads.submit(() -> transfer.run(object))));
-      try {
-        long bytes = 0;
-        for (Future<Long> one : running) {
-          bytes += one.get();
-        }
-        return bytes;
-      } catch (ExecutionException e) {
-        if (e.getCause() instanceof IOException failure) {
-          throw failure;
-        }
-        throw new IllegalStateException("a defect in a transfer", e.getCause());
-      } finally {
-        threads.shutdownNow();
-      }
-    }
+    LongAdder bytes = new LongAdder();
+    TaskGroup.forEach(
+        Thread.ofVirtual().name("backup-transfer"),
+        PARALLEL,
+        objects,
+        object -> bytes.add(transfer.run(object)));
+    return bytes.sum();
   }
 }

@@ -9,22 +9,19 @@ import io.tideline.proto.internal.v1.SeedReplicaRequest;
 import io.tideline.proto.internal.v1.SeedReplicaResponse;
 import io.tideline.proto.internal.v1.SeedServiceGrpc;
 import io.tideline.proto.internal.v1.StoreState;
+import io.tideline.server.clock.Backoff;
 import io.tideline.server.clock.Timeout;
+import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Member;
-import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.partition.SeededPartitions.Seed;
 import io.tideline.server.transfer.SnapshotOffer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,6 +65,7 @@ public final class ReplicaSeeds {
     boolean isHere = lacking.remove(self);
     Optional<String> problem = offer(store, partition.partitionId(), files, lacking);
     Timeout patience = node.monotonic().after(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    Backoff backoff = Backoff.fixed(node.monotonic(), RETRY_MILLIS);
     while (problem.isPresent()) {
       if (patience.isExpired() || !isRestoring(store)) {
         throw new RestoreException(
@@ -76,7 +74,7 @@ public final class ReplicaSeeds {
             "a replica of store \"%s\" could not be made: %s"
                 .formatted(store.name(), problem.get()));
       }
-      TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+      backoff.pause();
       problem = offer(store, partition.partitionId(), files, lacking);
     }
     if (isHere) {
@@ -105,37 +103,29 @@ public final class ReplicaSeeds {
   }
 
   private Optional<String> ask(List<Member> lacking, long partitionId, String uri)
-      throws IOException, InterruptedException {
-    byte[] request =
-        SeedReplicaRequest.newBuilder()
-            .setPartitionId(partitionId)
-            .setUri(uri)
-            .build()
-            .toByteArray();
-    Map<Member, CompletableFuture<byte[]>> calls = new LinkedHashMap<>();
-    for (Member member : lacking) {
-      calls.put(
-          member,
-          node.peers()
-              .call(
-                  member,
-                  SeedServiceGrpc.getSeedReplicaMethod(),
-                  request,
-                  COPY_MILLIS_MAX,
-                  PeerCalls.NO_LIMIT));
-    }
+      throws InterruptedException {
+    SeedReplicaRequest request =
+        SeedReplicaRequest.newBuilder().setPartitionId(partitionId).setUri(uri).build();
+    Broadcast.Outcomes<SeedReplicaResponse> outcomes =
+        Broadcast.call(
+                lacking,
+                node.peers(),
+                SeedServiceGrpc.getSeedReplicaMethod(),
+                request,
+                COPY_MILLIS_MAX)
+            .await()
+            .parse(SeedReplicaResponse::parseFrom);
     Optional<String> last = Optional.empty();
-    for (Map.Entry<Member, CompletableFuture<byte[]>> call : calls.entrySet()) {
-      String problem;
-      try {
-        problem = SeedReplicaResponse.parseFrom(call.getValue().get()).getProblem();
-      } catch (ExecutionException e) {
-        problem = "it does not answer (" + e.getMessage() + ")";
-      }
+    for (Broadcast.Outcome<SeedReplicaResponse> outcome : outcomes.all()) {
+      String problem =
+          switch (outcome) {
+            case Broadcast.Answered<SeedReplicaResponse> answered -> answered.answer().getProblem();
+            case Broadcast.Failed<SeedReplicaResponse> failed -> failed.why();
+          };
       if (problem.isEmpty()) {
-        lacking.remove(call.getKey());
+        lacking.remove(outcome.node());
       } else {
-        last = Optional.of("node " + call.getKey().nodeId() + ": " + problem);
+        last = Optional.of("node " + outcome.node().nodeId() + ": " + problem);
       }
     }
     return last;

@@ -28,6 +28,8 @@ import io.tideline.server.catalog.Changed;
 import io.tideline.server.controller.StoreRestores;
 import io.tideline.server.erasure.Erasures;
 import io.tideline.server.failpoint.Failpoint;
+import io.tideline.server.job.Job;
+import io.tideline.server.job.TaskGroup;
 import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.replica.WriteOutcome;
 import java.io.IOException;
@@ -92,7 +94,7 @@ final class RestoreJob {
   }
 
   /** Returns the plan, with the ids of the stores unless it is a dry run. */
-  RestorePlan run() throws IOException, InterruptedException {
+  RestorePlan run(Job<?> job) throws IOException, InterruptedException {
     RestoreRequest request = order.request();
     OptionalLong time =
         request.getTimeMs() == 0 ? OptionalLong.empty() : OptionalLong.of(request.getTimeMs());
@@ -121,7 +123,7 @@ final class RestoreJob {
               .setPlan(plan)
               .build());
       if (!request.getDryRun()) {
-        carryOut(replay, stores, access);
+        carryOut(replay, stores, access, job);
       }
       return plan.build();
     }
@@ -168,7 +170,7 @@ final class RestoreJob {
         plan::addWarnings);
   }
 
-  private void carryOut(Replay replay, List<PlannedStore> stores, RestoredAccess access)
+  private void carryOut(Replay replay, List<PlannedStore> stores, RestoredAccess access, Job<?> job)
       throws IOException, InterruptedException {
     CatalogImage before = node.catalog().image();
     try (StoreRestores.Restore restore = node.stores().begin()) {
@@ -188,6 +190,7 @@ final class RestoreJob {
         var _ = applied(restore.persist(change));
       }
       requireNoNewErasure(stores, erased);
+      job.beginCommit("its stores are copied and go live; drop them if they are not wanted");
       for (AccessChange change : access.changes()) {
         add(restore, change);
       }
@@ -242,7 +245,7 @@ final class RestoreJob {
     long floorMillis = node.clock().millis();
     long bytes = stores.stream().mapToLong(PlannedStore::bytes).sum();
     int partitions = stores.stream().mapToInt(store -> store.pieces().size()).sum();
-    try (Pipeline pipeline = new Pipeline(SEEDED_AT_ONCE)) {
+    try (TaskGroup steps = new TaskGroup(Thread.ofVirtual().name("restore-step"), SEEDED_AT_ONCE)) {
       for (int i = 0; i < stores.size(); i++) {
         StoreDescriptor store = registered.get(i);
         Erasures erasures = Erasures.of(erased, stores.get(i).source().facts(), store.name());
@@ -256,7 +259,7 @@ final class RestoreJob {
               piece.isOneTimeline()
                   ? replay.make(piece.part(), List.of(piece.range()))
                   : replay.make(piece.part());
-          pipeline.start(
+          steps.start(
               () -> {
                 Path files = directory.resolve("seed-" + partition.partitionId());
                 preparation.prepare(piece, partition, replayed, files);
@@ -269,7 +272,7 @@ final class RestoreJob {
               });
         }
       }
-      pipeline.finish();
+      steps.join();
     }
   }
 

@@ -3,7 +3,7 @@ package io.tideline.server.backup.restore;
 import io.tideline.lsm.EngineOptions;
 import io.tideline.lsm.EngineResources;
 import io.tideline.server.catalog.Catalog;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.controller.StoreRestores;
@@ -29,4 +29,4 @@ public record RestoreParts(
     EngineOptions engineOptions,
     Path directory,
     InstantSource clock,
-    MonotonicClock monotonic) {}
+    Scheduler monotonic) {}

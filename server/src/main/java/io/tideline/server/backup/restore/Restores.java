@@ -7,6 +7,7 @@ import io.tideline.server.backup.repository.Lease;
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.backup.storage.TargetException;
 import io.tideline.server.backup.storage.TargetSettings;
+import io.tideline.server.job.Job;
 import io.tideline.server.partition.PartitionDisks;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -61,14 +62,14 @@ public final class Restores {
    * @param progress told by one thread at a time, first of the plan
    * @throws IOException with a message for the caller
    */
-  public RestorePlan run(RestoreOrder order, Consumer<RestoreResponse> progress)
+  public RestorePlan run(RestoreOrder order, Job<?> job, Consumer<RestoreResponse> progress)
       throws IOException, InterruptedException {
     Path directory = node.directory().resolve(UUID.randomUUID().toString());
     try (Repository repository = Repository.open(order.request().getTarget(), settings.get())) {
       Optional<Lease> lease = lease(repository);
       try {
         node.resources().fileSystem().createDirectories(directory);
-        return new RestoreJob(node, seeds, order, repository, directory, progress).run();
+        return new RestoreJob(node, seeds, order, repository, directory, progress).run(job);
       } finally {
         lease.ifPresent(Lease::close);
         delete(directory);

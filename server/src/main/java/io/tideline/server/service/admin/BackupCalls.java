@@ -64,6 +64,7 @@ public final class BackupCalls {
     } catch (IOException e) {
       throw failed(e).toException();
     }
+    context.permit().note("job_id", backup.jobId());
     AtomicBoolean isGone = new AtomicBoolean();
     Thread.ofVirtual()
         .name("backup-reports")

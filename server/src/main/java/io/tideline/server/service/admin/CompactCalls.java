@@ -4,15 +4,20 @@ import com.google.common.base.Utf8;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.RemovalNotification;
-import io.grpc.Status;
+import io.tideline.lsm.Reclaimed;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.CompactStoreRequest;
 import io.tideline.proto.v1.CompactStoreResponse;
+import io.tideline.proto.v1.JobKind;
+import io.tideline.proto.v1.JobState;
 import io.tideline.proto.v1.NodeCompaction;
+import io.tideline.server.cluster.Broadcast;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerAdmin;
+import io.tideline.server.job.Job;
+import io.tideline.server.job.Jobs;
 import io.tideline.server.reclaim.ReclaimJob;
 import io.tideline.server.reclaim.Reclaimer;
 import io.tideline.server.service.call.CallContext;
@@ -23,14 +28,9 @@ import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.routing.Stores;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 
 /**
  * AdminService.CompactStore. Each node keeps its own job for a request, and the called node only
@@ -47,26 +47,31 @@ public final class CompactCalls {
 
   private record Request(long storeId, String id) {}
 
+  private record Compaction(Job<Reclaimed> job, ReclaimJob work) {}
+
+  private final Jobs jobs;
   private final Reclaimer reclaimer;
   private final Members members;
   private final PeerAdmin peers;
   private final Stores stores;
-  private final Cache<Request, ReclaimJob> jobs =
+  private final Cache<Request, Compaction> compactions =
       CacheBuilder.newBuilder()
           .concurrencyLevel(1)
           .maximumSize(JOBS_MAX)
           .removalListener(CompactCalls::giveUp)
           .build();
 
-  public CompactCalls(Reclaimer reclaimer, Members members, PeerAdmin peers, Stores stores) {
+  public CompactCalls(
+      Jobs jobs, Reclaimer reclaimer, Members members, PeerAdmin peers, Stores stores) {
+    this.jobs = jobs;
     this.reclaimer = reclaimer;
     this.members = members;
     this.peers = peers;
     this.stores = stores;
   }
 
-  private static void giveUp(RemovalNotification<Request, ReclaimJob> removed) {
-    Objects.requireNonNull(removed.getValue()).cancel(false);
+  private static void giveUp(RemovalNotification<Request, Compaction> removed) {
+    Objects.requireNonNull(removed.getValue()).job().cancel();
   }
 
   public Reply compact(CompactStoreRequest request, CallContext context)
@@ -79,37 +84,35 @@ public final class CompactCalls {
     StoreDescriptor store = stores.require(request.getStore(), context);
     String id =
         request.getRequestId().isEmpty() ? UUID.randomUUID().toString() : request.getRequestId();
-    Map<Member, CompletableFuture<NodeCompaction>> asked = new LinkedHashMap<>();
-    if (!request.getSelfOnly()) {
-      // Also nodes without a replica: their log may have entries of one that has moved.
-      CompactStoreRequest own = request.toBuilder().setRequestId(id).setSelfOnly(true).build();
-      members.others().forEach(member -> asked.put(member, peers.compactStore(member, own)));
-    }
+    CompactStoreRequest own = request.toBuilder().setRequestId(id).setSelfOnly(true).build();
+    // Also nodes without a replica: their log may have entries of one that has moved.
+    Broadcast<NodeCompaction> asked =
+        Broadcast.ask(
+            request.getSelfOnly() ? List.of() : members.others(),
+            member -> peers.compactStore(member, own));
     List<NodeCompaction> nodes = new ArrayList<>(List.of(own(store, id, context)));
-    for (Map.Entry<Member, CompletableFuture<NodeCompaction>> one : asked.entrySet()) {
-      try {
-        nodes.add(one.getValue().get());
-      } catch (ExecutionException e) {
-        nodes.add(notReached(store, one.getKey(), why(Status.fromThrowable(e))));
-      }
-    }
+    Broadcast.Outcomes<NodeCompaction> others = asked.await();
+    nodes.addAll(others.answers().values());
+    others.failures().forEach(failed -> nodes.add(notReached(store, failed.node(), failed.why())));
     nodes.sort(Comparator.comparing(NodeCompaction::getNodeId));
     return Reply.of(CompactStoreResponse.newBuilder().setRequestId(id).addAllNodes(nodes).build());
   }
 
-  private NodeCompaction own(StoreDescriptor store, String id, CallContext context) {
-    ReclaimJob job =
-        jobs.asMap()
-            .computeIfAbsent(
-                new Request(store.storeId(), id), _ -> reclaimer.reclaimStore(store.storeId()));
-    long waitMillis = Math.min(WAIT_MILLIS, context.millisLeft() / 2);
-    job.handle((_, _) -> true).completeOnTimeout(false, waitMillis, TimeUnit.MILLISECONDS).join();
-    boolean hasEnded = job.isDone();
-    if (hasEnded && job.isCompletedExceptionally()) {
-      jobs.asMap().values().remove(job);
+  private NodeCompaction own(StoreDescriptor store, String id, CallContext context)
+      throws InterruptedException {
+    Compaction compaction =
+        compactions.asMap().computeIfAbsent(new Request(store.storeId(), id), _ -> start(store));
+    Job<Reclaimed> job = compaction.job();
+    boolean hasEnded = job.awaitEnd(Math.min(WAIT_MILLIS, context.millisLeft() / 2));
+    if (job.state() == JobState.JOB_STATE_CANCELLED) {
+      // It stays in the cache, or the caller's next poll would start it again.
+      return notReached(store, members.self(), "job " + job.id() + " was cancelled");
+    }
+    if (job.state() == JobState.JOB_STATE_FAILED) {
+      compactions.asMap().values().remove(compaction);
       return notReached(store, members.self(), "its work was ended; it may be stopping");
     }
-    ReclaimJob.Progress progress = job.progress();
+    ReclaimJob.Progress progress = compaction.work().progress();
     return describe(store, members.self())
         .setState(hasEnded ? NodeCompaction.State.STATE_DONE : NodeCompaction.State.STATE_RUNNING)
         .setReplicas(progress.replicas())
@@ -120,12 +123,26 @@ public final class CompactCalls {
         .build();
   }
 
-  private static String why(Status status) {
-    return switch (status.getCode()) {
-      case UNIMPLEMENTED -> "its version cannot compact; upgrade it";
-      case UNAVAILABLE, DEADLINE_EXCEEDED -> "it does not answer";
-      default -> Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
-    };
+  private Compaction start(StoreDescriptor store) {
+    ReclaimJob work = reclaimer.reclaimStore(store.storeId());
+    Job<Reclaimed> job =
+        jobs.start(
+            JobKind.JOB_KIND_COMPACTION,
+            "store " + store.name(),
+            own -> {
+              own.reportFrom(() -> ofJob(work.progress()));
+              return work.get();
+            });
+    var _ = job.outcome().thenRun(() -> work.cancel(false));
+    return new Compaction(job, work);
+  }
+
+  private static Job.Progress ofJob(ReclaimJob.Progress now) {
+    String done = "%d of %d replicas compacted".formatted(now.replicasDone(), now.replicas());
+    return Job.Progress.of(
+        now.waitsFor().isEmpty() ? done : done + "; " + now.waitsFor(),
+        now.replicasDone(),
+        now.replicas());
   }
 
   private static NodeCompaction notReached(StoreDescriptor store, Member member, String why) {

@@ -17,6 +17,7 @@ import io.tideline.proto.v1.Need;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.command.Command;
 import io.tideline.server.erasure.Eraser;
+import io.tideline.server.erasure.ErasureJobs;
 import io.tideline.server.erasure.Progress;
 import io.tideline.server.failpoint.Failpoint;
 import io.tideline.server.service.call.CallContext;
@@ -67,6 +68,7 @@ public final class ErasureCalls {
     Optional<Long> known =
         catalog.image().erasures().findRequest(store.storeId(), request.getRequestId());
     long erasureId = known.isPresent() ? known.get() : begin(store, keys, request, context);
+    context.permit().note("job_id", ErasureJobs.jobId(erasureId));
     Failpoint.ERASURE_BEGUN.pass();
     // Half, so that the answer says why it is not complete before the caller gives up.
     Optional<Progress> open = eraser.await(store.storeId(), erasureId, context.millisLeft() / 2);

@@ -8,7 +8,8 @@ import io.tideline.proto.v1.RestoreResponse;
 import io.tideline.proto.v1.RestoreStage;
 import io.tideline.proto.v1.RestoredStore;
 import io.tideline.server.catalog.Catalog;
-import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Backoff;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Outbound;
@@ -29,10 +30,9 @@ public final class RestoredIndexes {
 
   private final Catalog catalog;
   private final IndexDescriptions descriptions;
-  private final MonotonicClock monotonic;
+  private final Scheduler monotonic;
 
-  public RestoredIndexes(
-      Catalog catalog, IndexDescriptions descriptions, MonotonicClock monotonic) {
+  public RestoredIndexes(Catalog catalog, IndexDescriptions descriptions, Scheduler monotonic) {
     this.catalog = catalog;
     this.descriptions = descriptions;
     this.monotonic = monotonic;
@@ -46,6 +46,7 @@ public final class RestoredIndexes {
   RestorePlan await(RestorePlan plan, Outbound out, Consumer<RestoreResponse> progress)
       throws Exception {
     Timeout patience = monotonic.after(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    Backoff poll = Backoff.fixed(monotonic, POLL_MILLIS);
     while (true) {
       List<IndexReplica> all = describe(plan, out);
       List<IndexReplica> lacking =
@@ -69,7 +70,7 @@ public final class RestoredIndexes {
               .setFraction(all.stream().mapToDouble(RestoredIndexes::fraction).sum() / all.size())
               .setBytesDone(bytesOf(plan))
               .build());
-      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+      poll.pause();
     }
   }
 

@@ -71,6 +71,7 @@ public final class ErrorMapper {
           ERROR_REASON_ACCOUNT_NOT_FOUND,
           ERROR_REASON_TOKEN_NOT_FOUND,
           ERROR_REASON_ISSUER_NOT_FOUND,
+          ERROR_REASON_JOB_NOT_FOUND,
           ERROR_REASON_PARTITION_NOT_FOUND ->
           Status.Code.NOT_FOUND;
       case ERROR_REASON_STORE_ALREADY_EXISTS,

@@ -13,13 +13,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The checked configuration of one node. Immutable. */
 public final class NodeConfig {
-
-  private static final String ENVIRONMENT_PREFIX = "TIDELINE_";
 
   /**
    * A partition is flushed when it holds back an eighth of the log's limit with what is not
@@ -42,9 +39,12 @@ public final class NodeConfig {
     }
   }
 
-  /** As given to {@link #load}. */
+  /** As given to {@link #load}, and what it has ignored of them. */
   private record Sources(
-      @Nullable Path file, Map<String, String> environment, List<String> settings) {}
+      @Nullable Path file,
+      Map<String, String> environment,
+      List<String> settings,
+      List<String> warnings) {}
 
   private final Map<ConfigKey, Setting> values;
 
@@ -93,11 +93,18 @@ public final class NodeConfig {
       }
     }
     values.putAll(ofFile);
-    putEnvironment(values, environment);
+    EnvironmentSettings variables = EnvironmentSettings.read(environment);
+    for (var entry : variables.values().entrySet()) {
+      String source = EnvironmentSettings.source(entry.getKey().environmentName());
+      values.put(entry.getKey(), new Setting(entry.getValue(), source));
+    }
     for (String setting : settings) {
       putSetting(values, setting, environment);
     }
-    return new NodeConfig(values, ofFile, new Sources(file, environment, List.copyOf(settings)));
+    return new NodeConfig(
+        values,
+        ofFile,
+        new Sources(file, environment, List.copyOf(settings), variables.warnings()));
   }
 
   /** This configuration with further settings, each "key=value". */
@@ -108,7 +115,10 @@ public final class NodeConfig {
     }
     List<String> all = new ArrayList<>(sources.settings());
     all.addAll(List.of(settings));
-    return new NodeConfig(changed, ofFile, new Sources(sources.file(), sources.environment(), all));
+    return new NodeConfig(
+        changed,
+        ofFile,
+        new Sources(sources.file(), sources.environment(), all, sources.warnings()));
   }
 
   /** What the same sources say now. Of these, only the file can have changed. */
@@ -124,48 +134,6 @@ public final class NodeConfig {
       }
     }
     return new NodeConfig(changed, ofFile, sources);
-  }
-
-  /**
-   * Variables in the form of a key must be one; others that begin with the prefix belong to other
-   * programs (the launcher, the command line).
-   */
-  private static void putEnvironment(
-      Map<ConfigKey, Setting> values, Map<String, String> environment) throws ConfigException {
-    Set<String> sections =
-        List.of(ConfigKey.values()).stream()
-            .map(key -> ENVIRONMENT_PREFIX + key.section().toUpperCase(Locale.ROOT) + "_")
-            .collect(Collectors.toSet());
-    for (Map.Entry<String, String> variable : environment.entrySet()) {
-      String name = variable.getKey();
-      if (sections.stream().noneMatch(name::startsWith) || isOfService(name, variable.getValue())) {
-        continue;
-      }
-      ConfigKey key =
-          List.of(ConfigKey.values()).stream()
-              .filter(k -> k.environmentName().equals(name))
-              .findFirst()
-              .orElse(null);
-      if (key == null) {
-        List<String> known =
-            List.of(ConfigKey.values()).stream().map(ConfigKey::environmentName).toList();
-        throw new ConfigException(
-            "environment: unknown variable " + name + Suggestion.of(name, known));
-      }
-      values.put(
-          key, Setting.of(key, variable.getValue(), "environment variable " + name, environment));
-    }
-  }
-
-  /**
-   * Kubernetes tells each container of all services: of tideline-grpc by
-   * TIDELINE_GRPC_SERVICE_HOST, TIDELINE_GRPC_PORT=tcp://10.0.0.1:7420 and more.
-   */
-  private static boolean isOfService(String name, String value) {
-    return value.startsWith("tcp://")
-        || value.startsWith("udp://")
-        || name.matches(".*_SERVICE_(HOST|PORT|PORT_.*)")
-        || name.matches(".*_PORT_[0-9]+_(TCP|UDP)(_[A-Z]+)?");
   }
 
   private static void putSetting(
@@ -198,6 +166,11 @@ public final class NodeConfig {
   /** A number that the key's range keeps within an int. */
   public int count(ConfigKey key) {
     return Math.toIntExact(number(key));
+  }
+
+  /** Names each environment variable that looks like a setting and is ignored. */
+  public List<String> warnings() {
+    return sources.warnings();
   }
 
   /** The file that it was read from, if any. */

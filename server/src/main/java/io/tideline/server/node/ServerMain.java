@@ -95,6 +95,7 @@ public final class ServerMain {
   static int run(NodeConfig config, Start start) {
     ServerLogging.install(config);
     Logger log = LoggerFactory.getLogger(ServerMain.class);
+    config.warnings().forEach(log::warn);
     CompletableFuture<TidelineServer> started = new CompletableFuture<>();
     // Before the start: its ready file tells others that they may signal.
     Thread onSignal = new Thread(() -> stopAndHalt(started), "tideline-signal");

@@ -31,6 +31,12 @@ record ConfigCheck(@Nullable Path file, Map<String, String> environment, List<St
       config.members();
       config.disks();
       config.requireRoomInLog();
+      if (!config.warnings().isEmpty()) {
+        return config.warnings().stream()
+            .map(
+                warning -> Finding.warn(name(), warning, "Correct it if it is meant for the node."))
+            .toList();
+      }
     } catch (ConfigException wrong) {
       return List.of(
           Finding.fail(

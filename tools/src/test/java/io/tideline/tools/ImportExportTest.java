@@ -357,6 +357,26 @@ class ImportExportTest {
   }
 
   @Test
+  void theTimeOfTheImportKeepsWhatATtlDroppedAndWritesItOnce() throws Exception {
+    run(ExitCode.OK, "store", "create", "conversations", "--id", "name", "--ttl", "30d");
+    String[] lines = {"a 1 one", "a 2 ok", "a 2 ok"};
+    String log = log(lines);
+    assertThat(run(ExitCode.OK, "import", log, "--inbox-ttl", "7d"))
+        .containsSubsequence("add --import-time", "older than the TTL (3). With --import-time");
+
+    assertThat(run(ExitCode.OK, "import", log, "--import-time", "--dry-run")).doesNotContain("TTL");
+    assertThat(run(ExitCode.OK, "import", log, "--import-time", "-o", "json"))
+        .contains("\"new_messages\":3,", "\"own_times\":false,", "\"expired_messages\":0,");
+    passTheDedupWindow();
+    assertThat(run(ExitCode.OK, "import", log, "--import-time")).contains("Nothing to do");
+    assertThat(run(ExitCode.OK, "import", log(lines), "--import-time")).contains("Nothing new");
+    assertThat(run(ExitCode.OK, "import", log(lines))).contains("Nothing new");
+
+    assertThat(texts("conversations", "a")).containsExactly("one", "ok", "ok");
+    assertThat(texts("inbox", "ana")).containsExactly("one", "ok", "ok");
+  }
+
+  @Test
   void removedCopiesOfOldMessagesStayOutAfterTheKeysAreForgotten() throws Exception {
     String[] lines = {"a 1 trimmed", "a 2 kept", "a 3 recalled", "a 4 deleted"};
     run(ExitCode.OK, "import", log(lines));

@@ -47,14 +47,15 @@ final class DryRun {
   }
 
   /** Asks the cluster only about its size limit and the stores, and does without an answer. */
-  void run(TidelineClient client) throws IOException {
+  void run(TidelineClient client, boolean importTime) throws IOException {
     boolean isDated = file.format().hasTimes();
+    boolean wantsOwnTimes = isDated && !importTime;
     int bytesMax = 0;
     EntryTimes times =
-        isDated ? own(Optional.empty(), Optional.empty()) : EntryTimes.ofTheImport(false);
+        wantsOwnTimes ? own(Optional.empty(), Optional.empty()) : EntryTimes.ofTheImport(isDated);
     try {
       bytesMax = client.access().caller().messageBytesMax();
-      if (isDated) {
+      if (wantsOwnTimes) {
         times = times(client);
       }
     } catch (TidelineException unanswered) {

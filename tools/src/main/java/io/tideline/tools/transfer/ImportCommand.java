@@ -54,7 +54,7 @@ import picocli.CommandLine.TypeConversionException;
       "pipe, a WhatsApp chat and messages without times keep their order.",
       "",
       "Entries bear the times of their messages if the account may manage the stores. Messages that a",
-      "store's TTL would drop are announced first, and left out.",
+      "store's TTL would drop are announced first, and left out; --import-time keeps them.",
       "",
       "Only what the stores lack is written. A message is there if its conversation has one with the",
       "same sender, time and text; one that the log has twice is kept twice. So repeat the command to",
@@ -79,6 +79,9 @@ import picocli.CommandLine.TypeConversionException;
     })
 public final class ImportCommand implements Callable<Integer> {
   private static final String CHECKPOINT_SUFFIX = ".tideline-checkpoint";
+
+  /** The other checkpoint has passed over the messages that a TTL dropped. */
+  private static final String IMPORT_TIME_CHECKPOINT_SUFFIX = ".import-time" + CHECKPOINT_SUFFIX;
 
   private final ToolContext context;
   @Mixin private ConnectionOptions connection;
@@ -209,6 +212,15 @@ public final class ImportCommand implements Callable<Integer> {
           "Also append the messages that were deleted, recalled, edited or trimmed in the store.")
   private boolean restore;
 
+  @Option(
+      names = "--import-time",
+      description =
+          "Give entries the time of the import, so that TTLs count from now; ts_ms keeps each"
+              + " message's own. The default checkpoint is then FILE"
+              + IMPORT_TIME_CHECKPOINT_SUFFIX
+              + ".")
+  private boolean importTime;
+
   /** Reads {@code --time-zone}. */
   static final class ZoneConverter implements ITypeConverter<ZoneId> {
     @Override
@@ -236,7 +248,7 @@ public final class ImportCommand implements Callable<Integer> {
         TidelineClient client = connection.connect()) {
       requireFlagsFit(input.format());
       if (dryRun) {
-        new DryRun(context, output, asked, input).run(client);
+        new DryRun(context, output, asked, input).run(client, importTime);
         return ExitCode.OK;
       }
       TidelineClient patient = client.withDeadline(retryFor);
@@ -257,9 +269,9 @@ public final class ImportCommand implements Callable<Integer> {
       }
       Duration dedupWindow = inboxStore.orElse(conversationStore).options().dedupWindow();
       EntryTimes times =
-          input.format().hasTimes()
+          input.format().hasTimes() && !importTime
               ? times(patient, conversationStore, inboxStore, output)
-              : EntryTimes.ofTheImport(false);
+              : EntryTimes.ofTheImport(input.format().hasTimes());
       ImportSummary summary =
           new ImportRun(
                   context,
@@ -353,7 +365,8 @@ public final class ImportCommand implements Callable<Integer> {
               + directory
               + " cannot be written; name a place with --checkpoint, the same for each run");
     }
-    return file.resolveSibling(file.getFileName() + CHECKPOINT_SUFFIX);
+    return file.resolveSibling(
+        file.getFileName() + (importTime ? IMPORT_TIME_CHECKPOINT_SUFFIX : CHECKPOINT_SUFFIX));
   }
 
   private static ImportOptions withCheckpointOf(

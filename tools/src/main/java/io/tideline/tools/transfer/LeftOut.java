@@ -42,6 +42,7 @@ record LeftOut(
             .filter(kind -> kind.getValue() > 0)
             .map(kind -> kind.getKey() + " (" + Humans.count(kind.getValue()) + ")")
             .collect(Collectors.joining(", "));
-    return list.isEmpty() ? "" : " Left out: " + list + ".";
+    String advice = expired > 0 ? " With --import-time, the TTL counts from the import." : "";
+    return list.isEmpty() ? "" : " Left out: " + list + "." + advice;
   }
 }

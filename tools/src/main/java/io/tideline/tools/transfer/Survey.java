@@ -79,14 +79,14 @@ final class Survey {
     if (expired > 0 || (messages == 0 && times.conversationsFromMillis() > 0)) {
       warnings.add(
           ttlWarning(target.conversations(), expired, times.conversationsFromMillis())
-              + ". They are left out. To keep them, import into a new store with a longer TTL or none:"
-              + " --conversations STORE.");
+              + ". They are left out. To keep them, add --import-time, or import into a new store"
+              + " with a longer TTL or none: --conversations STORE.");
     }
     if (withoutCopies > 0
         || (messages == 0 && times.inboxesFromMillis() > times.conversationsFromMillis())) {
       warnings.add(
           ttlWarning(target.inboxes().orElseThrow(), withoutCopies, times.inboxesFromMillis())
-              + ". They go to their conversations only.");
+              + ". They go to their conversations only, unless their first import has --import-time.");
     }
     if (future.count() > 0) {
       warnings.add(

@@ -215,7 +215,8 @@ public final class SearchCommand implements Callable<Integer> {
       SearchClient client, SearchTarget.Asked asked, PageToken from, Output output) {
     SearchSpec first = typed(() -> page(asked, from.ofNode(), total));
     HitTable table = new HitTable(first, target.kind(), output);
-    SearchResult<ObjectNode> page = fetch(client, first);
+    SearchResult<ObjectNode> page =
+        asked.send(sent -> fetch(client, page(sent, from.ofNode(), total)));
     OptionalLong counted = page.total();
     Map<Long, SearchCoverage.Partition> missing = new TreeMap<>();
     long shown = 0;
@@ -226,7 +227,8 @@ public final class SearchCommand implements Callable<Integer> {
       if (!all || page.nextPageToken().isEmpty()) {
         break;
       }
-      page = fetch(client, page(asked, page.nextPageToken().get(), false));
+      String token = page.nextPageToken().get();
+      page = asked.send(sent -> fetch(client, page(sent, token, false)));
     }
     Optional<String> next =
         page.nextPageToken().map(token -> new PageToken(token, from.now()).write());
@@ -275,7 +277,7 @@ public final class SearchCommand implements Callable<Integer> {
 
   private void aggregate(SearchClient client, SearchTarget.Asked asked, Output output) {
     AggregateSpec aggregation = typed(() -> aggregation(asked));
-    AggregateResult result = client.aggregate(aggregation);
+    AggregateResult result = asked.send(sent -> client.aggregate(aggregation(sent)));
     GroupJson json = new GroupJson(aggregation, asked.fields(), target.zone());
     output.list(json.columns(), result.groups().stream().map(json::write), "");
     end(

@@ -9,11 +9,14 @@ import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.query.QueryParser;
 import io.tideline.tools.query.QuerySyntaxException;
+import io.tideline.tools.query.SearchBoxFallback;
 import io.tideline.tools.query.SearchFields;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -64,7 +67,21 @@ final class SearchTarget extends StoreTarget {
 
   /** What was typed, read with the schemas of the store. */
   record Asked(
-      String store, SearchFields fields, Query query, SearchScope scope, List<String> warnings) {}
+      String store, SearchFields fields, Query query, SearchScope scope, List<String> warnings) {
+
+    /** Runs a call with this, in a form that the cluster's version takes. */
+    <T> T send(Function<Asked, T> call) {
+      return SearchBoxFallback.run(rewrite -> call.apply(rewritten(rewrite)));
+    }
+
+    private Asked rewritten(UnaryOperator<Query> rewrite) {
+      SearchScope within =
+          scope instanceof SearchScope.ByMeta meta
+              ? new SearchScope.ByMeta(meta.store(), rewrite.apply(meta.query()))
+              : scope;
+      return new Asked(store, fields, rewrite.apply(query), within, warnings);
+    }
+  }
 
   IndexKind kind() {
     return meta ? IndexKind.META : IndexKind.MESSAGES;

@@ -15,6 +15,7 @@ import io.tideline.client.search.MessageHit;
 import io.tideline.client.search.Query;
 import io.tideline.client.search.SearchScope;
 import io.tideline.client.search.SearchSpec;
+import io.tideline.tools.query.SearchBoxFallback;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -301,6 +302,10 @@ public final class Im {
   }
 
   private ImHits search(String user, Query query, int limit) {
+    return SearchBoxFallback.run(rewrite -> visibleHits(user, rewrite.apply(query), limit));
+  }
+
+  private ImHits visibleHits(String user, Query query, int limit) {
     Map<String, Membership> memberships = members.memberships(user);
     SearchSpec spec =
         SearchSpec.builder(ImStores.CONVERSATIONS, query)

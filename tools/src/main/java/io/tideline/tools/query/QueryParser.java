@@ -112,13 +112,17 @@ public final class QueryParser {
       if (isCondition) {
         add(parts, unary(null));
       } else {
+        if (condition.matches()) {
+          warnOfUnknownField(condition.group(3));
+        }
         addPiece(parts, in.piece());
       }
     }
     Query query = parts.isEmpty() ? conditions.asTyped(fields.texts(), in.since(0)) : all(parts);
     String warning =
         "Searched as plain text. As a query, column " + wrong.column() + ": " + wrong.getMessage();
-    return new Parsed(query, List.of(warning + "."));
+    warnings.add(warning + ".");
+    return new Parsed(query, List.copyOf(warnings));
   }
 
   private void addPiece(List<Query> parts, String piece) {
@@ -230,13 +234,17 @@ public final class QueryParser {
     if (isField(name.get().text()) || fields.texts().isEmpty()) {
       return operand(field(in.takeField().orElseThrow()));
     }
-    // Not for "error: disk", "12:30", "https://" and "C:\".
-    if (in.peekPiece().matches("[^:/]*\\p{L}[^:/]*:[^:/\\\\].*")) {
-      warnings.add("Searched as text: " + fields.notIndexed(name.get().text()) + ".");
-    }
+    warnOfUnknownField(name.get().text());
     return name.get().isQuoted()
         ? operand(null)
         : conditions.asTyped(fields.texts(), in.word("").raw());
+  }
+
+  private void warnOfUnknownField(String name) {
+    // Not for "error: disk", "12:30", "https://" and "C:\".
+    if (in.peekPiece().matches("[^:/]*\\p{L}[^:/]*:[^:/\\\\].*")) {
+      warnings.add("Searched as text: " + fields.notIndexed(name) + ".");
+    }
   }
 
   private IndexField field(Word name) {

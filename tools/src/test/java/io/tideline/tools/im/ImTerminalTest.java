@@ -178,6 +178,8 @@ class ImTerminalTest {
       old.im.send("single:ida:jon", "jon", "two\nlines " + "😀".repeat(40), Im.newKey());
       ida.type("hello");
       ida.awaitShown("#2 ida: hello");
+      assertThat(old.im.search("ida", "hello", 5).hits()).hasSize(1);
+      assertThat(old.im.searchWhileTyping("ida", "hel", 5).hits()).hasSize(1);
       ida.type("/history 1");
       ida.type("/recall 2");
       ida.type("/react 1 👍");

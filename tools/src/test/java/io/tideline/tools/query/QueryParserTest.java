@@ -228,6 +228,14 @@ class QueryParserTest {
   }
 
   @Test
+  void aMisspeltFieldIsAlsoNamedInTextThatIsNoQuery() {
+    assertThat(QueryParser.parse("run() sendr:ana http://x 12:30", FIELDS, NOW).warnings())
+        .satisfiesExactly(
+            field -> assertThat(field).contains("'sendr' is not indexed"),
+            syntax -> assertThat(syntax).contains("plain text"));
+  }
+
+  @Test
   void noTextWithoutAFieldIsRefused() {
     long seed = Long.getLong("seed", 1);
     Random random = new Random(seed);

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
 import io.tideline.proto.internal.v1.WriteRequest;
+import io.tideline.proto.v1.CountUnreadRequest;
+import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
 import io.tideline.server.command.CommandFormat;
@@ -99,6 +101,15 @@ final class AfterLostWritesTest {
     assertThat(unread()).isEqualTo(1_220);
     var _ = client.cursors().commit(ROOM, "ana", 1_200);
     assertThat(unread()).isEqualTo(20);
+    CountUnreadRequest ids =
+        CountUnreadRequest.newBuilder()
+            .setStore(ROOM.store())
+            .setReader("ana")
+            .addTimelines(TestNode.timeline("room"))
+            .setCountIds(true)
+            .build();
+    var counted = CursorServiceGrpc.newBlockingStub(node.channel()).countUnread(ids);
+    assertThat(counted.getResults(0).getUnread().getCount()).isEqualTo(20);
 
     TimelineKey young = TimelineKey.of(ROOM.store(), "young");
     assertThat(client.append(young, item.message()).sequenceId()).isGreaterThan(1_000_000);

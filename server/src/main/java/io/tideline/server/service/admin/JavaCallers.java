@@ -6,19 +6,27 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.server.cluster.PeerCalls;
+import io.tideline.server.service.records.IdCountingCallers;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Tells handlers of calls that may come from the Java client of 0.1, for {@link OptionsLayout}. */
+/**
+ * Tells handlers of calls that may come from earlier Java clients, for {@link OptionsLayout} and
+ * {@link IdCountingCallers}.
+ */
 public final class JavaCallers implements ServerInterceptor {
 
   private static final Metadata.Key<String> USER_AGENT =
       Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER);
 
   private static final Pattern CLIENT = Pattern.compile("(?:^| )tideline-java/(\\S+)");
+
+  private static final String COUNT_UNREAD =
+      CursorServiceGrpc.getCountUnreadMethod().getFullMethodName();
 
   private static final Context.Key<String> VERSION = Context.key("tideline-java-version");
 
@@ -34,6 +42,9 @@ public final class JavaCallers implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    if (COUNT_UNREAD.equals(call.getMethodDescriptor().getFullMethodName())) {
+      return Contexts.interceptCall(IdCountingCallers.contextOf(headers), call, headers, next);
+    }
     if (!StoreServiceGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName())) {
       return next.startCall(call, headers);
     }

@@ -120,6 +120,7 @@ public final class CursorCalls {
 
   public Reply countUnread(CountUnreadRequest request, CallContext context) throws Exception {
     CursorValidator.validate(request);
+    boolean wantsIds = IdCountingCallers.wantsIds(request);
     List<UnreadResult> results = new ArrayList<>();
     ByteString token =
         readMany(
@@ -131,10 +132,14 @@ public final class CursorCalls {
             results,
             (position, _, pace) ->
                 UnreadResult.newBuilder()
-                    .setUnread(position.countUnread(request.getTimelinesCount(), pace))
+                    .setUnread(
+                        wantsIds && !position.hasJumpAhead()
+                            ? position.countIds()
+                            : position.countUnread(request.getTimelinesCount(), pace))
                     .build(),
             (many, partition, places) -> {
-              CountUnreadRequest.Builder ask = request.toBuilder().clearTimelines();
+              CountUnreadRequest.Builder ask =
+                  request.toBuilder().clearTimelines().setCountIds(wantsIds);
               places.forEach(place -> ask.addTimelines(request.getTimelines(place)));
               CountUnreadResponse there =
                   forwarding.read(

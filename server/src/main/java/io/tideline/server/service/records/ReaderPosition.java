@@ -61,13 +61,38 @@ record ReaderPosition(
         .build();
   }
 
+  private long last() {
+    return head == null ? 0 : head.lastSequenceId();
+  }
+
+  /** Whether DENSE ids were skipped after the cursor, so that their difference is no count. */
+  boolean hasJumpAhead() throws IOException {
+    return mode == SequenceMode.SEQUENCE_MODE_DENSE
+        && SkippedIds.from(consumed(), last(), view, timeline).gaps().stream()
+            .anyMatch(gap -> gap.through() > consumed());
+  }
+
+  /** The ids after the cursor, with or without entries. */
+  Unread countIds() throws IOException {
+    // Only MANUAL ids may be negative.
+    long after =
+        head != null && cursor == null && mode == SequenceMode.SEQUENCE_MODE_MANUAL
+            ? view.firstRetainedSequenceId(timeline).orElse(1L) - 1
+            : consumed();
+    return Unread.newBuilder()
+        .setCount(Math.max(0, Saturated.minus(last(), after)))
+        .setLastSequenceId(last())
+        .setCursorSequenceId(consumed())
+        .build();
+  }
+
   /**
    * Reads no row if the cursor is at the end.
    *
    * @param timelines how many the call names
    */
   Unread countUnread(int timelines, Pace pace) throws IOException, InterruptedException {
-    long last = head == null ? 0 : head.lastSequenceId();
+    long last = last();
     UnreadTally tally = new UnreadTally(mode, timelines, last, consumed());
     long from = cursor == null ? Long.MIN_VALUE : cursor.sequenceId() + 1;
     if (head == null || from > last) {

@@ -8,6 +8,7 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.Unread;
 import io.tideline.server.service.error.Limits;
+import io.tideline.server.service.read.Saturated;
 import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.records.UnreadTally;
 
@@ -16,8 +17,9 @@ import io.tideline.server.service.records.UnreadTally;
  * hidden entry. Then the user's entries are scanned and counted again.
  *
  * @param timelines how many the call names
+ * @param wantsIds whether the caller asks for a count of ids
  */
-record SightedUnread(SightedPages pages, SequenceMode mode, int timelines) {
+record SightedUnread(SightedPages pages, SequenceMode mode, int timelines, boolean wantsIds) {
 
   Unread cut(Unread whole, TimelineId timeline, Sight sight) throws Exception {
     if (sight.isWhole() || (whole.getCount() == 0 && whole.getLastSequenceId() == 0)) {
@@ -25,8 +27,17 @@ record SightedUnread(SightedPages pages, SequenceMode mode, int timelines) {
     }
     long first = whole.getFirstUnreadSequenceId();
     long last = sight.last(whole.getLastSequenceId());
+    if (!whole.hasFirstUnreadSequenceId()) {
+      // Ids were counted, which a node of 0.2.0 does unasked.
+      long after = Saturated.minus(whole.getLastSequenceId(), whole.getCount());
+      if (wantsIds) {
+        long count = sight.count(after, whole.getLastSequenceId());
+        return whole.toBuilder().setCount(count).setLastSequenceId(last).build();
+      }
+      first = after + 1;
+    }
     // A CHANGE entry is hidden with its target.
-    if (whole.getCount() > 0
+    if (whole.hasFirstUnreadSequenceId()
         && whole.getChangeCount() == 0
         && first > sight.ranges().getLast().after()
         && whole.getLastSequenceId() <= sight.top()) {

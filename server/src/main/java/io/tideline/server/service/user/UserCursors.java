@@ -28,6 +28,7 @@ import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.read.TimelineReads;
 import io.tideline.server.service.records.CursorCalls;
 import io.tideline.server.service.records.CursorWrites;
+import io.tideline.server.service.records.IdCountingCallers;
 import io.tideline.server.service.validate.CursorValidator;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -186,7 +187,11 @@ public final class UserCursors {
     StoreDescriptor store = gate.store(request.getStore(), context);
     SightedPages pages = SightedPages.after(reads, store, whole.getSessionToken(), context);
     SightedUnread counts =
-        new SightedUnread(pages, store.options().getSequenceMode(), sights.size());
+        new SightedUnread(
+            pages,
+            store.options().getSequenceMode(),
+            sights.size(),
+            IdCountingCallers.wantsIds(request));
     CountUnreadResponse.Builder cut = CountUnreadResponse.newBuilder();
     for (int place = 0; place < sights.size(); place++) {
       UnreadResult result = whole.getResults(place);

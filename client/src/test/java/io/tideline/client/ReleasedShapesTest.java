@@ -7,15 +7,18 @@ import java.lang.reflect.Modifier;
 import java.lang.reflect.RecordComponent;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * A new subtype of a sealed type breaks an exhaustive switch, and a new component of a record
@@ -23,10 +26,10 @@ import org.junit.jupiter.api.Test;
  */
 class ReleasedShapesTest {
 
-  private static final Path RELEASED = Path.of("src/released/0.2.0.jar");
+  private static final Path RELEASED = Path.of("src/released");
 
-  /** The types that have more subtypes or components than in the release, and how many. */
-  private static final Map<String, Integer> EXCEPTIONS =
+  /** The types that grew between 0.2.0 and 0.4.0, and their sizes. No type grows after 0.4.0. */
+  private static final Map<String, Integer> GROWN =
       Map.of(
           "io.tideline.client.Coverage", 8,
           "io.tideline.client.StoreOptions", 11,
@@ -34,12 +37,19 @@ class ReleasedShapesTest {
           "io.tideline.client.search.IndexField", 6,
           "io.tideline.client.search.Query", 13);
 
-  @Test
-  void releasedSealedTypesKeepTheirSubtypesAndRecordsTheirComponents() throws Exception {
+  static List<Path> releases() throws IOException {
+    try (Stream<Path> jars = Files.list(RELEASED)) {
+      return jars.sorted().toList();
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("releases")
+  void releasedSealedTypesKeepTheirSubtypesAndRecordsTheirComponents(Path jar) throws Exception {
     List<String> compared = new ArrayList<>();
     Map<String, Integer> changed = new TreeMap<>();
-    try (URLClassLoader release = new ReleaseLoader()) {
-      for (String name : releasedClasses()) {
+    try (URLClassLoader release = new ReleaseLoader(jar)) {
+      for (String name : releasedClasses(jar)) {
         Class<?> released = release.loadClass(name);
         if (isVisible(released) && (released.isRecord() || released.isSealed())) {
           List<String> present = shape(Class.forName(name));
@@ -52,11 +62,13 @@ class ReleasedShapesTest {
     }
 
     assertThat(compared).contains(Value.class.getName(), UpdateResult.class.getName());
-    assertThat(changed).as("give new data a type or a method of its own").isEqualTo(EXCEPTIONS);
+    assertThat(changed)
+        .as("give new data a type or a method of its own")
+        .isEqualTo(jar.endsWith("0.2.0.jar") ? GROWN : Map.of());
   }
 
-  private static List<String> releasedClasses() throws IOException {
-    try (ZipFile jar = new ZipFile(RELEASED.toFile())) {
+  private static List<String> releasedClasses(Path release) throws IOException {
+    try (ZipFile jar = new ZipFile(release.toFile())) {
       return jar.stream()
           .map(ZipEntry::getName)
           .filter(file -> file.endsWith(".class") && !file.endsWith("-info.class"))
@@ -81,8 +93,8 @@ class ReleasedShapesTest {
 
   /** Takes the client from the release, and its libraries from the class path. */
   private static final class ReleaseLoader extends URLClassLoader {
-    ReleaseLoader() throws IOException {
-      super(new URL[] {RELEASED.toUri().toURL()}, ReleasedShapesTest.class.getClassLoader());
+    ReleaseLoader(Path jar) throws IOException {
+      super(new URL[] {jar.toUri().toURL()}, ReleasedShapesTest.class.getClassLoader());
     }
 
     @Override

@@ -1,18 +1,16 @@
 package io.tideline.it;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.common.collect.Sets;
 import io.tideline.it.harness.Lab;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.server.config.ConfigKey;
+import io.tideline.server.formats.GrowingList;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.tls.TestCertificates;
 import io.tideline.tools.Main;
 import io.tideline.tools.cli.ToolContext;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -100,18 +98,6 @@ final class ReleasedNamesTest {
   }
 
   private static void onlyGrows(String fileName, Set<String> present) throws IOException {
-    Path file = RELEASED.resolve(fileName);
-    Set<String> released = new TreeSet<>(Files.readAllLines(file));
-
-    assertThat(Sets.difference(released, present))
-        .as("names of %s that are gone. Users rely on them: restore them as deprecated", file)
-        .isEmpty();
-    if ("rewrite".equals(System.getProperty("tideline.golden"))) {
-      Files.write(file, present);
-      return;
-    }
-    assertThat(Sets.difference(present, released))
-        .as("new names. Run this test with -Dtideline.golden=rewrite and commit %s", file)
-        .isEmpty();
+    GrowingList.check(RELEASED.resolve(fileName), present);
   }
 }

@@ -3,7 +3,6 @@ package io.tideline.server.formats;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.base.CaseFormat;
-import com.google.common.collect.Sets;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
@@ -48,24 +47,7 @@ final class ProtoBaselineTest {
       file.getExtensions().forEach(this::note);
       file.getServices().forEach(this::note);
     }
-    Set<String> kept = new TreeSet<>(Files.readAllLines(BASELINE));
-
-    assertThat(Sets.difference(kept, present))
-        .as(
-            "lines of %s that the protos have lost or changed. Clients and stored data rely on"
-                + " them: restore them, mark them deprecated, and add what you need beside them",
-            BASELINE)
-        .isEmpty();
-    if ("rewrite".equals(System.getProperty("tideline.golden"))) {
-      Files.writeString(BASELINE, String.join("\n", present) + "\n");
-      return;
-    }
-    assertThat(Sets.difference(present, kept))
-        .as(
-            "additions to the protos. They break nothing, and are to be kept from now on: run this"
-                + " test with -Dtideline.golden=rewrite and commit %s",
-            BASELINE)
-        .isEmpty();
+    GrowingList.check(BASELINE, present);
   }
 
   private static List<Path> sources() throws IOException {

@@ -129,9 +129,9 @@ final class UpgradeTest {
   @Test
   void aClusterOfVersion03TakesWhatIsOf04OnlyAfterFinalize(@TempDir Path directory)
       throws Exception {
-    Archive.unpack(ARCHIVES.resolve("unreleased.zip"), directory);
+    Archive.unpack(ARCHIVES.resolve("0.3-early.zip"), directory);
     Path newer = Files.createDirectory(directory.resolve("newer"));
-    Archive.unpack(REPOSITORIES.resolve("unreleased-0.4.zip"), newer);
+    Archive.unpack(REPOSITORIES.resolve("0.4.0.zip"), newer);
     String restore =
         "target: '%s' store: '%s' new_name: 'newer'"
             .formatted(newer.resolve(BACKUPS), SampleRepository.STORE);

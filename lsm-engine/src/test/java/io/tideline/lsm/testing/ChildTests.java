@@ -74,12 +74,12 @@ public final class ChildTests {
     }
   }
 
-  /** The child: runs the tests named by the arguments, but the slow ones, until one fails. */
+  /** The child: runs the tests named by the arguments, but the long ones, until one fails. */
   public static void main(String[] tests) {
     LauncherDiscoveryRequest request =
         LauncherDiscoveryRequestBuilder.request()
             .selectors(Arrays.stream(tests).map(ChildTests::selector).toList())
-            .filters(TagFilter.excludeTags("slow"))
+            .filters(TagFilter.excludeTags("long"))
             .build();
     SummaryGeneratingListener listener =
         new SummaryGeneratingListener() {

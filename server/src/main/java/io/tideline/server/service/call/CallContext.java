@@ -12,6 +12,8 @@ import io.tideline.lsm.MemoryOnly;
 import io.tideline.proto.v1.MultiplexReply;
 import io.tideline.server.access.Permit;
 import io.tideline.server.access.UserPermit;
+import io.tideline.server.clock.Scheduler;
+import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.WriteOutcome;
@@ -98,7 +100,10 @@ public final class CallContext {
   private long requestLargeBytes;
 
   /** When the caller is to hear of partitions without a leader. */
-  private volatile @Nullable Deadline momentsEnd;
+  private volatile @Nullable Timeout momentsEnd;
+
+  /** Times those waits. Set before another thread knows of the call. */
+  private Scheduler scheduler = Scheduler.REAL;
 
   private volatile Object connection = UNKNOWN_CONNECTION;
   private int pauses;
@@ -169,6 +174,11 @@ public final class CallContext {
   /** Before another thread knows of the call. */
   public void timeBy(CallWatch ofTheCall) {
     watch = ofTheCall;
+  }
+
+  /** Has {@link #waitsOut} follow another time than the machine's. Before {@link #accepted}. */
+  void pauseBy(Scheduler other) {
+    scheduler = other;
   }
 
   /** Of an adapter's call: the memory of its request counts as the call's own. */
@@ -405,7 +415,7 @@ public final class CallContext {
 
   private void beginMoments() {
     momentsEnd =
-        Deadline.after(
+        scheduler.after(
             Math.min(MOMENTS_MILLIS_MAX, millisUntil(callerDeadline) / MOMENTS_SHARE),
             TimeUnit.MILLISECONDS);
   }
@@ -433,7 +443,7 @@ public final class CallContext {
     if (isLong && pauses == 0) {
       beginMoments();
     }
-    Deadline end = momentsEnd;
+    Timeout end = momentsEnd;
     if (forwarded || !isMomentary(refusal) || end == null || end.isExpired()) {
       return false;
     }
@@ -444,7 +454,7 @@ public final class CallContext {
     forgetAttempt();
     watch.begin(Phase.LEADER_WAIT);
     try {
-      TimeUnit.MILLISECONDS.sleep(millis);
+      scheduler.sleep(millis);
     } finally {
       watch.end(Phase.LEADER_WAIT);
     }

@@ -2,14 +2,15 @@ package io.tideline.server.service.call;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.awaitility.Awaitility.await;
 
 import io.grpc.Deadline;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
@@ -19,6 +20,7 @@ final class CallContextTest {
   private static final Deadline PAST = Deadline.after(-1, TimeUnit.SECONDS);
 
   private final CallMemory memory = new CallMemory(1_000_000, MonotonicClock.SYSTEM);
+  private final InstantPauses time = new InstantPauses();
 
   @Test
   void callWhoseDeadlineHasPassedIsNotBegun() {
@@ -58,25 +60,24 @@ final class CallContextTest {
   }
 
   @Test
-  void partitionWithoutLeaderForMomentIsWaitedForAndMemoryOfAttemptGivenBack() {
-    // A pause of the JVM can use up the moment.
-    assertThat(await().until(this::attemptsOfOneCall, attempts -> attempts >= 3)).isBetween(3, 30);
-  }
-
-  private int attemptsOfOneCall() throws Exception {
+  void partitionWithoutLeaderForMomentIsWaitedForAndMemoryOfAttemptGivenBack() throws Exception {
     CallContext context = context();
     context.reserve(1_000);
-    context.accepted();
-    int attempts = 1;
-    context.reserve(5_000);
-    while (context.waitsOut(unavailable(CallContext.MOMENT_MILLIS))) {
+    accepted(context).reserve(5_000);
+
+    // The moment is a quarter of the call's time.
+    while (time.millis() < 250) {
+      long before = time.millis();
+      assertThat(context.waitsOut(unavailable(CallContext.MOMENT_MILLIS))).isTrue();
+      long longest = before == 0 ? 20 : 40;
+      assertThat(time.millis() - before).isBetween(longest / 2, longest);
       assertThat(memory.usedBytes()).isEqualTo(1_000);
       context.reserve(5_000);
-      attempts++;
     }
+
+    assertThat(context.waitsOut(unavailable(CallContext.MOMENT_MILLIS))).isFalse();
     context.releaseAll();
     assertThat(memory.usedBytes()).isZero();
-    return attempts;
   }
 
   @Test
@@ -95,7 +96,8 @@ final class CallContextTest {
         .isFalse();
   }
 
-  private static CallContext accepted(CallContext context) {
+  private CallContext accepted(CallContext context) {
+    context.pauseBy(time);
     context.accepted();
     return context;
   }
@@ -145,5 +147,21 @@ final class CallContextTest {
     FailureException thrown = catchThrowableOfType(FailureException.class, call);
     assertThat(thrown).isNotNull();
     return thrown.failure();
+  }
+
+  /** A time that only pauses move, each at once to its end. */
+  private static final class InstantPauses implements Scheduler {
+    private long nowMillis;
+
+    @Override
+    public long millis() {
+      return nowMillis;
+    }
+
+    @Override
+    public boolean await(CountDownLatch latch, long millis) {
+      nowMillis += millis;
+      return latch.getCount() == 0;
+    }
   }
 }

@@ -1,49 +1,54 @@
 package io.tideline.server.transfer;
 
 import com.google.common.base.Ticker;
+import io.tideline.server.clock.MonotonicClock;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
 
 /**
  * Lets bytes pass at a steady rate: each caller waits for those before it.
  *
  * <p>Threading: safe for many threads.
  */
-final class RateLimit {
+public final class RateLimit {
 
-  private final Ticker ticker;
-  private final long bytesPerSecond;
-  private final ReentrantLock lock = new ReentrantLock();
+  /** Time that was not used may be made up for, since sleeps and syncs take longer than asked. */
+  private static final long CREDIT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  /** When everything let through so far has passed, by the ticker. Guarded by {@link #lock}. */
+  private final MonotonicClock clock;
+  private final LongSupplier bytesPerSecond;
+
+  /** When everything let through so far has passed. Guarded by this. */
   private long freeAtNanos;
 
   /**
-   * @param bytesPerSecond 0 for no limit
+   * @param bytesPerSecond the present rate, 0 for no limit; asked by one thread at a time
    */
-  RateLimit(Ticker ticker, long bytesPerSecond) {
-    this.ticker = ticker;
+  public RateLimit(MonotonicClock clock, LongSupplier bytesPerSecond) {
+    this.clock = clock;
     this.bytesPerSecond = bytesPerSecond;
-    this.freeAtNanos = ticker.read();
+    this.freeAtNanos = clock.nanos();
+  }
+
+  /** Of a fixed rate. */
+  RateLimit(Ticker ticker, long bytesPerSecond) {
+    this(MonotonicClock.ofNanos(ticker::read), () -> bytesPerSecond);
   }
 
   /** Returns when the bytes may pass. */
-  void pass(long bytes) throws InterruptedException {
-    if (bytesPerSecond > 0) {
-      TimeUnit.NANOSECONDS.sleep(reserve(bytes));
-    }
+  public void pass(long bytes) throws InterruptedException {
+    TimeUnit.NANOSECONDS.sleep(reserve(bytes));
   }
 
-  /** Nanoseconds to wait. */
-  long reserve(long bytes) {
-    lock.lock();
-    try {
-      long now = ticker.read();
-      long wait = Math.max(0, freeAtNanos - now);
-      freeAtNanos = now + wait + Math.round(bytes * 1e9 / bytesPerSecond);
-      return wait;
-    } finally {
-      lock.unlock();
+  /** Nanoseconds until the bytes may pass. */
+  public synchronized long reserve(long bytes) {
+    long rate = bytesPerSecond.getAsLong();
+    if (rate == 0) {
+      return 0;
     }
+    long now = clock.nanos();
+    long wait = Math.max(-CREDIT_NANOS, freeAtNanos - now);
+    freeAtNanos = now + wait + Math.round(bytes * 1e9 / rate);
+    return Math.max(0, wait);
   }
 }

@@ -19,6 +19,7 @@ import io.tideline.server.cluster.Member;
 import io.tideline.server.job.Job;
 import io.tideline.server.job.TaskGroup;
 import io.tideline.server.transfer.OfferedSnapshot;
+import io.tideline.server.transfer.RateLimit;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -106,7 +107,7 @@ final class BackupJob {
       Cluster cluster,
       Repository repository,
       long patienceMillis,
-      Throttle throttle,
+      RateLimit throttle,
       BackupProgress progress,
       Job<?> job)
       throws IOException, InterruptedException {

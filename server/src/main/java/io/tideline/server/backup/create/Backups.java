@@ -12,6 +12,7 @@ import io.tideline.server.job.Job;
 import io.tideline.server.job.Jobs;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.replica.WriteOutcome;
+import io.tideline.server.transfer.RateLimit;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -162,8 +163,8 @@ public final class Backups {
     LOG.info("starting a backup to {}", target);
     BackupManifest backup;
     try (Repository repository = open(target)) {
-      Throttle throttle =
-          new Throttle(
+      RateLimit throttle =
+          BackupRate.limit(
               () -> settings.get().bytesPerSecond(), cluster.logSyncs(), cluster.monotonic());
       backup =
           BackupJob.run(

@@ -5,6 +5,7 @@ import io.tideline.proto.internal.v1.SnapshotFile;
 import io.tideline.server.backup.repository.Tables;
 import io.tideline.server.job.TaskGroup;
 import io.tideline.server.transfer.OfferedSnapshot;
+import io.tideline.server.transfer.RateLimit;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -33,7 +34,7 @@ final class TableUploads {
 
   private final Tables tables;
   private final Predicate<SnapshotFile> wasPresent;
-  private final Throttle throttle;
+  private final RateLimit throttle;
   private final BackupProgress progress;
   private final Semaphore streams = new Semaphore(STREAMS_MAX, true);
 
@@ -44,7 +45,7 @@ final class TableUploads {
   private final Map<SnapshotFile, Lock> sending = new ConcurrentHashMap<>();
 
   /** The caller holds a lease, so what the target has now stays. */
-  TableUploads(Tables tables, Throttle throttle, BackupProgress progress) throws IOException {
+  TableUploads(Tables tables, RateLimit throttle, BackupProgress progress) throws IOException {
     this.tables = tables;
     this.wasPresent = tables.present();
     this.throttle = throttle;

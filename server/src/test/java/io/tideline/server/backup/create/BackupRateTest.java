@@ -3,11 +3,12 @@ package io.tideline.server.backup.create;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.transfer.RateLimit;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-final class ThrottleTest {
+final class BackupRateTest {
 
   private static final int CHUNK = 64 << 10;
 
@@ -17,8 +18,8 @@ final class ThrottleTest {
   private final AtomicLong nanos = new AtomicLong();
   private final AtomicLong setting = new AtomicLong();
   private final AtomicLong syncs = new AtomicLong();
-  private final Throttle throttle =
-      new Throttle(setting::get, syncs::get, MonotonicClock.ofNanos(nanos::get));
+  private final RateLimit throttle =
+      BackupRate.limit(setting::get, syncs::get, MonotonicClock.ofNanos(nanos::get));
 
   @Test
   void theAutomaticLimitHoldsOnlyWhileThereAreWriters() {

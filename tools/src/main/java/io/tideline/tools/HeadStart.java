@@ -23,6 +23,7 @@ final class HeadStart {
           "partition",
           "cluster",
           "operator",
+          "job",
           "account",
           "token",
           "access-key",

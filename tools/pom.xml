@@ -144,6 +144,7 @@
             </goals>
             <configuration>
               <includes>
+                <include>io/tideline/tools/AwaitTimeout*</include>
                 <include>io/tideline/tools/cli/HelpCheck*</include>
                 <include>io/tideline/tools/cli/TestSurroundings*</include>
               </includes>

@@ -8,12 +8,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -43,11 +41,6 @@ public final class Nodes
     implements BeforeAllCallback, AfterAllCallback, BeforeEachCallback, AfterEachCallback {
 
   private static final int TAIL_LINES = 120;
-
-  static {
-    // By itself it waits a tenth of a second before it looks at all.
-    Awaitility.setDefaultPollDelay(Duration.ZERO);
-  }
 
   private final List<ServerProcess> started = new ArrayList<>();
   private Path directory = Path.of("target", "nodes");

@@ -10,7 +10,6 @@ import io.tideline.client.search.Query;
 import io.tideline.client.search.SearchSpec;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.lsm.testing.GatedFileSystem;
-import io.tideline.proto.v1.SetBalanceRequest;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
@@ -52,14 +51,15 @@ final class LaggingReplicaTest {
         IntStream.range(0, 3).mapToObj(_ -> new GatedFileSystem(new RealFileSystem())).toList();
     try (TestCluster cluster =
             TestCluster.start(
-                directory,
-                3,
-                i ->
-                    new TestCluster.Machine(
-                        InstantSource.system(), MonotonicClock.SYSTEM, disks.get(i)),
-                "reads.session_staleness_ms=60s");
+                    directory,
+                    3,
+                    i ->
+                        new TestCluster.Machine(
+                            InstantSource.system(), MonotonicClock.SYSTEM, disks.get(i)),
+                    "reads.session_staleness_ms=60s")
+                .manual();
         TidelineClient any = TidelineClient.connect(cluster.grpcAddress(0))) {
-      var _ = cluster.node(0).admin().setBalance(SetBalanceRequest.getDefaultInstance());
+
       fill(any);
       int late =
           IntStream.of(2, 1)

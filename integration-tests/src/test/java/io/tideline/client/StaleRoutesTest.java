@@ -3,14 +3,14 @@ package io.tideline.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grpc.StatusRuntimeException;
 import io.tideline.proto.v1.DescribeStoreRequest;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.PartitionDescriptor;
 import io.tideline.proto.v1.ReplicaDescriptor;
 import io.tideline.proto.v1.SequenceMode;
-import io.tideline.proto.v1.SetBalanceRequest;
 import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.TransferLeaderRequest;
+import io.tideline.server.Transient;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import java.io.IOException;
@@ -49,11 +49,10 @@ final class StaleRoutesTest {
 
   @Test
   void afterASplitClientsLearnTheLeadersFromRepliesAndAskNobody() throws Exception {
-    try (TestCluster cluster = TestCluster.start(directory, 3);
+    try (TestCluster cluster = TestCluster.start(directory, 3).manual();
         ClientExecutor executor = new ClientExecutor()) {
       TestNode node = cluster.node(0);
-      // Other leaders would be asked for as well.
-      var _ = node.admin().setBalance(SetBalanceRequest.getDefaultInstance());
+
       node.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE);
       PartitionDescriptor whole = partitions(node).getFirst();
       ClientClock clock = new SystemClock(executor);
@@ -76,7 +75,9 @@ final class StaleRoutesTest {
                         .build());
         await()
             .atMost(LONG)
-            .ignoreException(StatusRuntimeException.class)
+            .ignoreExceptionsMatching(
+                Transient.FAILOVER.or(
+                    Transient.reasons(ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND)))
             .until(() -> leadElsewhere(cluster, known));
 
         double before = questions(cluster);
@@ -108,7 +109,8 @@ final class StaleRoutesTest {
             .build();
     await()
         .atMost(LONG)
-        .ignoreException(StatusRuntimeException.class)
+        .ignoreExceptionsMatching(
+            Transient.FAILOVER.or(Transient.reasons(ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND)))
         .untilAsserted(
             () -> {
               PartitionDescriptor rooms = partitions(cluster.node(0), "rooms").getFirst();

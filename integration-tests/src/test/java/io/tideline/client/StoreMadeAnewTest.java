@@ -3,6 +3,7 @@ package io.tideline.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tideline.it.harness.ClientFailures;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -70,7 +71,7 @@ final class StoreMadeAnewTest {
     // A dropped store holds its name until its data is deleted.
     await()
         .atMost(Duration.ofSeconds(60))
-        .ignoreException(TidelineException.class)
+        .ignoreExceptionsMatching(ClientFailures.failoverOr(ErrorCode.STORE_ALREADY_EXISTS))
         .untilAsserted(() -> assertThat(client.stores().create(spec)).isNotNull());
   }
 

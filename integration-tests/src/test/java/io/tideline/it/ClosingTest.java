@@ -23,6 +23,7 @@ import io.tideline.proto.internal.v1.NewsServiceGrpc;
 import io.tideline.proto.internal.v1.NodeAccessServiceGrpc;
 import io.tideline.proto.internal.v1.ShowAccessRequest;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.Transient;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.tls.TestCertificates;
@@ -163,8 +164,10 @@ final class ClosingTest {
     cluster.start(i);
     for (TestNode node : cluster.nodes()) {
       for (String conversation : CONVERSATIONS) {
-        await().ignoreExceptions().until(() -> node.append("single", conversation, "hi") > 0);
-        await().ignoreExceptions().until(() -> node.scanned("single", conversation) > 0);
+        node.appendDespite(Transient.FAILOVER, "single", conversation, "hi");
+        await()
+            .ignoreExceptionsMatching(Transient.FAILOVER)
+            .until(() -> node.scanned("single", conversation) > 0);
       }
     }
     awaitAppends();

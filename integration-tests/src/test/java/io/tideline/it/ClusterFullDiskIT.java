@@ -22,6 +22,7 @@ import io.tideline.proto.v1.ListPartitionsRequest;
 import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TransferLeaderRequest;
+import io.tideline.server.Transient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -168,7 +169,7 @@ class ClusterFullDiskIT {
     for (ServerProcess node : cluster) {
       await(node.name() + " has caught up")
           .atMost(PATIENCE)
-          .ignoreException(StatusRuntimeException.class)
+          .ignoreExceptionsMatching(Transient.REOPENING.or(Transient.NOT_CONNECTED))
           .untilAsserted(
               () ->
                   assertThat(node.wire().scanAll(STORE, Wire.id(TIMELINE)))
@@ -184,7 +185,7 @@ class ClusterFullDiskIT {
   private static void lead(int node) {
     await("node " + node + " leads")
         .atMost(PATIENCE)
-        .ignoreExceptions()
+        .ignoreExceptionsMatching(Transient.REOPENING.or(Transient.NOT_CONNECTED))
         .until(
             () -> {
               if (!status(node).getRole().equals("LEADER")) {

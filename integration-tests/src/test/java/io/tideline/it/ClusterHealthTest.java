@@ -21,6 +21,7 @@ import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TransferLeaderRequest;
+import io.tideline.server.Transient;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.node.TestCluster;
@@ -72,7 +73,7 @@ class ClusterHealthTest {
       awaitHealthy(cluster);
       cluster.stop(2);
       for (int i = 0; i < 3; i++) {
-        await().atMost(PATIENCE).ignoreExceptions().until(() -> writer.append(STORE, "a", "x") > 0);
+        writer.appendDespite(Transient.FAILOVER, STORE, "a", "x");
         long partition = writer.partitions(STORE).getFirst().getPartition().getPartitionId();
         var cut = FlushPartitionsRequest.newBuilder().setPartitionId(partition).build();
         for (TestNode node : cluster.nodes()) {
@@ -109,7 +110,10 @@ class ClusterHealthTest {
       try (Relay _ = new Relay(cluster.config(2).count(ConfigKey.GRPC_PORT), hidden);
           Relay raft = new Relay(cluster.config(2).count(ConfigKey.RAFT_PORT), hidden)) {
         cluster.start(2);
-        await().atMost(PATIENCE).ignoreExceptions().until(() -> leadsCatalog(cluster.node(0)));
+        await()
+            .atMost(PATIENCE)
+            .ignoreExceptionsMatching(Transient.FAILOVER)
+            .until(() -> leadsCatalog(cluster.node(0)));
         awaitHealthy(cluster);
 
         raft.cut();
@@ -183,7 +187,10 @@ class ClusterHealthTest {
       TestNode well = cluster.node(0);
       TestNode ill = cluster.node(2);
       well.createStore(STORE, THREE_COPIES, "b");
-      await().atMost(PATIENCE).ignoreExceptions().until(() -> leadsAll(ill));
+      await()
+          .atMost(PATIENCE)
+          .ignoreExceptionsMatching(Transient.FAILOVER)
+          .until(() -> leadsAll(ill));
       awaitHealthy(cluster);
 
       disk.forceMillis = SlowDisk.HANGS;
@@ -245,7 +252,10 @@ class ClusterHealthTest {
         SlowDisk _ = disk) {
       TestNode ill = cluster.node(2);
       ill.createStore(STORE, THREE_COPIES, "1", "2", "3", "4", "5", "6", "7");
-      await().atMost(PATIENCE).ignoreExceptions().until(() -> leadsAll(ill));
+      await()
+          .atMost(PATIENCE)
+          .ignoreExceptionsMatching(Transient.FAILOVER)
+          .until(() -> leadsAll(ill));
       String mebibyte = "x".repeat(1_000_000);
 
       disk.forceMillis = 3_000;
@@ -259,8 +269,12 @@ class ClusterHealthTest {
           .hasMessageContaining("wait for the disk of the log");
       await()
           .atMost(PATIENCE)
-          .ignoreExceptions()
-          .until(() -> led(ill) == 0 || ill.append(STORE, "0", mebibyte) < 0);
+          .until(
+              () ->
+                  led(ill) == 0
+                      || ill.appendDespite(
+                              Transient.FAILOVER.or(Transient.OVERLOAD), STORE, "0", mebibyte)
+                          < 0);
     }
   }
 
@@ -309,11 +323,7 @@ class ClusterHealthTest {
   }
 
   private static void appendPatiently(TestNode node, String conversation) {
-    await("a write is taken")
-        .atMost(PATIENCE)
-        .pollDelay(Duration.ZERO)
-        .ignoreExceptions()
-        .until(() -> node.append(STORE, conversation, "x") > 0);
+    node.appendDespite(Transient.FAILOVER.or(Transient.OVERLOAD), STORE, conversation, "x");
   }
 
   private static long led(TestNode node) {

@@ -3,6 +3,7 @@ package io.tideline.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tideline.client.ErrorCode;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
 import io.tideline.client.ScanSpec;
@@ -10,9 +11,9 @@ import io.tideline.client.StorageType;
 import io.tideline.client.StoreAlteration;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
-import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
 import io.tideline.it.harness.Cli;
+import io.tideline.it.harness.ClientFailures;
 import io.tideline.it.harness.Indexes;
 import io.tideline.it.harness.NodeConfig;
 import io.tideline.it.harness.Nodes;
@@ -103,7 +104,7 @@ class DiskMoveIT {
           .until(() -> partitions(there).equals(List.of("1")) && partitions(other).isEmpty());
       await()
           .atMost(PATIENCE)
-          .ignoreExceptionsInstanceOf(TidelineException.class)
+          .ignoreExceptionsMatching(ClientFailures.failoverOr(ErrorCode.REPLICA_FAILED))
           .until(() -> ids(client).size() == entry);
     }
     assertIndexCameAlong(node);

@@ -3,7 +3,7 @@ package io.tideline.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grpc.StatusRuntimeException;
+import io.grpc.Status;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.PartitionInfo;
 import io.tideline.client.PartitionStatus;
@@ -22,6 +22,7 @@ import io.tideline.it.harness.Wire;
 import io.tideline.proto.internal.v1.HashRequest;
 import io.tideline.proto.internal.v1.HashResponse;
 import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
+import io.tideline.server.Transient;
 import io.tideline.server.failpoint.Failpoint;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -526,7 +527,9 @@ class FailpointIT {
     for (PartitionInfo partition : client.stores().describe(STORE).partitions()) {
       await("equal copies of partition " + partition.partitionId())
           .atMost(PATIENCE)
-          .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+          .ignoreExceptionsMatching(
+              Transient.withoutReason(Status.Code.UNAVAILABLE, Status.Code.NOT_FOUND)
+                  .or(Transient.FAILOVER))
           .until(
               () -> {
                 Set<HashResponse> hashes = new HashSet<>();

@@ -24,6 +24,7 @@ import io.tideline.tools.node.JavaLaunch;
 import io.tideline.tools.node.LocalCluster;
 import io.tideline.tools.node.NodePorts;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
@@ -82,7 +83,10 @@ class MixedVersionsIT {
         ThinLink link = new ThinLink(raftPort, new InetSocketAddress(HIDDEN, raftPort));
         TidelineClient client = connect(1)) {
       ChildProcess old = startEarlier(data(0), place(0));
-      await().atMost(PATIENCE).ignoreExceptions().until(() -> listens(ports.get(0).grpc()));
+      await()
+          .atMost(PATIENCE)
+          .ignoreException(ConnectException.class)
+          .until(() -> listens(ports.get(0).grpc()));
       // The first start of a cluster waits for all founders.
       FutureTask<TestNode> second = new FutureTask<>(() -> start(1));
       Thread.ofVirtual().start(second);

@@ -3,6 +3,7 @@ package io.tideline.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.StoreSpec;
@@ -16,6 +17,7 @@ import io.tideline.proto.internal.v1.HashResponse;
 import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
 import io.tideline.proto.v1.ListPartitionsRequest;
 import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.Transient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -126,7 +128,7 @@ class MovedNodesIT {
     for (ServerProcess node : cluster) {
       await("every message on " + node.name())
           .atMost(PATIENCE)
-          .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+          .ignoreExceptionsMatching(Transient.REOPENING.or(Transient.NOT_CONNECTED))
           .untilAsserted(
               () ->
                   assertThat(node.wire().scanAll(STORE, TIMELINE).stream().map(Wire::textOf))
@@ -134,7 +136,9 @@ class MovedNodesIT {
     }
     await("three equal replicas that vote")
         .atMost(PATIENCE)
-        .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+        .ignoreExceptionsMatching(
+            Transient.FAILOVER.or(
+                Transient.withoutReason(Status.Code.UNAVAILABLE, Status.Code.NOT_FOUND)))
         .until(
             () ->
                 hashes().size() == 1 && roles().equals(List.of("FOLLOWER", "FOLLOWER", "LEADER")));

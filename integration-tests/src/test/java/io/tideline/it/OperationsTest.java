@@ -32,6 +32,7 @@ import io.tideline.proto.v1.RecallRequest;
 import io.tideline.proto.v1.UpdateMetaRequest;
 import io.tideline.proto.v1.UpdateMetaResponse;
 import io.tideline.proto.v1.UpdateRequest;
+import io.tideline.server.Transient;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import io.tideline.tools.cli.ExitCode;
@@ -71,14 +72,13 @@ final class OperationsTest {
 
   @BeforeAll
   static void start() throws Exception {
-    cluster = TestCluster.start(directory, NODES);
+    cluster = TestCluster.start(directory, NODES).manual();
     client =
         TidelineClient.builder()
             .addresses(cluster.grpcAddress(0), cluster.grpcAddress(1), cluster.grpcAddress(2))
             .deadline(PATIENCE)
             .build();
-    // Its moves would compete with the split.
-    client.admin().setBalance(false);
+
     IndexSchema index = IndexSchema.builder().keyword("likes").longField("n").build();
     var _ =
         client.stores().create(spec("chat", NODES).messageIndex(index).metaIndex(index).build());
@@ -361,7 +361,7 @@ final class OperationsTest {
     Map<String, io.tideline.proto.v1.Value> stored =
         await()
             .atMost(PATIENCE)
-            .ignoreException(StatusRuntimeException.class)
+            .ignoreExceptionsMatching(Transient.FAILOVER)
             .until(() -> cluster.node(0).metas().getMeta(get), GetMetaResponse::hasMeta)
             .getMeta()
             .getFields()
@@ -388,7 +388,7 @@ final class OperationsTest {
       UpdateMetaResponse reply =
           await()
               .atMost(PATIENCE)
-              .ignoreException(StatusRuntimeException.class)
+              .ignoreExceptionsMatching(Transient.FAILOVER)
               .until(() -> asked.metas().updateMeta(request), UpdateMetaResponse::hasValues);
       assertThat(reply.getValues().getFieldsOrThrow("n").getInt64Value()).isEqualTo(node + 1);
     }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.Transient;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
@@ -29,7 +30,7 @@ class StalledCommitsTest {
 
   @Test
   void healthNamesAPartitionWhoseCommitsStandStill(@TempDir Path directory) throws Exception {
-    try (TestCluster cluster = TestCluster.start(directory, 3)) {
+    try (TestCluster cluster = TestCluster.start(directory, 3).manual()) {
       TestNode leader = cluster.node(0);
       leader.createStore(
           "chat",
@@ -47,7 +48,10 @@ class StalledCommitsTest {
         ClusterHealthTest.awaitHealthy(cluster);
         // Now each commit needs the member behind the link.
         cluster.stop(1);
-        await().atMost(PATIENCE).ignoreExceptions().until(() -> ClusterHealthTest.leadsAll(leader));
+        await()
+            .atMost(PATIENCE)
+            .ignoreExceptionsMatching(Transient.FAILOVER)
+            .until(() -> ClusterHealthTest.leadsAll(leader));
         link.limit(10_000);
 
         var _ = CompletableFuture.runAsync(() -> leader.append("chat", "a", "x".repeat(1_000_000)));

@@ -15,6 +15,7 @@ import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.Transient;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.failpoint.Failpoint;
@@ -431,7 +432,7 @@ class UnsafeRecoveryTest {
     return await()
         .atMost(PATIENCE)
         .pollDelay(Duration.ZERO)
-        .ignoreExceptions()
+        .ignoreExceptionsMatching(Transient.REOPENING.or(Transient.RESHAPING))
         .until(call, _ -> true);
   }
 

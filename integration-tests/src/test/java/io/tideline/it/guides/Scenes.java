@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.AppendItem;
+import io.tideline.client.ErrorCode;
 import io.tideline.client.Message;
 import io.tideline.client.PartitionStatus;
 import io.tideline.client.TidelineClient;
@@ -13,8 +14,10 @@ import io.tideline.it.guides.Processes.Served;
 import io.tideline.it.guides.Tally.Outcome;
 import io.tideline.it.harness.ChildProcess;
 import io.tideline.it.harness.Cli;
+import io.tideline.it.harness.ClientFailures;
 import io.tideline.it.harness.Launcher;
 import io.tideline.server.FreePorts;
+import io.tideline.server.Transient;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.TestCluster;
@@ -24,6 +27,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.RandomAccessFile;
+import java.net.SocketException;
 import java.net.URI;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
@@ -33,6 +37,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -421,7 +426,14 @@ final class Scenes {
   }
 
   private static void untilItSucceeds(ThrowingRunnable attempt) {
-    await().pollInSameThread().ignoreExceptions().atMost(Terminal.PATIENCE).untilAsserted(attempt);
+    // A move is refused until the last one has ended, and a page until its server listens.
+    await()
+        .pollInSameThread()
+        .ignoreExceptionsMatching(
+            ClientFailures.failoverOr(ErrorCode.OUT_OF_RANGE, ErrorCode.PARTITION_NOT_FOUND)
+                .or(Transient.types(SocketException.class, NoSuchElementException.class)))
+        .atMost(Terminal.PATIENCE)
+        .untilAsserted(attempt);
   }
 
   private void chat(String store) throws Exception {

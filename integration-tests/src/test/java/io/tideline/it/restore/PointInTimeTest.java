@@ -5,6 +5,7 @@ import static io.tideline.it.restore.Places.connect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tideline.client.ErrorCode;
 import io.tideline.client.Identifier;
 import io.tideline.client.Message;
 import io.tideline.client.PartitionStatus;
@@ -12,8 +13,8 @@ import io.tideline.client.RestorePlan;
 import io.tideline.client.RestoreSpec;
 import io.tideline.client.SequenceMode;
 import io.tideline.client.TidelineClient;
-import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineKey;
+import io.tideline.it.harness.ClientFailures;
 import io.tideline.it.harness.Seed;
 import io.tideline.it.restore.Content.Fact;
 import io.tideline.server.node.TestCluster;
@@ -78,7 +79,9 @@ final class PointInTimeTest {
       RestoreSpec last = at(MOMENTS.getLast()).withStore("chat").withNewName("covered");
       await()
           .atMost(PATIENCE)
-          .ignoreException(TidelineException.class)
+          .ignoreExceptionsMatching(
+              ClientFailures.failoverOr(
+                  ErrorCode.BACKUP_FAILED, ErrorCode.OUT_OF_RANGE, ErrorCode.STORE_NOT_FOUND))
           .until(() -> client.restores().plan(last).time().equals(MOMENTS.getLast().time()));
     }
   }
@@ -87,7 +90,7 @@ final class PointInTimeTest {
   private static void awaitBackup(TidelineClient client) {
     await()
         .atMost(PATIENCE)
-        .ignoreException(TidelineException.class)
+        .ignoreExceptionsMatching(ClientFailures.failoverOr(ErrorCode.BACKUP_FAILED))
         .until(() -> client.backups().create().stores() == STORES.size());
   }
 

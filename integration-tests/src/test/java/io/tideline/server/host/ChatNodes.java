@@ -3,6 +3,7 @@ package io.tideline.server.host;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.Engine;
 import io.tideline.lsm.EngineOptions;
@@ -14,6 +15,7 @@ import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.manager.StoreDescriptor;
+import io.tideline.server.Transient;
 import io.tideline.server.command.AppendResult;
 import io.tideline.server.command.Command;
 import io.tideline.server.replica.Partition;
@@ -31,6 +33,7 @@ import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SplittableRandom;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 
 /** Three nodes in one process with a store "chat" of one timeline, "t", whose rows are counted. */
@@ -53,7 +56,7 @@ final class ChatNodes implements AutoCloseable {
    * @param files the disks of all nodes
    */
   ChatNodes(Path directory, FileSystem files) throws Exception {
-    cluster = new ClusterFixture(directory, 3, files);
+    cluster = new ClusterFixture(directory, 3, files).manual();
     try {
       StoreDescriptor store =
           HostFixture.done(
@@ -181,7 +184,14 @@ final class ChatNodes implements AutoCloseable {
   void awaitSameContent(long id) {
     await()
         .atMost(LONG)
-        .ignoreExceptions()
+        // A replica that is opened anew is away, or its engine is closed before or during the hash.
+        // One that awaits its repair is still damaged.
+        .ignoreExceptionsMatching(
+            Transient.types(
+                NoSuchElementException.class,
+                IllegalStateException.class,
+                CancellationException.class,
+                CorruptionException.class))
         .until(
             () -> {
               List<RangeHash> hashes = new ArrayList<>();

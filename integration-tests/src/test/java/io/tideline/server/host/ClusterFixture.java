@@ -52,6 +52,11 @@ final class ClusterFixture implements AutoCloseable {
 
   private static final Duration SHORT_ELECTION_TIMEOUT = Duration.ofSeconds(1);
 
+  private static final Duration MERGE_ABANDONED_AFTER = Duration.ofSeconds(4);
+
+  /** Longer than any test. */
+  private static final Duration NEVER = Duration.ofDays(1);
+
   private static final long LOG_BACKLOG_BYTES_MAX = 1L << 30;
 
   private final Path directory;
@@ -75,6 +80,8 @@ final class ClusterFixture implements AutoCloseable {
 
   /** By how much the clocks of all nodes are ahead. */
   final AtomicLong clocksAheadMillis = new AtomicLong();
+
+  private volatile Duration mergeAbandonedAfter = MERGE_ABANDONED_AFTER;
 
   private record Node(ReplicaHost host, EngineResources resources, Server server) {}
 
@@ -172,11 +179,11 @@ final class ClusterFixture implements AutoCloseable {
   }
 
   /**
-   * Returns once every node changes the catalog: a connection that was tried before its other end
-   * listened is tried again a second later.
+   * Returns once every running node changes the catalog: a connection that was tried before its
+   * other end listened is tried again a second later.
    */
   void awaitLeadersAnswer() {
-    for (int i = 0; i < size(); i++) {
+    for (int i : running()) {
       Controller controller = host(i).controller();
       await()
           .atMost(Duration.ofSeconds(60))
@@ -185,6 +192,53 @@ final class ClusterFixture implements AutoCloseable {
                   controller.dropStore(HostFixture.dropping("none")).get()
                       instanceof WriteOutcome.Applied<Changed>);
     }
+  }
+
+  /**
+   * Switches off balancing, the return of leaders and the takeover of merges, and waits until the
+   * cluster has settled. Closes the cluster if that fails.
+   */
+  ClusterFixture manual() {
+    takeOverMerges(false);
+    try {
+      await("balancing is off")
+          .until(
+              () -> host(0).controller().balance(false).get(),
+              WriteOutcome.Applied.class::isInstance);
+      awaitSettled();
+      return this;
+    } catch (RuntimeException | AssertionError e) {
+      try (ClusterFixture _ = this) {
+        throw e;
+      }
+    }
+  }
+
+  /** Sets whether the catalog's leader carries out, or gives up, a merge that stays undecided. */
+  void takeOverMerges(boolean isOn) {
+    mergeAbandonedAfter = isOn ? MERGE_ABANDONED_AFTER : NEVER;
+  }
+
+  /**
+   * Waits until the running nodes have the current catalog and can change it, and each of their
+   * open replicas knows a leader that runs. Every such partition must have its majority.
+   */
+  void awaitSettled() {
+    awaitLeadersAnswer();
+    List<String> ids = running().stream().map(i -> member(i).nodeId()).toList();
+    for (int i : running()) {
+      ReplicaHost host = host(i);
+      await("node " + i + " has the current catalog").until(() -> host.catalog().current().get());
+      await("node " + i + " knows its leaders")
+          .until(
+              () ->
+                  host.localReplicas().partitions().stream()
+                      .allMatch(replica -> replica.leader().filter(ids::contains).isPresent()));
+    }
+  }
+
+  private List<Integer> running() {
+    return IntStream.range(0, size()).filter(this::runs).boxed().toList();
   }
 
   int size() {
@@ -270,7 +324,15 @@ final class ClusterFixture implements AutoCloseable {
             1 << 20,
             logBacklogBytesMax,
             reads,
-            () -> new Thresholds(Duration.ofDays(3), 0, splitLoad, 0, REPLACE_AFTER, Duration.ZERO),
+            () ->
+                new Thresholds(
+                    Duration.ofDays(3),
+                    0,
+                    splitLoad,
+                    0,
+                    REPLACE_AFTER,
+                    Duration.ZERO,
+                    mergeAbandonedAfter),
             dataIds.computeIfAbsent(i, node -> UUID.randomUUID().toString()),
             List.of());
     if (hasHdds) {

@@ -21,6 +21,7 @@ import io.tideline.server.replica.WriteOutcome;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.NoSuchElementException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -127,7 +128,7 @@ class LaggingCatalogTest {
     Command split = new Command.Split(List.of(HostFixture.bytes(point)), firstId);
     await()
         .atMost(LONG)
-        .ignoreExceptions()
+        .ignoreException(NoSuchElementException.class)
         .until(
             () -> {
               var _ = routed(partitionId).execute(split).get();

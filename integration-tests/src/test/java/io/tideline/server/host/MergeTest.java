@@ -52,12 +52,13 @@ class MergeTest {
 
   @BeforeEach
   void start() throws Exception {
-    cluster = new ClusterFixture(directory, 3, new RealFileSystem());
+    cluster = new ClusterFixture(directory, 3, new RealFileSystem()).manual();
     rows = new WrittenRows(cluster);
     long first = rows.create();
     rows.write(0, "a", "z");
     noteParts(split(0, first, "m"));
     awaitForgotten(first);
+    cluster.awaitSettled();
   }
 
   @AfterEach
@@ -104,6 +105,7 @@ class MergeTest {
       MergeSteps steps = MergeSteps.plan(cluster.host(sealed), both());
       seal(steps, sealed);
       cluster.stop(sealed);
+      cluster.takeOverMerges(true);
       int asked = (sealed + 1) % 3;
       rows.write(asked, "a", "z");
       cluster.start(sealed);
@@ -130,6 +132,7 @@ class MergeTest {
       MergeSteps begun = MergeSteps.plan(cluster.host(0), both());
       seal(begun, sealed);
       restartAll();
+      cluster.takeOverMerges(true);
       rows.write(0, "a", "z");
       awaitTwo(begun);
     }
@@ -172,6 +175,7 @@ class MergeTest {
   @Test
   void withoutAllCopiesNothingIsMergedAndWritersGoOn() throws Exception {
     cluster.stop(2);
+    cluster.awaitSettled();
     WriteOutcome<Changed> outcome =
         cluster.host(0).controller().mergePartitions(both()).get(10, TimeUnit.SECONDS);
     assertThat(outcome).isInstanceOf(WriteOutcome.Refused.class);
@@ -182,6 +186,7 @@ class MergeTest {
     MergeSteps steps = MergeSteps.plan(cluster.host(0), both());
     seal(steps, 2);
     assertThat(append(0, "a")).isInstanceOf(WriteOutcome.Refused.class);
+    cluster.takeOverMerges(true);
     rows.write(0, "a", "z");
     awaitTheyStay();
     assertThat(steps.seal(left)).as("it comes late").isInstanceOf(CommandResult.NotSealed.class);
@@ -244,7 +249,7 @@ class MergeTest {
     seal(steps, 2);
     for (Partition partition : before) {
       for (Freshness freshness : List.of(Freshness.LINEARIZABLE, new Freshness.Applied(0))) {
-        // The leader of a young partition may be handing it over.
+        // A follower may not have heard from its leader yet.
         await().atMost(LONG).pollDelay(Duration.ZERO).until(() -> isReadable(partition, freshness));
       }
     }
@@ -283,22 +288,14 @@ class MergeTest {
         .get(10, TimeUnit.SECONDS);
   }
 
-  /** Begins again if the stop takes so long that the catalog's leader gives the merge up. */
   private MergeSteps mergeAsTheThirdNodeStops() throws Exception {
-    for (int attempt = 1; ; attempt++) {
-      MergeSteps steps = MergeSteps.plan(cluster.host(0), both());
-      seal(steps, 2);
-      await().atMost(LONG).until(() -> isSealed(2, left) && isSealed(2, right));
-      cluster.stop(2);
-      steps.end();
-      if (partitions(0).size() == 1) {
-        return steps;
-      }
-      assertThat(attempt).as("merges given up").isLessThan(3);
-      cluster.start(2);
-      awaitTheyStay();
-      await().atMost(LONG).until(() -> !isSealed(2, left) && !isSealed(2, right));
-    }
+    MergeSteps steps = MergeSteps.plan(cluster.host(0), both());
+    seal(steps, 2);
+    await().atMost(LONG).until(() -> isSealed(2, left) && isSealed(2, right));
+    cluster.stop(2);
+    steps.end();
+    assertThat(partitions(0)).hasSize(1);
+    return steps;
   }
 
   private void seal(MergeSteps steps, int count) throws Exception {
@@ -338,6 +335,7 @@ class MergeTest {
    */
   private void awaitTwo(MergeSteps begun) throws Exception {
     await().atMost(LONG).until(() -> partitions(0).stream().allMatch(p -> p.merge() == null));
+    cluster.takeOverMerges(false);
     if (partitions(0).size() == 1) {
       awaitForgotten(left);
       noteParts(split(0, begun.id(), "m"));
@@ -372,6 +370,8 @@ class MergeTest {
   /** Returns the id of the partition that has taken the place of the two. */
   private long merge(int node) throws Exception {
     Controller controller = cluster.host(node).controller();
+    // An attempt whose outcome is unknown may leave its merge behind.
+    cluster.takeOverMerges(true);
     // Refused while a copy is catching up.
     WriteOutcome<Changed> outcome =
         await()

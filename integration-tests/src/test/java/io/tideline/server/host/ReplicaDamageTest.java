@@ -25,7 +25,9 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.NoSuchElementException;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -174,12 +176,13 @@ final class ReplicaDamageTest {
   }
 
   private static void awaitAppended(HostFixture node, String timeline) {
+    String key = UUID.randomUUID().toString();
     await()
         .atMost(Duration.ofSeconds(60))
-        .ignoreExceptions() // While it is opened there is no partition.
+        .ignoreException(NoSuchElementException.class) // While it is opened there is no partition.
         .until(
             () ->
-                node.submit("chat", timeline, "", "later").get(60, TimeUnit.SECONDS)
+                node.submit("chat", timeline, key, "later").get(60, TimeUnit.SECONDS)
                     instanceof WriteOutcome.Applied);
   }
 

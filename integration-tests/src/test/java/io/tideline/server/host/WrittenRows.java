@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -159,7 +160,7 @@ final class WrittenRows {
         (timeline, count) ->
             await()
                 .atMost(LONG)
-                .ignoreExceptions()
+                .ignoreException(NoSuchElementException.class)
                 .untilAsserted(
                     () ->
                         assertThat(holders.get())
@@ -191,6 +192,7 @@ final class WrittenRows {
 
   private List<Long> ids(int node, String timeline) throws Exception {
     ReadOutcome outcome = partition(node, timeline).read().get(30, TimeUnit.SECONDS);
+    assertThat(outcome).isInstanceOf(ReadOutcome.Ready.class);
     List<Long> ids = new ArrayList<>();
     try (ReadView view = ((ReadOutcome.Ready) outcome).view();
         RowCursor rows =

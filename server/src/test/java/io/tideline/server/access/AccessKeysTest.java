@@ -42,7 +42,10 @@ final class AccessKeysTest {
   @BeforeAll
   static void start() throws Exception {
     callers = new Callers(directory);
-    cluster = TestCluster.startSecure(directory, 3, callers.certificates(), "tls.reload_ms=100");
+    cluster =
+        TestCluster.startSecure(
+                directory, 3, callers.certificates(), "tls.reload_ms=100", Callers.LONG_WAITS)
+            .manual();
   }
 
   @AfterAll

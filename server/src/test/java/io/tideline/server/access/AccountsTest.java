@@ -84,6 +84,7 @@ import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.UpdateMetaRequest;
 import io.tideline.proto.v1.UpdateMode;
 import io.tideline.proto.v1.UpdateRequest;
+import io.tideline.server.Transient;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.service.Refusals;
 import io.tideline.server.service.multiplex.TestStream;
@@ -617,7 +618,9 @@ final class AccountsTest {
         access(node.channel())
             .revokeToken(RevokeTokenRequest.newBuilder().setTokenId(Tokens.id(first)).build());
     assertRefused(ERROR_REASON_UNAUTHENTICATED, open::next);
-    await().ignoreExceptions().until(() -> tail(second, "im", "quiet") != null);
+    await()
+        .ignoreExceptionsMatching(Transient.reasons(ErrorReason.ERROR_REASON_RATE_LIMITED))
+        .until(() -> tail(second, "im", "quiet") != null);
   }
 
   private static void assertNotCreated(ErrorReason reason, CreateAccountRequest.Builder request) {

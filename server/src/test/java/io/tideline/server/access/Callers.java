@@ -46,6 +46,13 @@ final class Callers implements AutoCloseable {
   /** Ends only what hangs. */
   private static final long DEADLINE_SECONDS = 30;
 
+  private static final long WAIT_MINUTES = 10;
+
+  /**
+   * With this setting, a change through {@link #access} gives the other nodes 20 seconds to obey.
+   */
+  static final String LONG_WAITS = "grpc.wait_ms_max=" + TimeUnit.MINUTES.toMillis(WAIT_MINUTES);
+
   private final TestCertificates certificates;
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
   private final Map<Optional<Path>, HttpClient> httpClients = new HashMap<>();
@@ -147,7 +154,7 @@ final class Callers implements AutoCloseable {
 
   static AccessServiceBlockingStub access(Channel channel) {
     return AccessServiceGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS);
+        .withDeadlineAfter(WAIT_MINUTES, TimeUnit.MINUTES);
   }
 
   static TimelineServiceBlockingStub timelines(Channel channel) {

@@ -40,7 +40,6 @@ import io.tideline.proto.v1.TailResponse;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
@@ -70,7 +69,9 @@ final class ClosedClusterTest {
   static void start() throws Exception {
     callers = new Callers(directory);
     cluster =
-        TestCluster.startSecure(directory, 3, callers.certificates(), "security.mode=observe");
+        TestCluster.startSecure(
+                directory, 3, callers.certificates(), "security.mode=observe", Callers.LONG_WAITS)
+            .manual();
     // Its leader stays where it is, and two nodes have to pass reads on.
     cluster.node(0).createStore("im", StoreOptions.newBuilder().setReplicas(1).build());
     cluster.node(0).append("im", "c", "hello");
@@ -137,17 +138,17 @@ final class ClosedClusterTest {
     AlterAccountRequest grant = nothing.toBuilder().addGrant(on("im", RIGHT_READ)).build();
 
     for (TestNode changer : cluster.nodes()) {
-      awaitAllObey(changer, grant);
+      alterOnAllNodes(changer, grant);
       List<Iterator<TailResponse>> tails = all.stream().map(to -> tail(to, "im", "idle")).toList();
 
-      awaitAllObey(changer, nothing.toBuilder().addRevoke(on("im", RIGHT_READ)).build());
+      alterOnAllNodes(changer, nothing.toBuilder().addRevoke(on("im", RIGHT_READ)).build());
 
       all.forEach(to -> assertRefused(ERROR_REASON_PERMISSION_DENIED, () -> scan(to, "im")));
       tails.forEach(tail -> assertRefused(ERROR_REASON_PERMISSION_DENIED, tail::next));
     }
 
     var admin = access(cluster.node(2).channel());
-    awaitAllObey(cluster.node(2), grant);
+    alterOnAllNodes(cluster.node(2), grant);
     List<Iterator<TailResponse>> tails = all.stream().map(to -> tail(to, "im", "busy")).toList();
     var _ = admin.revokeToken(RevokeTokenRequest.newBuilder().setTokenId(Tokens.id(token)).build());
     cluster.node(0).append("im", "busy", "not for him");
@@ -215,13 +216,12 @@ final class ClosedClusterTest {
         AlterAccountRequest.newBuilder().setName("late").addGrant(on("im", RIGHT_READ)).build();
     cluster.stop(2);
     try {
-      await()
-          .ignoreExceptions()
-          .until(
-              () -> access(cluster.node(0).channel()).alterAccount(grant).getSilentNodeIdsList(),
-              List.of("n3")::equals);
+      cluster.awaitSettled();
+      assertThat(access(cluster.node(0).channel()).alterAccount(grant).getSilentNodeIdsList())
+          .containsExactly("n3");
     } finally {
       cluster.start(2);
+      cluster.awaitSettled();
     }
   }
 
@@ -243,13 +243,8 @@ final class ClosedClusterTest {
 
   private static void enforce(boolean enforce) {
     EnforceAccessRequest request = EnforceAccessRequest.newBuilder().setEnforce(enforce).build();
-    await()
-        .atMost(Duration.ofSeconds(30))
-        .ignoreExceptions()
-        .until(
-            () ->
-                access(cluster.node(0).channel()).enforceAccess(request).getSilentNodeIdsCount()
-                    == 0);
+    assertThat(access(cluster.node(0).channel()).enforceAccess(request).getSilentNodeIdsList())
+        .isEmpty();
   }
 
   /** By node. */
@@ -262,9 +257,7 @@ final class ClosedClusterTest {
         .toList();
   }
 
-  /** A node that has not answered within a second is named as silent. */
-  private static void awaitAllObey(TestNode changer, AlterAccountRequest change) {
-    await()
-        .until(() -> access(changer.channel()).alterAccount(change).getSilentNodeIdsCount() == 0);
+  private static void alterOnAllNodes(TestNode changer, AlterAccountRequest change) {
+    assertThat(access(changer.channel()).alterAccount(change).getSilentNodeIdsList()).isEmpty();
   }
 }

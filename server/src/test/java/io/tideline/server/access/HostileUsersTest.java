@@ -23,6 +23,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.tideline.proto.v1.DropIssuerRequest;
 import io.tideline.proto.v1.ErrorDetail;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.FilterList;
 import io.tideline.proto.v1.HeadsRequest;
@@ -38,6 +39,7 @@ import io.tideline.proto.v1.SyncRequest;
 import io.tideline.proto.v1.TailRequest;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.UserLimits;
+import io.tideline.server.Transient;
 import io.tideline.server.access.Visitor.Way;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.service.error.Limits;
@@ -300,7 +302,9 @@ final class HostileUsersTest {
     assertThat(ends).allMatch(end -> end.contains("6 calls that have not ended"));
     assertThat(scan(as("c"), INBOXES)).isOne();
     closeOpened();
-    await().ignoreExceptions().until(() -> timelines(user).scan(scanOf("piling")) != null);
+    await()
+        .ignoreExceptionsMatching(Transient.reasons(ErrorReason.ERROR_REASON_RATE_LIMITED))
+        .until(() -> timelines(user).scan(scanOf("piling")) != null);
   }
 
   @Tag("long")
@@ -424,7 +428,11 @@ final class HostileUsersTest {
     await().atMost(PATIENCE).until(() -> ends.size() == 2);
     assertThat(ends).allMatch(end -> end.contains("replies that they have not taken"));
     closeOpened();
-    await().ignoreExceptions().until(() -> timelines(user).scan(scanOf("large")) != null);
+    await()
+        .ignoreExceptionsMatching(
+            Transient.reasons(
+                ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES, ErrorReason.ERROR_REASON_RATE_LIMITED))
+        .until(() -> timelines(user).scan(scanOf("large")) != null);
   }
 
   @Test

@@ -10,12 +10,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.Channel;
 import io.grpc.Context;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.Grant;
 import io.tideline.proto.v1.Right;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TailRequest;
 import io.tideline.proto.v1.TailResponse;
 import io.tideline.proto.v1.UserLimits;
+import io.tideline.server.Transient;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -56,7 +58,12 @@ final class TailSharesTest {
           .isTrue();
 
       opened.forEach(Context.CancellableContext::close);
-      await().ignoreExceptions().until(() -> openTail(greedy, "c", 1_000).hasHeartbeat());
+      await()
+          .ignoreExceptionsMatching(
+              Transient.reasons(
+                  ErrorReason.ERROR_REASON_TOO_MANY_TAILS,
+                  ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES))
+          .until(() -> openTail(greedy, "c", 1_000).hasHeartbeat());
       opened.forEach(Context.CancellableContext::close);
     }
   }

@@ -12,7 +12,6 @@ import static io.tideline.server.access.TestIssuer.own;
 import static io.tideline.server.node.TestNode.timeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.google.common.collect.Iterators;
 import io.grpc.Channel;
@@ -72,7 +71,8 @@ final class UserClusterTest {
   @BeforeAll
   static void start() throws Exception {
     callers = new Callers(directory);
-    cluster = TestCluster.startSecure(directory, 3, callers.certificates());
+    cluster =
+        TestCluster.startSecure(directory, 3, callers.certificates(), Callers.LONG_WAITS).manual();
     TestNode node = cluster.node(0);
     node.createStore(INBOXES, ONE_COPY, "bound", "next-bound");
     TestIssuer.createPairs(node, TestIssuer.MEMBERSHIPS, ONE_COPY);
@@ -126,7 +126,7 @@ final class UserClusterTest {
     List<Iterator<TailResponse>> tails = lost.stream().map(to -> tail(to, INBOXES, "c")).toList();
 
     var admin = access(cluster.node(1).channel());
-    await().until(() -> admin.revokeUser(app.revoking("c")).getSilentNodeIdsCount() == 0);
+    assertThat(admin.revokeUser(app.revoking("c")).getSilentNodeIdsList()).isEmpty();
 
     lost.forEach(
         to -> assertRefused(ERROR_REASON_UNAUTHENTICATED, () -> Callers.scan(to, INBOXES)));
@@ -215,6 +215,7 @@ final class UserClusterTest {
     TestNode node = cluster.node((stopped + 1) % 3);
     Channel user = callers.bearer(node, app.token("f"));
     cluster.stop(stopped);
+    cluster.awaitSettled();
 
     List<UnaryOperator<String>> devices = List.of(_ -> "f/phone", room -> "f/" + room);
     for (UnaryOperator<String> device : devices) {

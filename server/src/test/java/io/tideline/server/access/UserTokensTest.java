@@ -33,6 +33,7 @@ import io.tideline.proto.v1.AlterIssuerRequest;
 import io.tideline.proto.v1.CreateIssuerRequest;
 import io.tideline.proto.v1.DropIssuerRequest;
 import io.tideline.proto.v1.ErrorDetail;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.Issuer;
 import io.tideline.proto.v1.IssuerKey;
@@ -44,6 +45,7 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TailResponse;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.UserLimits;
+import io.tideline.server.Transient;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -360,7 +362,9 @@ final class UserTokensTest {
           assertRefused(ERROR_REASON_RATE_LIMITED, () -> tail(user, INBOXES, "idle"));
       assertThat(second.getLimit()).isEqualTo("1 open tails");
     }
-    await().ignoreExceptions().until(() -> tail(user, INBOXES, "idle") != null);
+    await()
+        .ignoreExceptionsMatching(Transient.reasons(ErrorReason.ERROR_REASON_RATE_LIMITED))
+        .until(() -> tail(user, INBOXES, "idle") != null);
   }
 
   @Test

@@ -11,7 +11,6 @@ import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.tideline.proto.v1.AccessServiceGrpc;
@@ -19,12 +18,14 @@ import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.BackupServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.ErasureServiceGrpc;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.HistoryServiceGrpc;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.RestoreServiceGrpc;
 import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.server.Transient;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.tls.TestCertificates;
 import java.nio.file.Path;
@@ -98,7 +99,8 @@ final class SampleNode implements AutoCloseable {
         .atMost(Duration.ofSeconds(DEADLINE_SECONDS))
         .pollDelay(Duration.ZERO)
         .pollInSameThread()
-        .ignoreExceptionsMatching(e -> Status.fromThrowable(e).getCode() == Status.Code.UNAVAILABLE)
+        .ignoreExceptionsMatching(
+            Transient.NO_LEADER.or(Transient.reasons(ErrorReason.ERROR_REASON_INDEX_REBUILDING)))
         .until(
             () ->
                 Iterators.getLast(

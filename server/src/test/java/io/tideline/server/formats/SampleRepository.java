@@ -8,6 +8,7 @@ import io.tideline.proto.v1.CreateStoreResponse;
 import io.tideline.proto.v1.ListAccountsResponse;
 import io.tideline.proto.v1.ScanResponse;
 import io.tideline.server.backup.repository.Repository;
+import io.tideline.server.backup.repository.TargetFailures;
 import io.tideline.server.config.NodeConfig;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -96,7 +97,7 @@ final class SampleRepository {
   private static void awaitArchived(Path target, long millis) {
     await()
         .atMost(PATIENCE)
-        .ignoreExceptions()
+        .ignoreExceptionsMatching(TargetFailures::isNotWrittenYet)
         .until(
             () -> {
               try (Repository repository =

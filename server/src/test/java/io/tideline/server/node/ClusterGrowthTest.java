@@ -32,6 +32,7 @@ import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TransferLeaderRequest;
 import io.tideline.server.FreePorts;
+import io.tideline.server.Transient;
 import io.tideline.server.cluster.JoinCall;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.command.RecordTables;
@@ -624,13 +625,15 @@ final class ClusterGrowthTest {
   }
 
   private static ConditionFactory await(Duration atMost) {
-    return org.awaitility.Awaitility.await().atMost(atMost).ignoreExceptions();
+    return org.awaitility.Awaitility.await()
+        .atMost(atMost)
+        .ignoreExceptionsMatching(Transient.REOPENING);
   }
 
   /** Appends to each partition, and reads all that was written so far. */
   private static int write(TestNode node, int before) {
     for (String conversation : List.of("a", "d", "g", "j", "m", "p", "s")) {
-      node.append("chat", conversation, "message " + before);
+      node.appendDespite(Transient.FAILOVER, "chat", conversation, "message " + before);
       await(Duration.ofSeconds(30)).until(() -> node.scanned("chat", conversation) == before + 1);
     }
     return before + 1;

@@ -7,6 +7,7 @@ import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.SetBalanceRequest;
 import io.tideline.proto.v1.SplitPartitionRequest;
+import io.tideline.server.Transient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -46,10 +47,7 @@ final class ColdMergeTest {
       var _ = node.admin().setBalance(SetBalanceRequest.newBuilder().setEnabled(true).build());
       await().atMost(Duration.ofSeconds(60)).until(() -> node.partitions("split").size() == 1);
       // The merged partition is made at this moment.
-      await()
-          .atMost(Duration.ofSeconds(60))
-          .ignoreExceptions()
-          .until(() -> node.append("split", "z", "two") == 2);
+      assertThat(node.appendDespite(Transient.FAILOVER, "split", "z", "two")).isEqualTo(2);
       assertThat(node.scanned("split", "a")).isEqualTo(1);
       assertThat(node.partitions("made")).as("as it was created").hasSize(2);
     }

@@ -33,6 +33,7 @@ import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.Transient;
 import io.tideline.server.clock.MonotonicClock;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -182,10 +183,7 @@ final class DamagedPartitionTest {
       } finally {
         altered.complete(null);
       }
-      await()
-          .atMost(30, TimeUnit.SECONDS)
-          .ignoreExceptions()
-          .until(() -> node.append("im", "a", "two") == 2);
+      assertThat(node.appendDespite(Transient.REOPENING, "im", "a", "two")).isEqualTo(2);
       assertThat(node.scanned("im", "a")).isEqualTo(2);
     }
   }

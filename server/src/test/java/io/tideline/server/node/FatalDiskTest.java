@@ -26,6 +26,7 @@ import io.tideline.proto.v1.IdentifierType;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.server.Transient;
 import io.tideline.server.clock.MonotonicClock;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -183,7 +184,7 @@ final class FatalDiskTest {
           await()
               .pollInterval(POLL)
               .atMost(PATIENCE_SECONDS, TimeUnit.SECONDS)
-              .ignoreException(StatusRuntimeException.class);
+              .ignoreExceptionsMatching(Transient.REOPENING);
       patiently.until(
           () -> {
             // Only an engine that was opened again merges again.
@@ -191,7 +192,7 @@ final class FatalDiskTest {
               return true;
             }
             if (finder == Finder.WRITE) {
-              var _ = node.timelines().append(TestNode.appending("im", "b", "m"));
+              node.appendDespite(Transient.REOPENING, "im", "b", "m");
             }
             return false;
           });

@@ -3,17 +3,18 @@ package io.tideline.server.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grpc.StatusRuntimeException;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.lsm.testing.FaultFileSystem;
 import io.tideline.lsm.testing.FaultRule;
 import io.tideline.lsm.testing.FaultRule.Fault;
 import io.tideline.lsm.testing.FaultRule.Operation;
 import io.tideline.proto.v1.DropStoreRequest;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TransferLeaderRequest;
+import io.tideline.server.Transient;
 import io.tideline.server.clock.MonotonicClock;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,14 +43,15 @@ class FullFollowerTest {
     FaultFileSystem disk = new FaultFileSystem(new RealFileSystem(), 1);
     try (TestCluster cluster =
         TestCluster.start(
-            directory,
-            3,
-            i ->
-                new TestCluster.Machine(
-                    InstantSource.system(),
-                    MonotonicClock.SYSTEM,
-                    i == FULL ? disk : new RealFileSystem()),
-            "memory.memtable_pool_bytes=" + POOL_MIB + "MiB")) {
+                directory,
+                3,
+                i ->
+                    new TestCluster.Machine(
+                        InstantSource.system(),
+                        MonotonicClock.SYSTEM,
+                        i == FULL ? disk : new RealFileSystem()),
+                "memory.memtable_pool_bytes=" + POOL_MIB + "MiB")
+            .manual()) {
       TestNode writer = cluster.node(0);
       writer.createStore("big", threeReplicas());
       disk.arm(
@@ -57,7 +59,13 @@ class FullFollowerTest {
               Fault.NO_SPACE, Set.of(Operation.WRITE), file -> file.toString().endsWith(".sst")));
       leadFrom(writer, "big");
       for (int i = 0; i < 2 * POOL_MIB * 4; i++) {
-        await().atMost(LONG).ignoreExceptions().until(() -> writer.append("big", "a", TEXT) > 0);
+        writer.appendDespite(
+            Transient.FAILOVER
+                .or(Transient.OVERLOAD)
+                .or(Transient.reasons(ErrorReason.ERROR_REASON_DISK_FULL)),
+            "big",
+            "a",
+            TEXT);
       }
       TestNode follower = cluster.node(FULL);
       await()
@@ -71,7 +79,7 @@ class FullFollowerTest {
       assertThat(writer.append("next", "a", "small")).isEqualTo(1);
       await()
           .atMost(LONG)
-          .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+          .ignoreExceptionsMatching(Transient.REOPENING)
           .until(() -> follower.scanned("next", "a") == 1);
       assertThat(follower.server().whenFatal()).isNotDone();
     }
@@ -87,7 +95,7 @@ class FullFollowerTest {
   private static void leadFrom(TestNode node, String store) {
     await()
         .atMost(LONG)
-        .ignoreExceptions()
+        .ignoreExceptionsMatching(Transient.FAILOVER)
         .until(
             () -> {
               PartitionStatus status = node.partitions(store).getFirst();

@@ -10,6 +10,7 @@ import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.Transient;
 import io.tideline.server.config.NodeConfig;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -251,7 +252,7 @@ final class MissingPartsTest {
       TestNode third = cluster.beginStart(2).get();
       Awaitility.await()
           .atMost(Duration.ofSeconds(60))
-          .ignoreExceptions()
+          .ignoreExceptionsMatching(Transient.REOPENING)
           .until(() -> third.scanned("chat", "a") == ENTRIES);
     }
   }
@@ -272,7 +273,7 @@ final class MissingPartsTest {
 
       Awaitility.await()
           .atMost(Duration.ofSeconds(60))
-          .ignoreExceptions()
+          .ignoreExceptionsMatching(Transient.REOPENING)
           .until(() -> third.scanned("chat", "a") == ENTRIES);
     }
   }
@@ -321,7 +322,7 @@ final class MissingPartsTest {
       // UNAVAILABLE until its copy is a member of the group again.
       Awaitility.await()
           .atMost(Duration.ofSeconds(60))
-          .ignoreExceptions()
+          .ignoreExceptionsMatching(Transient.REOPENING)
           .until(() -> cluster.node(2).scanned("chat", "a") == 1);
     }
   }

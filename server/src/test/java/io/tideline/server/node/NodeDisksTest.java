@@ -10,6 +10,7 @@ import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.lsm.testing.DelegatingFileSystem;
 import io.tideline.proto.v1.AlterStoreRequest;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.IndexFieldType;
 import io.tideline.proto.v1.ListNodesRequest;
@@ -17,6 +18,7 @@ import io.tideline.proto.v1.MergePartitionsRequest;
 import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.StorageType;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.Transient;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.config.NodeConfig;
 import java.io.IOException;
@@ -112,10 +114,8 @@ final class NodeDisksTest {
                           StoreOptions.newBuilder().setStorageType(StorageType.STORAGE_TYPE_SSD))
                       .addUpdateFields("storage_type")
                       .build());
-      await()
-          .atMost(LONG)
-          .ignoreExceptions()
-          .until(() -> disk(node, "library") == StorageType.STORAGE_TYPE_SSD);
+      await().atMost(LONG).until(() -> disk(node, "library") == StorageType.STORAGE_TYPE_SSD);
+
       assertThat(node.append("library", "a", "two")).isEqualTo(2);
       await().atMost(LONG).until(() -> partitions(elsewhere).isEmpty());
     }
@@ -271,7 +271,13 @@ final class NodeDisksTest {
       assertThat(node.append("inbox", "a", "two")).isEqualTo(2);
       assertThat(warnings(node)).singleElement().asString().contains("the disk at " + hdd);
       isFull.set(false);
-      await().atMost(LONG).ignoreExceptions().until(() -> node.append("library", "a", "x") > 1);
+      assertThat(
+              node.appendDespite(
+                  Transient.FAILOVER.or(Transient.reasons(ErrorReason.ERROR_REASON_DISK_FULL)),
+                  "library",
+                  "a",
+                  "x"))
+          .isEqualTo(2);
       assertThat(warnings(node)).isEmpty();
     }
   }
@@ -316,7 +322,7 @@ final class NodeDisksTest {
       usable.addAndGet(RESERVE_BYTES);
       await()
           .atMost(LONG)
-          .ignoreExceptions()
+          .ignoreExceptionsMatching(Transient.RESHAPING)
           .until(() -> node.admin().mergePartitions(merge).hasMerged());
       assertThat(node.append("chat", "z", "two")).isEqualTo(2);
     }

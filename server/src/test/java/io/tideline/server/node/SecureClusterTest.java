@@ -12,15 +12,15 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.tideline.proto.v1.AdminServiceGrpc;
-import io.tideline.proto.v1.AppendRequest;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.GetNodeStatusRequest;
 import io.tideline.proto.v1.ListNodesRequest;
 import io.tideline.proto.v1.MoveReplicaRequest;
 import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.SequenceMode;
-import io.tideline.proto.v1.SetBalanceRequest;
 import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.Transient;
 import io.tideline.server.service.routing.NodeAddress;
 import io.tideline.server.tls.CertificateAuthority;
 import io.tideline.server.tls.CertificateFolder;
@@ -89,7 +89,7 @@ final class SecureClusterTest {
     LOG.addAppender(appender);
     certificates = new TestCertificates(directory.resolve("certs"));
     folder = certificates.folder();
-    cluster = TestCluster.startSecure(directory, 3, certificates, "tls.reload_ms=200ms");
+    cluster = TestCluster.startSecure(directory, 3, certificates, "tls.reload_ms=200ms").manual();
     cluster
         .node(0)
         .createStore(
@@ -120,7 +120,9 @@ final class SecureClusterTest {
         assertThat(socket.getInputStream().readAllBytes()).hasSizeLessThan(8); // At most an alert.
       }
     }
-    await().ignoreExceptions().until(() -> cluster.node(2).scanned("chat", "s2") == 3);
+    await()
+        .ignoreExceptionsMatching(Transient.FAILOVER)
+        .until(() -> cluster.node(2).scanned("chat", "s2") == 3);
     assertThat(LOGGED).anyMatch(line -> line.matches(".*Raft port.*it is in plain text"));
   }
 
@@ -232,18 +234,12 @@ final class SecureClusterTest {
 
   @Test
   void thenANodeJoinsAndCopiesWhatItLacks() throws Exception {
-    cluster.node(0).admin().setBalance(SetBalanceRequest.newBuilder().setEnabled(false).build());
+
     TestNode fourth = cluster.join(2, "tls.directory=" + certificates.node("n4"));
     // Many TLS records for one message, on each way that it takes. On a slow machine they can hold
     // up heartbeats until the leader steps down, so it may have to be sent again.
-    AppendRequest large =
-        TestNode.appending("chat", "joined", "x".repeat(900_000)).toBuilder()
-            .setMessageKey("large")
-            .build();
-    await()
-        .atMost(Duration.ofSeconds(30))
-        .ignoreExceptionsMatching(e -> String.valueOf(e.getMessage()).matches("(?is).*lead.*"))
-        .untilAsserted(() -> assertThat(fourth.timelines().append(large).getSequenceId()).isOne());
+    assertThat(fourth.appendDespite(Transient.FAILOVER, "chat", "joined", "x".repeat(900_000)))
+        .isOne();
 
     // A part begins with files, which no log has.
     SplitPartitionRequest split =
@@ -258,16 +254,21 @@ final class SecureClusterTest {
             .setFromNodeId("n3")
             .setToNodeId("n4")
             .build();
-    await().ignoreExceptions().until(() -> fourth.admin().moveReplica(move).hasPartition());
+    await()
+        .ignoreExceptionsMatching(
+            Transient.RESHAPING.or(Transient.reasons(ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND)))
+        .until(() -> fourth.admin().moveReplica(move).hasPartition());
     await()
         .until(
             () ->
                 LOGGED.stream()
                     .anyMatch(line -> line.startsWith("partition " + partition + ": copying")));
     await()
-        .ignoreExceptions()
+        .ignoreExceptionsMatching(Transient.FAILOVER)
         .until(() -> fourth.partitions("chat").stream().anyMatch(SecureClusterTest::votes));
-    await().ignoreExceptions().until(() -> fourth.scanned("chat", "joined") == 1);
+    await()
+        .ignoreExceptionsMatching(Transient.REOPENING)
+        .until(() -> fourth.scanned("chat", "joined") == 1);
   }
 
   private static boolean votes(PartitionStatus copy) {

@@ -27,6 +27,7 @@ import io.tideline.proto.v1.SyncResult;
 import io.tideline.proto.v1.TailRequest;
 import io.tideline.proto.v1.TailResponse;
 import io.tideline.proto.v1.TrimRequest;
+import io.tideline.server.Transient;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -339,10 +340,14 @@ final class TableDamageTest {
                       .addUpdateFields("replicas")
                       .build());
       // The node that returns may make the catalog elect a leader, and no store is described then.
-      await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> copies(first) == 1);
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .ignoreExceptionsMatching(Transient.FAILOVER)
+          .until(() -> copies(first) == 1);
       await()
           .atMost(Duration.ofSeconds(30))
-          .ignoreExceptions()
+          .ignoreExceptionsMatching(
+              Transient.REOPENING.or(Transient.reasons(ErrorReason.ERROR_REASON_CORRUPTION)))
           .until(() -> first.scanned("im", "a") == ROWS);
     } finally {
       parent.detachAppender(repairs);

@@ -3,7 +3,9 @@ package io.tideline.server.node;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.proto.v1.ListNodesRequest;
 import io.tideline.proto.v1.NodeDescriptor;
+import io.tideline.proto.v1.SetBalanceRequest;
 import io.tideline.server.FreePorts;
+import io.tideline.server.Transient;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.config.ConfigKey;
 import io.tideline.server.config.NodeConfig;
@@ -124,6 +126,35 @@ public final class TestCluster implements AutoCloseable {
                       .allMatch(NodeDescriptor::getAlive));
     }
     return cluster;
+  }
+
+  /**
+   * Switches balancing off, and waits until the cluster has settled. From now on a leader or a
+   * replica moves only if the test asks for it, or causes a failure. Closes the cluster if that
+   * fails.
+   */
+  public TestCluster manual() {
+    try {
+      Awaitility.await("balancing is off")
+          .ignoreExceptionsMatching(Transient.FAILOVER)
+          .untilAsserted(() -> node(0).admin().setBalance(SetBalanceRequest.getDefaultInstance()));
+      awaitSettled();
+      return this;
+    } catch (RuntimeException | AssertionError e) {
+      try (TestCluster _ = this) {
+        throw e;
+      }
+    }
+  }
+
+  /**
+   * Waits until the running nodes reach each other, have the current catalog, and follow one leader
+   * in each partition of which a majority runs. The catalog must have its majority.
+   */
+  public void awaitSettled() {
+    Awaitility.await("the cluster has settled")
+        .ignoreExceptionsMatching(Transient.FAILOVER)
+        .untilAsserted(() -> SettledCluster.check(nodes()));
   }
 
   /**

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.ManagedChannel;
-import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.AppendRequest;
@@ -25,6 +24,7 @@ import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.Value;
+import io.tideline.server.Transient;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.tls.CertifiedKey;
 import io.tideline.server.tls.TestCertificates;
@@ -41,7 +41,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
+import java.util.function.Predicate;
 
 /**
  * A node on free loopback ports with small memory, and stubs that speak to it through real gRPC.
@@ -156,7 +156,8 @@ public final class TestNode implements AutoCloseable {
             .setInitialPartitions(partitions)
             .setRequestId(UUID.randomUUID().toString())
             .build();
-    assertThat(patiently(() -> stores().createStore(request), "").hasStore()).isTrue();
+    assertThat(patiently(() -> stores().createStore(request), Transient.FAILOVER).hasStore())
+        .isTrue();
     await().atMost(Duration.ofSeconds(DEADLINE_SECONDS)).until(() -> hasAllCopies(name));
   }
 
@@ -173,26 +174,33 @@ public final class TestNode implements AutoCloseable {
         .noneMatch(copy -> List.of("STARTING", "CANDIDATE").contains(copy.getRole()));
   }
 
-  /**
-   * As any client does: a member that has just started may not have heard of a leader yet.
-   *
-   * @param reasons one is in the message of UNAVAILABLE, if that is to be tried again
-   */
-  private static <T> T patiently(Callable<T> call, String... reasons) {
+  /** As any client does: a member that has just started may not have heard of a leader yet. */
+  private static <T> T patiently(Callable<T> call, Predicate<Throwable> retried) {
     return await()
         .atMost(Duration.ofSeconds(DEADLINE_SECONDS))
         .pollDelay(Duration.ZERO)
-        .ignoreExceptionsMatching(
-            e ->
-                Status.fromThrowable(e).getCode() == Status.Code.UNAVAILABLE
-                    && Stream.of(reasons).anyMatch(String.valueOf(e.getMessage())::contains))
+        .ignoreExceptionsMatching(retried)
         .until(call, Objects::nonNull);
   }
 
-  /** Appends a message to a timeline of such a store; its sequence id. */
+  /**
+   * Appends a message to a timeline of such a store; its sequence id. It has no key, so it is
+   * repeated only if nothing was written. Do not call it inside a wait.
+   */
   public long append(String store, String conversation, String text) {
-    return patiently(() -> timelines().append(appending(store, conversation, text)), "lead")
+    return patiently(
+            () -> timelines().append(appending(store, conversation, text)), Transient.NO_LEADER)
         .getSequenceId();
+  }
+
+  /** As {@link #append}, but with a message key, and repeated after the named failures. */
+  public long appendDespite(
+      Predicate<Throwable> retried, String store, String conversation, String text) {
+    AppendRequest request =
+        appending(store, conversation, text).toBuilder()
+            .setMessageKey(UUID.randomUUID().toString())
+            .build();
+    return patiently(() -> timelines().append(request), retried).getSequenceId();
   }
 
   /** A message for a timeline of such a store. */
@@ -217,9 +225,7 @@ public final class TestNode implements AutoCloseable {
                             .setStore(store)
                             .setTimeline(timeline(conversation))
                             .build()),
-            "no replica on this node",
-            "is starting or electing",
-            "no read index")
+            Transient.NO_LEADER)
         .getEntriesCount();
   }
 

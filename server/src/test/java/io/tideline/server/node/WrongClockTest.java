@@ -3,7 +3,6 @@ package io.tideline.server.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grpc.Status;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.CoverageStatus;
@@ -12,6 +11,7 @@ import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.Transient;
 import io.tideline.server.clock.MonotonicClock;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -164,7 +164,7 @@ final class WrongClockTest {
             .build();
     await()
         .atMost(Duration.ofSeconds(60))
-        .ignoreExceptionsMatching(e -> Status.fromThrowable(e).getCode() == Status.Code.UNAVAILABLE)
+        .ignoreExceptionsMatching(Transient.FAILOVER)
         .until(() -> node.timelines().append(request).getSequenceId() > 0);
   }
 }

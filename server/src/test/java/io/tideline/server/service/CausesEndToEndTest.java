@@ -9,7 +9,6 @@ import io.tideline.proto.v1.DrainNodeRequest;
 import io.tideline.proto.v1.MergePartitionsRequest;
 import io.tideline.proto.v1.MoveReplicaRequest;
 import io.tideline.proto.v1.RemoveNodeRequest;
-import io.tideline.proto.v1.SetBalanceRequest;
 import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.node.TestCluster;
@@ -33,11 +32,12 @@ final class CausesEndToEndTest {
 
   @BeforeAll
   static void start() throws Exception {
-    cluster = TestCluster.start(directory, 3);
+    cluster = TestCluster.start(directory, 3).manual();
     node = cluster.node(0);
-    var _ = retried(() -> node.admin().setBalance(SetBalanceRequest.getDefaultInstance()));
+
     node.createStore("im", StoreOptions.newBuilder().setReplicas(3).build(), "g", "p");
     cluster.stop(2);
+    cluster.awaitSettled();
   }
 
   @AfterAll

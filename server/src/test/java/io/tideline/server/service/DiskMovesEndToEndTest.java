@@ -9,12 +9,14 @@ import io.tideline.lsm.fs.FileSystem;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.lsm.testing.DelegatingFileSystem;
 import io.tideline.proto.v1.AlterStoreRequest;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.ListOperatorsRequest;
 import io.tideline.proto.v1.Operator;
 import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.PlanClusterRequest;
 import io.tideline.proto.v1.StorageType;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.Transient;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
@@ -59,7 +61,11 @@ final class DiskMovesEndToEndTest {
               .addUpdateFields("storage_type")
               .build();
       // The nodes tell the catalog of their disks soon after they start.
-      await().atMost(LONG).ignoreExceptions().until(() -> first.stores().alterStore(toHdd) != null);
+      await()
+          .atMost(LONG)
+          .ignoreExceptionsMatching(
+              Transient.FAILOVER.or(Transient.reasons(ErrorReason.ERROR_REASON_OUT_OF_RANGE)))
+          .until(() -> first.stores().alterStore(toHdd) != null);
 
       try {
         String noRoom = ": store im asks for HDD, and no HDD of n. has room for .*";

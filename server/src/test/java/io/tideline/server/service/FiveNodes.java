@@ -41,7 +41,7 @@ final class FiveNodes implements AutoCloseable {
   final TestCluster cluster;
 
   FiveNodes(Path directory) throws Exception {
-    cluster = TestCluster.start(directory, 5, this::machine);
+    cluster = TestCluster.start(directory, 5, this::machine).manual();
     cluster.node(0).createStore("spread", replicas(1), "g", "m");
     cluster.node(0).createStore("three", replicas(3));
     for (int i = 1; i <= ENTRIES; i++) {

@@ -15,6 +15,7 @@ import io.tideline.proto.v1.BatchAppendResult;
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.ErrorDetail;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.FanOutRequest;
 import io.tideline.proto.v1.FanOutResponse;
 import io.tideline.proto.v1.HeadsRequest;
@@ -23,6 +24,7 @@ import io.tideline.proto.v1.ItemError;
 import io.tideline.proto.v1.ListHotTimelinesRequest;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.Transient;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
@@ -160,12 +162,8 @@ class HotTimelinesEndToEndTest {
           .isEqualTo(ERROR_REASON_HOT_TIMELINE);
       assertThat(fannedOut.getInboxes(1).hasOk()).isTrue();
 
-      await()
-          .atMost(Duration.ofSeconds(60))
-          .ignoreExceptions()
-          .until(
-              () -> node.timelines().append(TestNode.appending("im", "hot", "m")).getSequenceId(),
-              last -> last > 0);
+      node.appendDespite(
+          Transient.reasons(ErrorReason.ERROR_REASON_HOT_TIMELINE), "im", "hot", "m");
       long entries =
           node
               .timelines()

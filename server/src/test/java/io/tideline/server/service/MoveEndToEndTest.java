@@ -14,7 +14,6 @@ import io.tideline.proto.v1.ListOperatorsResponse;
 import io.tideline.proto.v1.MoveReplicaRequest;
 import io.tideline.proto.v1.PartitionDescriptor;
 import io.tideline.proto.v1.SequenceMode;
-import io.tideline.proto.v1.SetBalanceRequest;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.node.TestCluster;
@@ -46,13 +45,14 @@ final class MoveEndToEndTest {
     AtomicInteger full = new AtomicInteger(-1);
     try (TestCluster cluster =
         TestCluster.start(
-            directory,
-            3,
-            i ->
-                new TestCluster.Machine(
-                    InstantSource.system(), MonotonicClock.SYSTEM, disk(i, full)))) {
+                directory,
+                3,
+                i ->
+                    new TestCluster.Machine(
+                        InstantSource.system(), MonotonicClock.SYSTEM, disk(i, full)))
+            .manual()) {
       TestNode node = cluster.node(0);
-      var _ = node.admin().setBalance(SetBalanceRequest.getDefaultInstance());
+
       node.createStore(
           "im",
           StoreOptions.newBuilder()

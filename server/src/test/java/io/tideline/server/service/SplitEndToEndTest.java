@@ -17,11 +17,11 @@ import io.tideline.proto.v1.ReadConsistency;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.SequenceMode;
-import io.tideline.proto.v1.SetBalanceRequest;
 import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.SplitPartitionResponse;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.TransferLeaderRequest;
+import io.tideline.server.Transient;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
@@ -67,15 +67,15 @@ final class SplitEndToEndTest {
   static void start() throws Exception {
     cluster =
         TestCluster.start(
-            directory,
-            3,
-            i ->
-                new TestCluster.Machine(
-                    InstantSource.system(), MonotonicClock.SYSTEM, DISKS.get(i)),
-            "raft.election_timeout_ms=" + ELECTION.toMillis());
+                directory,
+                3,
+                i ->
+                    new TestCluster.Machine(
+                        InstantSource.system(), MonotonicClock.SYSTEM, DISKS.get(i)),
+                "raft.election_timeout_ms=" + ELECTION.toMillis())
+            .manual();
     leader = cluster.node(0);
     lead(0);
-    var _ = leader.admin().setBalance(SetBalanceRequest.getDefaultInstance());
   }
 
   @AfterAll
@@ -214,7 +214,7 @@ final class SplitEndToEndTest {
   private static void lead(long partitionId) {
     await()
         .atMost(LONG)
-        .ignoreExceptions()
+        .ignoreExceptionsMatching(Transient.FAILOVER)
         .until(
             () ->
                 leader

@@ -13,7 +13,6 @@ import io.grpc.HandlerRegistry;
 import io.grpc.Server;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
-import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyServerBuilder;
 import io.tideline.proto.v1.BatchAppendItem;
 import io.tideline.proto.v1.BatchAppendRequest;
@@ -31,6 +30,7 @@ import io.tideline.proto.v1.TailRequest;
 import io.tideline.proto.v1.TailResponse;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.TransferLeaderRequest;
+import io.tideline.server.Transient;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import java.io.IOException;
@@ -130,7 +130,7 @@ class TroubleElsewhereTest {
     Server silent = silentServer(port);
     try {
       // A busy machine can make the other nodes miss the deadline, too.
-      ConditionFactory inTime = await().atMost(LONG).ignoreException(StatusRuntimeException.class);
+      ConditionFactory inTime = await().atMost(LONG).ignoreExceptionsMatching(Transient.FAILOVER);
       // Until the reader's connection stands: one that was refused before is tried again later.
       int silentNode = hanging;
       inTime.untilAsserted(() -> writesAreAnsweredButFor(silentNode, reader));
@@ -194,6 +194,7 @@ class TroubleElsewhereTest {
       batch.addItems(
           BatchAppendItem.newBuilder()
               .setTimeline(timeline(name + " batch"))
+              .setMessageKey("batch")
               .setMessage(message("one of many")));
       fanOut.addInboxes(timeline(name + " inbox"));
       cursors.addCursors(
@@ -248,10 +249,15 @@ class TroubleElsewhereTest {
     List<TestNode> without =
         cluster.nodes().stream().filter(node -> node.partitions("three").isEmpty()).toList();
     assertThat(without).hasSize(2);
-    await()
-        .atMost(LONG)
-        .ignoreExceptions()
-        .until(() -> without.getFirst().append("three", "t", "first") > 0);
+    without
+        .getFirst()
+        .appendDespite(
+            Transient.FAILOVER
+                .or(Transient.OVERLOAD)
+                .or(Transient.reasons(ErrorReason.ERROR_REASON_DISK_FULL)),
+            "three",
+            "t",
+            "first");
     PartitionDescriptor partition =
         cluster.nodes().stream()
             .flatMap(node -> node.partitions("three").stream())
@@ -265,11 +271,11 @@ class TroubleElsewhereTest {
     for (TestNode node : without) {
       await()
           .atMost(LONG)
-          .ignoreExceptions()
+          .ignoreExceptionsMatching(Transient.FAILOVER)
           .untilAsserted(() -> assertThat(node.scanned("three", "t")).isPositive());
       await()
           .atMost(LONG)
-          .ignoreExceptions()
+          .ignoreExceptionsMatching(Transient.FAILOVER)
           .untilAsserted(
               () ->
                   assertThat(
@@ -304,9 +310,10 @@ class TroubleElsewhereTest {
   }
 
   private static long appended(TestNode node, String text) {
-    return await()
-        .atMost(LONG)
-        .ignoreExceptions()
-        .until(() -> node.append("three", "t", text), id -> id > 0);
+    return node.appendDespite(
+        Transient.FAILOVER.or(Transient.reasons(ErrorReason.ERROR_REASON_DISK_FULL)),
+        "three",
+        "t",
+        text);
   }
 }

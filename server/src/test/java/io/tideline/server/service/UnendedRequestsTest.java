@@ -13,6 +13,7 @@ import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TailRequest;
 import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.server.Transient;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -56,9 +57,8 @@ final class UnendedRequestsTest {
 
       // Does not fit beside them.
       String text = "y".repeat(100_000);
-      await()
-          .ignoreExceptions()
-          .untilAsserted(() -> assertThat(node.append("im", "a", text)).isOne());
+      assertThat(node.appendDespite(Transient.NO_LEADER.or(Transient.OVERLOAD), "im", "a", text))
+          .isOne();
       // An honest caller looks the same while his call waits for a thread.
       assertThat(first.get(30, TimeUnit.SECONDS).getCode())
           .isEqualTo(Status.Code.RESOURCE_EXHAUSTED);

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.server.backup.archive.ArchiveStatus;
+import io.tideline.server.backup.repository.TargetFailures;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Files;
@@ -40,7 +41,10 @@ final class BackupDutyTest {
       cluster.stop(0);
       Files.createDirectory(target.getParent());
       awaitOnDuty(cluster, "n2");
-      await().atMost(LONG).ignoreExceptions().until(() -> !backups(target).isEmpty());
+      await()
+          .atMost(LONG)
+          .ignoreExceptionsMatching(TargetFailures::isNotWrittenYet)
+          .until(() -> !backups(target).isEmpty());
 
       cluster.configure(0, "backup.target=");
       cluster.start(0);

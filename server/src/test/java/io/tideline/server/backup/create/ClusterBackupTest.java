@@ -22,10 +22,10 @@ import io.tideline.proto.v1.MergePartitionsRequest;
 import io.tideline.proto.v1.MoveReplicaRequest;
 import io.tideline.proto.v1.PartitionDescriptor;
 import io.tideline.proto.v1.ReplicaDescriptor;
-import io.tideline.proto.v1.SetBalanceRequest;
 import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TransferLeaderRequest;
+import io.tideline.server.Transient;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
@@ -77,14 +77,14 @@ final class ClusterBackupTest {
   static void start() throws Exception {
     cluster =
         TestCluster.start(
-            home,
-            3,
-            _ ->
-                new TestCluster.Machine(
-                    InstantSource.system(), MonotonicClock.SYSTEM, SNAPSHOTS.disk()),
-            "partition.split_load=0",
-            "grpc.wait_ms_max=15s");
-    var _ = node(0).admin().setBalance(SetBalanceRequest.getDefaultInstance());
+                home,
+                3,
+                _ ->
+                    new TestCluster.Machine(
+                        InstantSource.system(), MonotonicClock.SYSTEM, SNAPSHOTS.disk()),
+                "partition.split_load=0",
+                "grpc.wait_ms_max=15s")
+            .manual();
   }
 
   @AfterAll
@@ -283,7 +283,10 @@ final class ClusterBackupTest {
 
   private void assertNothingIsLeft() throws IOException {
     await().atMost(LONG).until(() -> metric(node(0), "tideline_backup_running") == 0);
-    await().atMost(LONG).ignoreExceptions().until(() -> pins().isEmpty());
+    await()
+        .atMost(LONG)
+        .ignoreExceptionsMatching(Transient.MISSING_FILE)
+        .until(() -> pins().isEmpty());
     SNAPSHOTS.release();
     assertThat(backups(target)).isEmpty();
   }
@@ -362,7 +365,7 @@ final class ClusterBackupTest {
             .build();
     await()
         .atMost(LONG)
-        .ignoreException(StatusRuntimeException.class)
+        .ignoreExceptionsMatching(Transient.RESHAPING)
         .until(() -> node(0).admin().mergePartitions(request).hasMerged());
   }
 
@@ -403,7 +406,7 @@ final class ClusterBackupTest {
     await()
         .atMost(LONG)
         .pollDelay(Duration.ZERO)
-        .ignoreException(StatusRuntimeException.class)
+        .ignoreExceptionsMatching(Transient.FAILOVER)
         .until(() -> call.call() != null);
   }
 }

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.server.backup.replay.Drill;
 import io.tideline.server.backup.repository.Repository;
+import io.tideline.server.backup.repository.TargetFailures;
 import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
@@ -51,7 +52,7 @@ final class NodeArchiveTest {
     long now = InstantSource.system().millis();
     await()
         .atMost(Duration.ofMinutes(2))
-        .ignoreExceptions()
+        .ignoreExceptionsMatching(TargetFailures::isNotWrittenYet)
         .until(
             () -> {
               try (Repository repository = TestBackups.open(target)) {

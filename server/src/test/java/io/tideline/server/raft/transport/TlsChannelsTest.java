@@ -133,7 +133,7 @@ final class TlsChannelsTest {
     await()
         .atMost(Duration.ofMillis(ANSWER_MILLIS))
         .pollInterval(Duration.ofMillis(10))
-        .ignoreExceptions()
+        .ignoreException(RemotingException.class)
         .until(() -> links.link(n1).isUp() && client.invokeSync(n1, hello, null, 1_000) != null);
     return client.invokeSync(n1, request, null, ANSWER_MILLIS);
   }

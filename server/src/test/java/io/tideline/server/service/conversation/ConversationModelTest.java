@@ -15,7 +15,6 @@ import io.tideline.proto.v1.ListConversationsRequest;
 import io.tideline.proto.v1.ListConversationsResponse;
 import io.tideline.proto.v1.PartitionDescriptor;
 import io.tideline.proto.v1.SequenceMode;
-import io.tideline.proto.v1.SetBalanceRequest;
 import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TimelinePrefix;
@@ -56,9 +55,7 @@ final class ConversationModelTest {
 
   @BeforeAll
   static void start() throws Exception {
-    cluster = TestCluster.start(directory, 3);
-    SetBalanceRequest off = SetBalanceRequest.newBuilder().setEnabled(false).build();
-    var _ = Chat.repeated(() -> cluster.node(0).admin().setBalance(off));
+    cluster = TestCluster.start(directory, 3).manual();
   }
 
   @AfterAll

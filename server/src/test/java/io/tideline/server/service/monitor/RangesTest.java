@@ -18,6 +18,7 @@ import io.tideline.proto.v1.RangeReplica;
 import io.tideline.proto.v1.RangeUsage;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineId;
+import io.tideline.server.Transient;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
@@ -163,7 +164,7 @@ final class RangesTest {
       cluster.stop(2);
       assertThat(usage(asked, "im").getSilentNodeIdsList()).containsExactly("n3");
       await()
-          .ignoreExceptions()
+          .ignoreExceptionsMatching(Transient.FAILOVER)
           .untilAsserted(
               () -> {
                 ListRangesResponse page = asked.admin().listRanges(im);

@@ -34,7 +34,7 @@ final class MultiplexClusterTest {
 
   @Test
   void everyNodeReadsWhatAnyHasAcknowledged(@TempDir Path directory) throws Exception {
-    try (TestCluster cluster = TestCluster.start(directory, 3)) {
+    try (TestCluster cluster = TestCluster.start(directory, 3).manual()) {
       cluster.node(0).createStore("three", replicas(3), "m");
       cluster.node(0).createStore("one", replicas(1));
       List<TestStream> streams =

@@ -7,13 +7,14 @@ import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServiceDescriptor;
-import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.AppendResponse;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.TimelineServiceGrpc;
+import io.tideline.server.Transient;
 import io.tideline.server.access.Doorkeeper;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.metrics.RpcMetrics;
@@ -90,7 +91,7 @@ final class WithheldRequestsTest {
       AppendRequest large = AppendRequest.newBuilder().setStore("x".repeat(39_000)).build();
       await()
           .atMost(Duration.ofSeconds(20))
-          .ignoreException(StatusRuntimeException.class)
+          .ignoreExceptionsMatching(Transient.reasons(ErrorReason.ERROR_REASON_IN_FLIGHT_BYTES))
           .until(() -> TimelineServiceGrpc.newBlockingStub(channel).append(large).isInitialized());
 
       assertThat(budget.usedBytes()).isZero();

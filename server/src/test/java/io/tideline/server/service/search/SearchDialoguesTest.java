@@ -8,7 +8,9 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.SearchPage;
+import io.tideline.server.Transient;
 import io.tideline.server.node.TestNode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -51,7 +53,11 @@ final class SearchDialoguesTest {
       // On a busy machine, indexing all that takes longer than one search may wait.
       await()
           .atMost(Duration.ofMinutes(1))
-          .ignoreExceptions()
+          .ignoreExceptionsMatching(
+              Transient.DEADLINE.or(
+                  Transient.reasons(
+                      ErrorReason.ERROR_REASON_INDEX_REBUILDING,
+                      ErrorReason.ERROR_REASON_SEARCH_BUSY)))
           .until(() -> store.total(match("的")) > 0);
     }
   }

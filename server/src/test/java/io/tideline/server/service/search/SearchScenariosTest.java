@@ -17,13 +17,10 @@ import static io.tideline.server.service.search.Searches.message;
 import static io.tideline.server.service.search.Searches.metric;
 import static io.tideline.server.service.search.Searches.term;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.tideline.proto.v1.AggregateRequest;
 import io.tideline.proto.v1.AlterStoreRequest;
 import io.tideline.proto.v1.BoolQuery;
@@ -54,8 +51,8 @@ import io.tideline.proto.v1.SplitPartitionResponse;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TrimRequest;
 import io.tideline.proto.v1.UpdateRequest;
+import io.tideline.server.Transient;
 import io.tideline.server.node.TestNode;
-import io.tideline.server.service.Refusals;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -467,45 +464,36 @@ final class SearchScenariosTest {
     } else {
       slow.getPageBuilder().setHighlight(true).setLimit(1);
     }
-    // The refusal comes just before the deadline, and a pause of the JVM can make it late. The long
-    // searches do not last for a second try, so they begin again too.
-    await()
-        .atMost(Duration.ofMinutes(2))
-        .until(() -> isRefusedInTimeBesideLongSearches(store, slow.build()));
-  }
-
-  private boolean isRefusedInTimeBesideLongSearches(Searches store, SearchMessagesRequest slow)
-      throws Exception {
-    List<Future<SearchMessagesResponse>> running =
-        Stream.<Future<SearchMessagesResponse>>generate(
-                () -> SearchServiceGrpc.newFutureStub(node.channel()).searchMessages(slow))
-            .limit(Math.max(4, Runtime.getRuntime().availableProcessors()))
-            .toList();
-    int slowThreads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-    int waiting = running.size() - slowThreads;
+    int processors = Runtime.getRuntime().availableProcessors();
+    List<Future<?>> running = new ArrayList<>(begin(slow.build(), Math.max(4, processors)));
     try {
       await().until(() -> metric(node, "tideline_search_waiting") > 0);
 
       assertThat(store.names(match("quick"))).containsExactly("b1");
       assertThat(running).noneMatch(Future::isDone);
-      // It is refused only once it waits. Until it is found to be long, a second or two may pass.
-      StatusRuntimeException refused =
-          catchThrowableOfType(
-              StatusRuntimeException.class,
-              () -> node.search().withDeadlineAfter(4, TimeUnit.SECONDS).searchMessages(slow));
-      if (refused.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) {
-        return false;
-      }
-      assertThat(refused.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-      assertThat(Refusals.detail(refused).getReason()).isEqualTo(ERROR_REASON_SEARCH_BUSY);
+      // Far more than the node has threads, so some still wait when their time is nearly up.
+      running.addAll(begin(slow.build(), 2 * running.size()));
+      await().until(() -> running.stream().anyMatch(SearchScenariosTest::isRefusedAsBusy));
+      long unanswered = running.stream().filter(search -> !search.isDone()).count();
       assertThat(metric(node, "tideline_search_waiting"))
-          .as("the refused one has left, with its memory")
-          .isLessThanOrEqualTo(waiting);
-      return true;
+          .as("the refused ones have left, with their memory")
+          .isLessThanOrEqualTo(unanswered)
+          .isLessThan(running.size() - Math.max(1, processors / 2));
     } finally {
       running.forEach(search -> search.cancel(true));
-      await().until(() -> metric(node, "tideline_search_waiting") == 0);
     }
+    await().until(() -> metric(node, "tideline_search_waiting") == 0);
+  }
+
+  /** They have no deadline of their own, which could pass before a refusal arrives. */
+  private static List<Future<?>> begin(SearchMessagesRequest search, int count) {
+    var stub = SearchServiceGrpc.newFutureStub(node.channel());
+    return Stream.<Future<?>>generate(() -> stub.searchMessages(search)).limit(count).toList();
+  }
+
+  private static boolean isRefusedAsBusy(Future<?> search) {
+    return search.state() == Future.State.FAILED
+        && Transient.reasons(ERROR_REASON_SEARCH_BUSY).test(search.exceptionNow());
   }
 
   /** A start has a new leader, whose first entry has no command. */
@@ -547,7 +535,7 @@ final class SearchScenariosTest {
                   .isEqualTo(2);
               await()
                   .atMost(Duration.ofMinutes(1))
-                  .ignoreExceptions()
+                  .ignoreExceptionsMatching(Transient.RESHAPING)
                   .until(
                       () ->
                           node.admin()

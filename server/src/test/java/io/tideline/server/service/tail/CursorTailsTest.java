@@ -49,7 +49,7 @@ final class CursorTailsTest {
 
   @BeforeAll
   static void start() throws Exception {
-    cluster = TestCluster.start(directory, 3);
+    cluster = TestCluster.start(directory, 3).manual();
   }
 
   @AfterAll

@@ -34,7 +34,6 @@ import io.tideline.proto.v1.PartitionDescriptor;
 import io.tideline.proto.v1.PartitionStatus;
 import io.tideline.proto.v1.RecallRequest;
 import io.tideline.proto.v1.SequenceMode;
-import io.tideline.proto.v1.SetBalanceRequest;
 import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.SplitPartitionResponse;
 import io.tideline.proto.v1.StoreOptions;
@@ -45,6 +44,7 @@ import io.tideline.proto.v1.TailRequest;
 import io.tideline.proto.v1.TailResponse;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.TrimRequest;
+import io.tideline.server.Transient;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
@@ -177,7 +177,7 @@ final class TailEndToEndTest {
   @Tag("slow")
   @Test
   void tailsGoOnWhenTheirPartitionsAreSplitAndMerged() throws Exception {
-    try (TestCluster cluster = TestCluster.start(directory, 4)) {
+    try (TestCluster cluster = TestCluster.start(directory, 4).manual()) {
       TestNode node = cluster.node(0);
       node.createStore(
           "im",
@@ -185,8 +185,7 @@ final class TailEndToEndTest {
               .setSequenceMode(SequenceMode.SEQUENCE_MODE_DENSE)
               .setReplicas(3)
               .build());
-      // A copy that moves ends tails where it was.
-      var _ = node.admin().setBalance(SetBalanceRequest.getDefaultInstance());
+
       List<Reader> readers = new ArrayList<>();
       for (int i = 0; i < 4; i++) {
         readers.add(Reader.of(cluster.node(i), "im", Map.of("a", 0L, "z", 0L)));
@@ -207,7 +206,7 @@ final class TailEndToEndTest {
               .build();
       await()
           .atMost(LONG)
-          .ignoreExceptions()
+          .ignoreExceptionsMatching(Transient.RESHAPING)
           .until(() -> node.admin().mergePartitions(both).hasMerged());
       awaitNews(cluster, readers, 3);
       for (Reader reader : readers) {
@@ -221,12 +220,11 @@ final class TailEndToEndTest {
   /** Soon, not when a tail looks by itself. */
   private static void awaitNews(TestCluster cluster, List<Reader> readers, int count) {
     for (String name : List.of("a", "z")) {
-      await()
-          .atMost(LONG)
-          .ignoreExceptions()
-          .until(
-              () ->
-                  cluster.node(count % cluster.nodes().size()).append("im", name, "news") == count);
+      assertThat(
+              cluster
+                  .node(count % cluster.nodes().size())
+                  .appendDespite(Transient.FAILOVER, "im", name, "news"))
+          .isEqualTo(count);
     }
     for (Reader reader : readers) {
       for (String name : List.of("a", "z")) {
@@ -287,7 +285,11 @@ final class TailEndToEndTest {
         var _ = node.stores().dropStore(DropStoreRequest.newBuilder().setName("im").build());
         await()
             .atMost(LONG)
-            .ignoreExceptions() // It has its name until its data is deleted.
+            .ignoreExceptionsMatching(
+                Transient.reasons(
+                    ErrorReason
+                        .ERROR_REASON_STORE_ALREADY_EXISTS)) // It has its name until its data is
+            // deleted.
             .until(
                 () -> {
                   node.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE);
@@ -550,7 +552,7 @@ final class TailEndToEndTest {
   @Tag("slow")
   @Test
   void whatIsAwayKeepsNothingElseFromTheReaderAndComesByItself() throws Exception {
-    try (TestCluster cluster = TestCluster.start(directory, 3)) {
+    try (TestCluster cluster = TestCluster.start(directory, 3).manual()) {
       TestNode node = cluster.node(0);
       List<String> names = createSpread(node);
       for (String name : names) {
@@ -581,10 +583,7 @@ final class TailEndToEndTest {
               .hasSameSizeAs(away);
           var _ = cluster.beginStart(2).get(60, TimeUnit.SECONDS);
           for (String name : away) {
-            await()
-                .atMost(LONG)
-                .ignoreExceptions()
-                .until(() -> node.append("spread", name, "") > 1);
+            assertThat(node.appendDespite(Transient.FAILOVER, "spread", name, "")).isEqualTo(2);
             for (Reader reader : List.of(before, meanwhile)) {
               await().atMost(SOON).until(() -> reader.ids(name).containsAll(List.of(1L, 2L)));
               assertThat(reader.ended.get()).isNull();
@@ -643,9 +642,9 @@ final class TailEndToEndTest {
   @Tag("slow")
   @Test
   void aTailEndsWhereTheOnlyCopyOfItsPartitionWasMovedAway() throws Exception {
-    try (TestCluster cluster = TestCluster.start(directory, 3)) {
+    try (TestCluster cluster = TestCluster.start(directory, 3).manual()) {
       TestNode node = cluster.node(0);
-      var _ = node.admin().setBalance(SetBalanceRequest.getDefaultInstance());
+
       node.createStore("im", ONE_COPY);
       int from = holder(node, "a");
       try (Reader reader = Reader.of(cluster.node(from), "im", Map.of("a", 0L))) {
@@ -661,9 +660,9 @@ final class TailEndToEndTest {
   @Tag("slow")
   @Test
   void partsThatHaveNoNodeInCommonAreBothHeardElsewhere() throws Exception {
-    try (TestCluster cluster = TestCluster.start(directory, 3)) {
+    try (TestCluster cluster = TestCluster.start(directory, 3).manual()) {
       TestNode node = cluster.node(0);
-      var _ = node.admin().setBalance(SetBalanceRequest.getDefaultInstance());
+
       node.createStore("im", ONE_COPY);
       int left = holder(node, "a");
       TestNode without = cluster.node((left + 1) % 3);
@@ -697,7 +696,8 @@ final class TailEndToEndTest {
             .build();
     await() // Parts of a split that was not carried out yet stay where they are.
         .atMost(LONG)
-        .ignoreExceptions()
+        .ignoreExceptionsMatching(
+            Transient.RESHAPING.or(Transient.reasons(ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND)))
         .until(() -> asked.admin().moveReplica(move).hasPartition());
     await()
         .atMost(LONG)

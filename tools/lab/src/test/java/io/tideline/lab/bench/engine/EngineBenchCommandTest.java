@@ -12,6 +12,7 @@ import io.tideline.tools.node.JavaLaunch;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -74,7 +75,11 @@ class EngineBenchCommandTest {
             .start();
     List<ProcessHandle> systems;
     try {
-      await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(this::hasAnEngine);
+      await()
+          .atMost(Duration.ofMinutes(1))
+          // The benchmark deletes files while they are listed.
+          .ignoreExceptionsMatching(e -> e.getCause() instanceof NoSuchFileException)
+          .until(this::hasAnEngine);
       systems = bench.descendants().toList();
     } finally {
       // Ctrl-C would reach the systems too, and kill does not.

@@ -1,5 +1,6 @@
 package io.tideline.it.limits;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.tideline.it.harness.Wire;
@@ -48,6 +49,7 @@ import io.tideline.proto.v1.ListConversationsRequest;
 import io.tideline.proto.v1.ListCursorsRequest;
 import io.tideline.proto.v1.ListMetaRequest;
 import io.tideline.proto.v1.ListPartitionsRequest;
+import io.tideline.proto.v1.ListRangesRequest;
 import io.tideline.proto.v1.ListTimelinesRequest;
 import io.tideline.proto.v1.LoadTimelinesRequest;
 import io.tideline.proto.v1.NamedTimelines;
@@ -146,7 +148,7 @@ final class LargestRequests {
   }
 
   /**
-   * Writes what the requests read.
+   * Writes what the requests read, except for searches.
    *
    * @param large timelines whose newest entry is large
    * @param rows entries that a filter looks at
@@ -162,14 +164,16 @@ final class LargestRequests {
     for (int i = 0; i < rows; i++) {
       wire.append(DENSE, ROWS, Wire.text("x".repeat(ROW_CHARS)));
     }
-    LargestSearches.prepare(wire);
   }
 
   private static TimelineId largeTimeline(int number) {
     return Wire.id("large-" + number);
   }
 
-  static LargestRequests create() {
+  /**
+   * @param indexed messages that {@link LargestSearches#prepare} has written
+   */
+  static LargestRequests create(int indexed) {
     List<TimelineId> longNames = new ArrayList<>();
     // Together just within what a call may name.
     List<TimelineId> fittingNames = new ArrayList<>();
@@ -188,12 +192,12 @@ final class LargestRequests {
         fittingNames.stream().map(id -> SyncPosition.newBuilder().setTimeline(id).build()).toList();
     return new LargestRequests(
         Map.ofEntries(
-            entry("StoreService/CreateStore", createStore(longNames)),
+            entry("StoreService/CreateStore", createStore(fittingNames)),
             entry(
                 "StoreService/DescribeStore",
                 DescribeStoreRequest.newBuilder().setName(DENSE).build()),
             smallest("StoreService/ListStores"),
-            entry("StoreService/AlterStore", AlterStoreRequest.newBuilder().setName(DENSE).build()),
+            entry("StoreService/AlterStore", alterStore()),
             entry(
                 "ErasureService/Erase",
                 EraseRequest.newBuilder().setStore("none").addAllTimelines(fittingNames).build()),
@@ -406,7 +410,7 @@ final class LargestRequests {
                     .setReader("r".repeat(128))
                     .addAllTimelines(fittingNames)
                     .build()),
-            entry("SearchService/SearchMessages", LargestSearches.messages()),
+            entry("SearchService/SearchMessages", LargestSearches.messages(indexed)),
             entry("SearchService/SearchMeta", LargestSearches.meta()),
             entry("SearchService/Aggregate", LargestSearches.aggregate()),
             entry("SearchService/DescribeIndexes", LargestSearches.describe()),
@@ -467,7 +471,8 @@ final class LargestRequests {
             entry(
                 "AdminService/ListPartitions",
                 ListPartitionsRequest.newBuilder().setStore(DENSE).build()),
-            smallest("AdminService/ListRanges"),
+            entry(
+                "AdminService/ListRanges", ListRangesRequest.newBuilder().setStore(DENSE).build()),
             smallest("AdminService/GetUsage"),
             smallest("AdminService/FlushPartitions"),
             entry(
@@ -530,6 +535,19 @@ final class LargestRequests {
                             java.util.Comparator.comparing(id -> id.getFields(0).getStringValue()))
                         .toList()))
         .build();
+  }
+
+  /** As many annotations as a store may have, of nearly 32 KiB together. */
+  private static Message alterStore() {
+    AlterStoreRequest.Builder alter =
+        AlterStoreRequest.newBuilder().setName(MANUAL).addUpdateFields("annotations");
+    for (int i = 0; i < 16; i++) {
+      alter
+          .getOptionsBuilder()
+          .getAnnotationsBuilder()
+          .putValues("note-" + i, ByteString.copyFrom(new byte[2_000]));
+    }
+    return alter.build();
   }
 
   /** Four mebibytes of messages with a thousand fields each. */

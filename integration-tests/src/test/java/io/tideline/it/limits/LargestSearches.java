@@ -48,7 +48,7 @@ final class LargestSearches {
   private static final int METRICS = 16;
 
   /** Each message is in a group of its own for each of its tags: 10,000 groups. */
-  private static final int MESSAGES = 2_000;
+  static final int MESSAGES = 2_000;
 
   private static final int TAGS = 5;
   private static final int TIMELINES = 40;
@@ -62,12 +62,15 @@ final class LargestSearches {
 
   private LargestSearches() {}
 
-  static void prepare(Wire wire) {
+  /**
+   * @param messages {@link #MESSAGES} for the largest replies
+   */
+  static void prepare(Wire wire, int messages) {
     wire.createStore(
         STORE, StoreOptions.newBuilder().setMessageIndex(SCHEMA).setMetaIndex(SCHEMA).build());
-    for (int first = 0; first < MESSAGES; first += HITS) {
+    for (int first = 0; first < messages; first += HITS) {
       BatchAppendRequest.Builder batch = BatchAppendRequest.newBuilder().setStore(STORE);
-      for (int i = first; i < first + HITS; i++) {
+      for (int i = first; i < Math.min(first + HITS, messages); i++) {
         batch.addItemsBuilder().setTimeline(timeline(i % TIMELINES)).setMessage(fields(i, 50));
       }
       assertThat(wire.timelines().batchAppend(batch.build()).getResultsList())
@@ -100,12 +103,12 @@ final class LargestSearches {
     return List.of(last.build(), scoped.build());
   }
 
-  static SearchMessagesRequest messages() {
+  static SearchMessagesRequest messages(int indexed) {
     return SearchMessagesRequest.newBuilder()
         .setStore(STORE)
         .setScope(scope())
         .setQuery(query())
-        .setPage(page().setOffset(MESSAGES - HITS))
+        .setPage(page().setOffset(Math.max(0, indexed - HITS)))
         .setEntriesBefore(NEIGHBOURS)
         .setEntriesAfter(NEIGHBOURS)
         .build();

@@ -42,6 +42,7 @@ class PagesTest {
       Map.of(
           "bash .ci/run", "continuous integration",
           "npm ci", "NodeJsClientIT",
+          "npm run check:released -- VERSION", ".ci/lint-clients, without a version",
           "npm test", "NodeJsClientIT",
           "journalctl -u tideline", "PackagesIT",
           "sudo -u tideline tideline doctor", "PackagesIT",

@@ -36,6 +36,9 @@ final class WildUser implements AutoCloseable {
   /** Begins the lines of his process that are meant for its parent; a JVM prints others. */
   private static final String MARK = "wild ";
 
+  /** On a busy machine, a process that gives way to all others hardly runs. */
+  private static final Duration DEADLINE = Duration.ofMinutes(10);
+
   /** Where and as whom he calls. */
   record Login(String endpoint, Path caFile, int user, String token) {}
 
@@ -117,6 +120,7 @@ final class WildUser implements AutoCloseable {
             .addresses(args[0])
             .tls(TlsOptions.trusting(Path.of(args[1])))
             .token(orders.readLine())
+            .deadline(DEADLINE)
             .build()) {
       var _ = client.sync(poll); // Connecting is not measured.
       TidelineClient heedless = client.withRetryPolicy(RetryPolicy.never());

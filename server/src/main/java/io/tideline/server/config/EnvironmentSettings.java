@@ -6,6 +6,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
@@ -26,8 +27,12 @@ record EnvironmentSettings(Map<ConfigKey, Object> values, List<String> warnings)
           "TIDELINE_(CLUSTER|DISK|ENGINE|GRPC|HTTP|LIMITS|LOG|MEMORY|NETWORK|NODE|PARTITION|RAFT"
               + "|READS|SECURITY|STORE|TLS)_.*");
 
+  /** With their defaults in place of a mistyped value, backups would be pruned or not encrypted. */
+  private static final Set<ConfigKey> UNSAFE_TO_IGNORE =
+      Set.of(ConfigKey.BACKUP_KEEP, ConfigKey.BACKUP_KEEP_COUNT, ConfigKey.BACKUP_KEY_FILE);
+
   /**
-   * @throws ConfigException if a variable with a reserved prefix is no valid setting
+   * @throws ConfigException if a variable is no valid setting, and is reserved or unsafe to ignore
    */
   static EnvironmentSettings read(Map<String, String> environment) throws ConfigException {
     Map<String, ConfigKey> keys = new TreeMap<>();
@@ -54,7 +59,7 @@ record EnvironmentSettings(Map<ConfigKey, Object> values, List<String> warnings)
       try {
         values.put(key, key.parse(variable.getValue(), source(name), environment));
       } catch (ConfigException wrong) {
-        if (isReserved) {
+        if (isReserved || UNSAFE_TO_IGNORE.contains(key)) {
           throw wrong;
         }
         // The refusal quotes the value, which may be another program's secret.

@@ -25,6 +25,9 @@ final class EnvironmentSettingsTest {
         continue;
       }
       assertThat(load(own, "1").warnings()).singleElement().asString().contains(own, "ignored");
+      if (key.key().matches("backup.(keep_.*|key_file)")) {
+        continue;
+      }
       for (String value :
           List.of("", "-1", "a b", "~x/y", "sftp://me:secret@host/x", "9".repeat(30))) {
         NodeConfig config = load(key.environmentName(), value);
@@ -49,6 +52,16 @@ final class EnvironmentSettingsTest {
   void aMistypedRefusalToFinalizeStopsTheNode() {
     assertThatThrownBy(() -> load("TIDELINE_CLUSTER_AUTO_FINALIZE", "flase"))
         .hasMessageContainingAll("cluster.auto_finalize", "flase");
+  }
+
+  @Test
+  void aMistypedValueNeitherPrunesBackupsNorLeavesThemUnencrypted() {
+    assertThatThrownBy(() -> load("TIDELINE_BACKUP_KEEP_MS", "1y"))
+        .hasMessageContainingAll("backup.keep_ms", "1y");
+    assertThatThrownBy(() -> load("TIDELINE_BACKUP_KEEP_COUNT", "all"))
+        .hasMessageContainingAll("backup.keep_count", "all");
+    assertThatThrownBy(() -> load("TIDELINE_BACKUP_KEY_FILE", "${UNSET}/key"))
+        .hasMessageContaining("UNSET");
   }
 
   private static NodeConfig load(String name, String value) throws ConfigException {

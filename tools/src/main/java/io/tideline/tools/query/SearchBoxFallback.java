@@ -3,13 +3,20 @@ package io.tideline.tools.query;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.TidelineException;
 import io.tideline.client.search.Query;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 
 /** Searches with matches where cluster version 0.2 refuses search boxes. */
 public final class SearchBoxFallback {
+  /** A phrase, or a phrase or word that is excluded. */
+  private static final Pattern OPERATOR =
+      Pattern.compile("(?<!\\S)(?:-?\"(?<phrase>[^\"]+)\"\\*?|-(?<word>\\S+))");
+
   private SearchBoxFallback() {}
 
   /**
@@ -45,12 +52,27 @@ public final class SearchBoxFallback {
     return queries.stream().map(SearchBoxFallback::withoutBoxes).toList();
   }
 
-  /** Only the last word of a match can be a prefix, so each "word*" ends one. */
   private static Query matches(Query.SearchBox box) {
+    List<Query> wanted = new ArrayList<>();
+    List<Query> excluded = new ArrayList<>();
     String text = box.isPrefix() ? box.text() + "*" : box.text();
-    List<Query> parts =
-        Arrays.stream(text.split("(?<=\\*)\\s+")).map(words -> match(box.field(), words)).toList();
-    return parts.size() == 1 ? parts.getFirst() : Query.and(parts);
+    for (MatchResult piece : OPERATOR.matcher(text).results().toList()) {
+      String phrase = piece.group("phrase");
+      (piece.group().startsWith("-") ? excluded : wanted)
+          .add(
+              phrase == null
+                  ? match(box.field(), piece.group("word"))
+                  : Query.phrase(box.field(), phrase));
+    }
+    // Only the last word of a match can be a prefix, so each "word*" ends one.
+    Arrays.stream(OPERATOR.matcher(text).replaceAll("").split("(?<=\\*)\\s+"))
+        .filter(words -> !words.isBlank())
+        .forEach(words -> wanted.add(match(box.field(), words.strip())));
+    if (wanted.isEmpty()) {
+      return Query.not(Query.all());
+    }
+    excluded.forEach(query -> wanted.add(Query.not(query)));
+    return wanted.size() == 1 ? wanted.getFirst() : Query.and(wanted);
   }
 
   private static Query match(String field, String words) {

@@ -179,6 +179,9 @@ class ImTerminalTest {
       ida.type("hello");
       ida.awaitShown("#2 ida: hello");
       assertThat(old.im.search("ida", "hello", 5).hits()).hasSize(1);
+      assertThat(old.im.search("ida", "\"hello\" -absent", 5).hits()).hasSize(1);
+      assertThat(old.im.search("ida", "hel* -hello", 5).hits()).isEmpty();
+      assertThat(old.im.search("ida", "-hello", 5).hits()).isEmpty();
       assertThat(old.im.searchWhileTyping("ida", "hel", 5).hits()).hasSize(1);
       ida.type("/history 1");
       ida.type("/recall 2");

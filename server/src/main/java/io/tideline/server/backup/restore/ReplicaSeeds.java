@@ -120,7 +120,8 @@ public final class ReplicaSeeds {
       String problem =
           switch (outcome) {
             case Broadcast.Answered<SeedReplicaResponse> answered -> answered.answer().getProblem();
-            case Broadcast.Failed<SeedReplicaResponse> failed -> failed.why();
+            case Broadcast.Failed<SeedReplicaResponse> failed ->
+                failed.why() + " (" + failed.status().getCode() + ")";
           };
       if (problem.isEmpty()) {
         lacking.remove(outcome.node());

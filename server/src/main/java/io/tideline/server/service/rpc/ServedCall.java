@@ -129,6 +129,7 @@ public final class ServedCall<Q> {
   public Reply run() throws Exception {
     return work(
         () -> {
+          context.refuseIfExpired();
           context.refuseIfOver();
           return method.handle(request(), context);
         });

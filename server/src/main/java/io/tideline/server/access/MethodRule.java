@@ -33,29 +33,6 @@ public final class MethodRule {
   /** Where requests name their store; the first that a request has counts. */
   private static final List<String> STORE_FIELDS = List.of("store", "inbox_store", "name");
 
-  /** Whatever else there is, or will be, is refused to end users before its request is read. */
-  private static final Set<String> FOR_USERS =
-      Set.of(
-          "AccessService/DescribeCaller",
-          "StoreService/DescribeStore",
-          "TimelineService/Get",
-          "TimelineService/Scan",
-          "TimelineService/Latest",
-          "TimelineService/Heads",
-          "TimelineService/ListTimelines",
-          "TimelineService/ListConversations",
-          "TimelineService/Sync",
-          "TimelineService/Tail",
-          "MetaService/GetMeta",
-          "MetaService/BatchGetMeta",
-          "MetaService/ListMeta",
-          "CursorService/CommitCursors",
-          "CursorService/SetCursors",
-          "CursorService/TailCursors",
-          "CursorService/GetCursors",
-          "CursorService/ListCursors",
-          "CursorService/CountUnread");
-
   private final String name;
   private final Audience audience;
   private final Need need;
@@ -63,14 +40,26 @@ public final class MethodRule {
   private final boolean isForUsers;
   private final boolean isTail;
 
-  private MethodRule(
-      String name, Audience audience, Need need, @Nullable FieldDescriptor storeField) {
+  private MethodRule(String name, Audience audience) {
     this.name = name;
     this.audience = audience;
+    this.need = Need.NEED_IDENTITY;
+    this.storeField = null;
+    this.isForUsers = false;
+    this.isTail = false;
+  }
+
+  private MethodRule(
+      String name,
+      Descriptors.MethodDescriptor method,
+      Need need,
+      @Nullable FieldDescriptor storeField) {
+    this.name = name;
+    this.audience = Audience.ACCOUNTS;
     this.need = need;
     this.storeField = storeField;
-    this.isForUsers = FOR_USERS.contains(name);
-    this.isTail = name.equals("TimelineService/Tail") || name.equals("CursorService/TailCursors");
+    this.isForUsers = method.getOptions().getExtension(NeedsOption.forEndUsers);
+    this.isTail = need == Need.NEED_READ && method.isServerStreaming();
   }
 
   /**
@@ -83,13 +72,13 @@ public final class MethodRule {
     String name =
         service.substring(service.lastIndexOf('.') + 1) + "/" + method.getBareMethodName();
     if (service.startsWith("tideline.internal.")) {
-      return new MethodRule(name, Audience.NODES, Need.NEED_IDENTITY, null);
+      return new MethodRule(name, Audience.NODES);
     }
     if (service.equals("grpc.health.v1.Health")) {
-      return new MethodRule(name, Audience.ANYBODY, Need.NEED_IDENTITY, null);
+      return new MethodRule(name, Audience.ANYBODY);
     }
     if (REFLECTION.contains(service)) {
-      return new MethodRule(name, Audience.ACCOUNTS, Need.NEED_IDENTITY, null);
+      return new MethodRule(name, Audience.ACCOUNTS);
     }
     if (method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier proto) {
       return of(name, proto.getMethodDescriptor());
@@ -101,9 +90,9 @@ public final class MethodRule {
     Need need = method.getOptions().getExtension(NeedsOption.needs);
     return switch (need) {
       case NEED_READ, NEED_APPEND, NEED_EDIT, NEED_MANAGE, NEED_ANY_RIGHT ->
-          new MethodRule(name, Audience.ACCOUNTS, need, storeField(method));
+          new MethodRule(name, method, need, storeField(method));
       case NEED_MONITOR, NEED_OPERATE, NEED_SECURE, NEED_IDENTITY ->
-          new MethodRule(name, Audience.ACCOUNTS, need, null);
+          new MethodRule(name, method, need, null);
       case NEED_UNSPECIFIED, UNRECOGNIZED ->
           throw new IllegalArgumentException(
               method.getFullName()

@@ -1,6 +1,10 @@
 package io.tideline.server.slowlog;
 
-import java.util.Set;
+import com.google.protobuf.DescriptorProtos.MethodOptions;
+import io.grpc.MethodDescriptor;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import io.tideline.proto.v1.Need;
+import io.tideline.proto.v1.NeedsOption;
 
 /** Which threshold of the slow log applies to a method. */
 public enum CallKind {
@@ -9,49 +13,32 @@ public enum CallKind {
   /** Administration, which often waits by design. */
   NEVER_SLOW;
 
-  private static final Set<String> WRITES =
-      Set.of(
-          "TimelineService/Append",
-          "TimelineService/BatchAppend",
-          "TimelineService/FanOut",
-          "TimelineService/Put",
-          "TimelineService/Trim",
-          "TimelineService/Update",
-          "TimelineService/Recall",
-          "TimelineService/Delete",
-          "TimelineService/DeleteTimeline",
-          "MetaService/PutMeta",
-          "MetaService/BatchPutMeta",
-          "MetaService/UpdateMeta",
-          "MetaService/DeleteMeta",
-          "CursorService/CommitCursors",
-          "CursorService/SetCursors",
-          "HistoryService/LoadTimelines",
-          "ReplicaService/Write");
-
-  /** Services, whose other methods are reads, and single methods. */
-  private static final Set<String> READS =
-      Set.of(
-          "TimelineService",
-          "MetaService",
-          "CursorService",
-          "CursorPageService",
-          "NodeConversationService",
-          "SearchService/SearchMessages",
-          "SearchService/SearchMeta",
-          "SearchService/Aggregate",
-          "PartitionSearchService/SearchPartition");
-
-  /**
-   * Of a method with one reply.
-   *
-   * @param method for example "TimelineService/Append"
-   */
-  public static CallKind of(String method) {
-    if (WRITES.contains(method)) {
-      return WRITE;
+  /** Of a method with one reply, as its proto says. */
+  public static CallKind of(MethodDescriptor<?, ?> method) {
+    if (!(method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier proto)) {
+      throw new IllegalArgumentException(method.getFullMethodName() + " is not of a proto");
     }
-    String service = method.substring(0, method.indexOf('/') + 1).replace("/", "");
-    return READS.contains(method) || READS.contains(service) ? READ : NEVER_SLOW;
+    MethodOptions options = proto.getMethodDescriptor().getOptions();
+    return switch (options.getExtension(NeedsOption.timedAs)) {
+      case TIMED_AS_READ -> READ;
+      case TIMED_AS_WRITE -> WRITE;
+      case TIMED_AS_UNSPECIFIED, UNRECOGNIZED -> of(options.getExtension(NeedsOption.needs));
+    };
+  }
+
+  private static CallKind of(Need need) {
+    return switch (need) {
+      case NEED_READ -> READ;
+      case NEED_APPEND, NEED_EDIT -> WRITE;
+      case NEED_MANAGE,
+          NEED_MONITOR,
+          NEED_OPERATE,
+          NEED_SECURE,
+          NEED_ANY_RIGHT,
+          NEED_IDENTITY,
+          NEED_UNSPECIFIED,
+          UNRECOGNIZED ->
+          NEVER_SLOW;
+    };
   }
 }

@@ -11,6 +11,7 @@ import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
 import com.google.protobuf.Descriptors;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
+import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.FanOutRequest;
 import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.NeedsOption;
@@ -26,6 +27,20 @@ final class MethodRuleTest {
     assertThat(rule.need()).isEqualTo(Need.NEED_APPEND);
     assertThat(rule.storeOf(FanOutRequest.newBuilder().setInboxStore("in").build()))
         .isEqualTo("in");
+  }
+
+  @Test
+  void onlyAMethodWithTheOptionIsForEndUsers() {
+    assertThat(MethodRule.of(TimelineServiceGrpc.getScanMethod()).isForUsers()).isTrue();
+    assertThat(MethodRule.of(TimelineServiceGrpc.getBatchReadMethod()).isForUsers()).isFalse();
+    assertThat(MethodRule.of(TimelineServiceGrpc.getMultiplexMethod()).isForUsers()).isFalse();
+  }
+
+  @Test
+  void tailsAreTheStreamsThatRead() {
+    assertThat(MethodRule.of(TimelineServiceGrpc.getTailMethod()).isTail()).isTrue();
+    assertThat(MethodRule.of(CursorServiceGrpc.getTailCursorsMethod()).isTail()).isTrue();
+    assertThat(MethodRule.of(TimelineServiceGrpc.getScanMethod()).isTail()).isFalse();
   }
 
   @Test

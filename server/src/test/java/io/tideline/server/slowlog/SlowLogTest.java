@@ -7,7 +7,13 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.grpc.MethodDescriptor;
+import io.tideline.proto.internal.v1.CursorPageServiceGrpc;
+import io.tideline.proto.internal.v1.NodeConversationServiceGrpc;
+import io.tideline.proto.internal.v1.PartitionSearchServiceGrpc;
+import io.tideline.proto.internal.v1.ReplicaServiceGrpc;
+import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.CursorServiceGrpc;
+import io.tideline.proto.v1.HistoryServiceGrpc;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.SlowCall;
@@ -59,7 +65,7 @@ final class SlowLogTest {
   @Test
   void eachKindHasItsLiveThreshold() {
     CallWatch watch = log.watch(CallKind.READ);
-    CallWatch admin = log.watch(CallKind.of("AdminService/CompactStore"));
+    CallWatch admin = log.watch(CallKind.of(AdminServiceGrpc.getCompactStoreMethod()));
     now = 199;
     assertThat(log.isSlow(CallKind.READ, watch)).isFalse();
     now = 200;
@@ -75,18 +81,30 @@ final class SlowLogTest {
 
   @Test
   void methodsThatNeedMoreThanReadAreWrites() {
-    List<MethodRule> rules =
+    List<MethodDescriptor<?, ?>> methods =
         Stream.of(
                 TimelineServiceGrpc.getServiceDescriptor(),
                 MetaServiceGrpc.getServiceDescriptor(),
                 CursorServiceGrpc.getServiceDescriptor())
             .flatMap(service -> service.getMethods().stream())
             .filter(method -> method.getType() == MethodDescriptor.MethodType.UNARY)
-            .map(MethodRule::of)
-            .filter(rule -> rule.need() != Need.NEED_READ)
+            .filter(method -> MethodRule.of(method).need() != Need.NEED_READ)
             .toList();
 
-    assertThat(rules).isNotEmpty().allMatch(rule -> CallKind.of(rule.name()) == CallKind.WRITE);
+    assertThat(methods).isNotEmpty().allMatch(method -> CallKind.of(method) == CallKind.WRITE);
+  }
+
+  @Test
+  void loadsAndWhatNodesDoForCallsAreTimedByTheirOption() {
+    assertThat(CallKind.of(HistoryServiceGrpc.getLoadTimelinesMethod())).isEqualTo(CallKind.WRITE);
+    assertThat(CallKind.of(ReplicaServiceGrpc.getWriteMethod())).isEqualTo(CallKind.WRITE);
+    assertThat(CallKind.of(ReplicaServiceGrpc.getHashMethod())).isEqualTo(CallKind.NEVER_SLOW);
+    assertThat(
+            List.of(
+                CallKind.of(CursorPageServiceGrpc.getReadCursorsMethod()),
+                CallKind.of(NodeConversationServiceGrpc.getSummarizeMethod()),
+                CallKind.of(PartitionSearchServiceGrpc.getSearchPartitionMethod())))
+        .containsOnly(CallKind.READ);
   }
 
   @Test

@@ -34,7 +34,8 @@ public record ServedMethod<Q>(
       boolean isRepeatable,
       @Nullable RefusalDelay refusalDelay) {
     String name = MethodRule.of(method).name();
-    return new ServedMethod<>(name, CallKind.of(name), reader, handler, isRepeatable, refusalDelay);
+    return new ServedMethod<>(
+        name, CallKind.of(method), reader, handler, isRepeatable, refusalDelay);
   }
 
   Reply handle(Q request, CallContext context) throws Exception {

@@ -112,6 +112,8 @@ class MixedVersionsIT {
                     assertThat(InProcessCli.run(0, command))
                         .contains("HEALTHY: 3 of 3", "waiting for node-1 (supports 0.2)"));
       }
+      assertThat(InProcessCli.run(1, "job list --endpoint 127.0.0.1:" + ports.get(2).grpc()))
+          .contains("node-1 are missing: its version is too old");
       assertThatThrownBy(client.admin()::finalizeUpgrade)
           .hasMessageContaining("node-1 supports only version 0.2");
 

@@ -37,6 +37,7 @@ class ArchitectureTest {
       new ClassFileImporter()
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
           .withImportOption(location -> !location.contains("-tests.jar"))
+          .withImportOption(location -> !location.contains("/io/tideline/ci/"))
           // Generated, and half of all code.
           .withImportOption(location -> !location.contains("/io/tideline/proto/"))
           .importPackages("io.tideline");

@@ -15,7 +15,7 @@ const ALL_LOOKS = [
   { colorScheme: "dark", width: 360 },
   { colorScheme: "light", width: 1440 },
 ];
-const LOOKS = process.env.LOOKS === "two" ? ALL_LOOKS.slice(-2) : ALL_LOOKS;
+const LOOKS = process.env.TIER === "gate" ? ALL_LOOKS.slice(-2) : ALL_LOOKS;
 
 export function launch() {
   return chromium.launch({ executablePath: CHROMIUM, args: ["--disable-gpu", "--disable-quic"] });

@@ -6,7 +6,7 @@ import { after, before, test } from "node:test";
 import { inspect, launch, loaded, newPage, signIn } from "./browser.mjs";
 import { Cluster } from "./cluster.mjs";
 
-const { MODE, NODES, PAGES, CHAT_LOGS } = process.env;
+const { MODE, NODES, PAGES, TIER, CHAT_LOGS } = process.env;
 
 const files = readdirSync("pages").filter((file) => new RegExp(PAGES).test(file));
 const suites = await Promise.all(files.sort().map((file) => import(`./pages/${file}`)));
@@ -59,4 +59,4 @@ function consoleTest(name, body) {
 }
 
 for (const suite of suites) suite.default?.(consoleTest, cluster);
-for (const suite of suites) suite.disruptive?.(consoleTest, cluster);
+if (TIER !== "gate") for (const suite of suites) suite.disruptive?.(consoleTest, cluster);

@@ -3,10 +3,11 @@ import { mkdirSync } from "node:fs";
 import { byKeyboard } from "../browser.mjs";
 
 export default function (test) {
-  test("without a target, the page says how to set one", async ({ open }) => {
+  test("without a target, the page says how to set one", async ({ open, inspect }) => {
     const page = await open("backups", { as: "viewer" });
     await page.getByRole("heading", { name: "Set a target" }).waitFor();
     assert.equal(await page.getByRole("button", { name: "Back up now" }).count(), 0);
+    await inspect(page, "backups-none");
   });
 }
 

@@ -228,7 +228,7 @@ class BatchingAppenderTest {
   }
 
   /** What it has on its way to a node that does not answer is not counted against the others. */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aStoreThatHangsHoldsUpNoOther() throws Exception {
     server.faults().always("BatchAppend", Fault::hang);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * killed once, writes: at the end every conversation and every inbox holds exactly what the log
  * says.
  */
-@Tag("slow")
+@Tag("long")
 class ChatLogKillIT {
 
   private static final boolean FULL = "full".equals(System.getProperty("tideline.scale"));
@@ -37,7 +37,6 @@ class ChatLogKillIT {
 
   @RegisterExtension final Nodes nodes = new Nodes();
 
-  @Tag("long")
   @Test
   void theEnglishLogSurvivesKills() {
     survivesKills(sized(ChatLog.Source.UBUNTU_IRC));
@@ -48,7 +47,6 @@ class ChatLogKillIT {
     survivesKills(sized(ChatLog.Source.KDCONV));
   }
 
-  @Tag("long")
   @Test
   void aSeaOfTinyConversationsSurvivesKills() {
     survivesKills(sized(ChatLog.Source.UBUNTU_PAIRS));

@@ -38,27 +38,26 @@ final class ConsoleIT {
   @Test
   @Tag("long")
   void open() throws IOException {
-    passTests("open", "all", NODES, PAGES);
+    passTests("open", "long", NODES, PAGES);
   }
 
   @Test
   void theMenuOfAnOpenNode() throws IOException {
-    passTests("open", "two", "1", "menu");
+    passTests("open", "gate", "1", "menu");
   }
 
   @Test
   void secured() throws IOException {
-    passTests("secured", "two", NODES, PAGES);
+    passTests("secured", "gate", NODES, PAGES);
   }
 
   @Test
   @Tag("long")
-  void securedInAllLooks() throws IOException {
-    passTests("secured", "all", NODES, PAGES);
+  void securedInAllLooksAndWithStoppedNodes() throws IOException {
+    passTests("secured", "long", NODES, PAGES);
   }
 
-  private void passTests(String mode, String looks, String nodes, String chosen)
-      throws IOException {
+  private void passTests(String mode, String tier, String nodes, String chosen) throws IOException {
     Programs programs = new Programs(directory, PATIENCE);
     programs.requireNodeJs(NODE_JS_VERSION_MIN);
     String chromium = programs.requireChromium();
@@ -73,8 +72,8 @@ final class ConsoleIT {
         Map.of(
             "MODE",
             mode,
-            "LOOKS",
-            looks,
+            "TIER",
+            tier,
             "NODES",
             nodes,
             "PAGES",

@@ -75,6 +75,7 @@ class LoadTest {
 
   @ParameterizedTest
   @EnumSource(names = {"DENSE", "MONOTONIC", "MANUAL"})
+  @Tag("long")
   void aCopyAnswersAsItsSourceCatchesUpAndGoesOn(SequenceMode mode) {
     SplittableRandom random = Seed.random("LoadTest");
     String source = create(spec("source", mode));

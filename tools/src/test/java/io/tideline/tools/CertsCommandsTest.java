@@ -353,6 +353,7 @@ class CertsCommandsTest {
   }
 
   @Test
+  @Tag("long")
   void aNodeMustHaveACertificateForTheHostThatIsCalled() throws Exception {
     Instant now = Instant.now();
     Duration life = CertificateAuthority.CERTIFICATE_LIFE;

@@ -746,7 +746,7 @@ class RealNodeTest {
             .toArray(String[]::new));
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void inspectAndDoctorFindDamageInAStoppedNode() throws IOException {
     run(ExitCode.OK, "import", chatLog(300).toString(), "-o", "json");

@@ -119,6 +119,7 @@ class CopyTest {
   }
 
   @Test
+  @Tag("long")
   void differencesThatDoNotFitIntoMemoryAreReadAgain() {
     var _ = copied("heavy");
     TimelineKey first = TimelineKey.of("heavy", 0L, "files");

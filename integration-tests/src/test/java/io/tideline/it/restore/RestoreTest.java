@@ -257,6 +257,7 @@ final class RestoreTest {
   }
 
   @Test
+  @Tag("long")
   void anErasureOutlastsFullRestoresOfOlderBackupsHereAndElsewhere() throws Exception {
     String offsite = own.resolve("offsite").toString();
     List<Fact> neighbours;

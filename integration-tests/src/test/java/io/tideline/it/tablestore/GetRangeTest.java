@@ -39,6 +39,7 @@ final class GetRangeTest {
   }
 
   @Test
+  @Tag("long")
   void aClusterAnswersTheSameOrFails() throws Exception {
     try (GatewayNodes nodes = GatewayNodes.start(directory, 3)) {
       compareRandomRanges(nodes, nodes.newClient(2, GatewayNodes.INSTANCE), 25);

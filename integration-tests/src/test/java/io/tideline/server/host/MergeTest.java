@@ -98,7 +98,7 @@ class MergeTest {
   }
 
   /** The node that merges them stops after each step; whoever leads the catalog sees to it. */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aMergeThatIsLeftByItsNodeIsGivenUpOrCarriedOut() throws Exception {
     for (int sealed = 0; sealed <= 2; sealed++) {
@@ -148,7 +148,7 @@ class MergeTest {
   }
 
   /** It has the sealed partitions, or copies them from the others, which keep them for it. */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aNodeThatWasAwayOrHasLostItsDiskMakesTheMergedPartitionLater() throws Exception {
     for (boolean isWiped : new boolean[] {false, true}) {
@@ -171,7 +171,7 @@ class MergeTest {
     }
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void withoutAllCopiesNothingIsMergedAndWritersGoOn() throws Exception {
     cluster.stop(2);

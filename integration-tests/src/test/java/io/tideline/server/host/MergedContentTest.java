@@ -329,7 +329,7 @@ final class MergedContentTest {
   }
 
   /** They take no writes, so not their options either; the merged partition has them. */
-  @Tag("slow")
+  @Tag("long")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aStoreIsAlteredAndOpenedWhileItsPartitionsAreSealed(boolean isOpened) throws Exception {

@@ -83,7 +83,7 @@ class MoveTest {
   }
 
   /** What it had is deleted, not used again, and it counts as another member. */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void theCopyOfASilentNodeIsMadeElsewhereAndReturnsOnlyWhenTheNodeIsBack() throws Exception {
     start();
@@ -126,7 +126,7 @@ class MoveTest {
   }
 
   /** As between the second and the third copy of a store that grows. */
-  @Tag("slow")
+  @Tag("long")
   @ParameterizedTest
   @EnumSource
   void ofTwoCopiesOneGoesOnWhenTheOtherHasLostItsDisk(Meanwhile meanwhile) throws Exception {

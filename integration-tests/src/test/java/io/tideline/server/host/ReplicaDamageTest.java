@@ -88,6 +88,7 @@ final class ReplicaDamageTest {
   }
 
   @Test
+  @Tag("long")
   void anErasureWaitsForADiskThatDoesNotAnswerForAWhile() throws Exception {
     HostSettings settings = HostFixture.settings(DIRECTORY);
     FaultFileSystem disk = flushedTimelines(settings);
@@ -113,7 +114,7 @@ final class ReplicaDamageTest {
         .walk(frames -> frames.anyMatch(frame -> frame.getClassName().endsWith(".Excision")));
   }
 
-  @Tag("slow") // It is waited for.
+  @Tag("long") // It is waited for.
   @Test
   void aSectorThatStaysUnreadableIsOfOnePartition() throws Exception {
     HostSettings settings = HostFixture.settings(DIRECTORY);

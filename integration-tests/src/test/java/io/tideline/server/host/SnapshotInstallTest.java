@@ -238,7 +238,7 @@ class SnapshotInstallTest {
     return new FaultRule(Fault.IO_ERROR, Set.of(operation), paths, 1, 1);
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aMemberWithAnEmptyDiskGetsEverythingBackWhileTheOthersWriteFlushAndCompact()
       throws Exception {

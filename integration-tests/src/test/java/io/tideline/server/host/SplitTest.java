@@ -126,7 +126,7 @@ class SplitTest {
   }
 
   /** It must not be taken for one that lost its disk: that needs word from all others. */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aNodeThatMissedTwoSplitsInARowMakesAMajorityAtOnce() throws Exception {
     try (ClusterFixture cluster = new ClusterFixture(directory, 3, new RealFileSystem())) {

@@ -264,7 +264,7 @@ final class ClusterGrowthTest {
   }
 
   /** It needs files of the catalog, and has yet to hear of the node that offers them. */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aNodeThatWasAwayStartsThoughOneLeadsThatHasJoinedMeanwhile() throws Exception {
     returnAfterTwoHaveJoined();
@@ -310,7 +310,7 @@ final class ClusterGrowthTest {
   }
 
   /** What it lacks of the split is made without it. Another node votes on the catalog for it. */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void copiesOfAPartitionThatWasSplitWithoutALostNodeAreMadeElsewhere() throws Exception {
     try (TestCluster cluster =
@@ -348,7 +348,7 @@ final class ClusterGrowthTest {
   }
 
   /** Its log does not know the parts that it had made, and nobody has what they were made of. */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aNodeThatEndedWhileItSplitAPartitionMayReturnWhenTheOthersHaveForgottenIt()
       throws Exception {
@@ -401,7 +401,7 @@ final class ClusterGrowthTest {
   }
 
   /** The labels begin the catalog's list of nodes: they must find themselves on it. */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void configuredNodesThatSayWhereTheyAreStartAgain() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 3, null, "node.zone=a")) {
@@ -420,7 +420,7 @@ final class ClusterGrowthTest {
     }
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void theOnlyCopyMovesWhenItsNodeIsDrained() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 1)) {

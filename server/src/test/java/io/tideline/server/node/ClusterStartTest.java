@@ -70,7 +70,7 @@ class ClusterStartTest {
    * The one that is up to date leads and can commit nothing before the other has copied its
    * catalog, and both are only starting.
    */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aMajorityStartsThoughOneOfItNeedsASnapshotOfTheCatalogFromTheOther() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 3)) {
@@ -102,7 +102,7 @@ class ClusterStartTest {
     }
   }
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aNodeThatOnlyNamesItselfAmongTheMembersIsToldToJoin() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 1)) {

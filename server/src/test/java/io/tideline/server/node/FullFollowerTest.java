@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * A follower whose disk has no room for tables, while its log has: that may be a disk of its own.
  */
-@Tag("slow")
+@Tag("long")
 class FullFollowerTest {
 
   private static final Duration LONG = Duration.ofSeconds(60);

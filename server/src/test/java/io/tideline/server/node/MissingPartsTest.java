@@ -258,7 +258,7 @@ final class MissingPartsTest {
   }
 
   /** The catalog has no list of nodes then, and knows the member by its last disk. */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aFounderRejoinsAlsoWithAnAddressToJoin() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 3)) {
@@ -280,6 +280,7 @@ final class MissingPartsTest {
 
   /** Meanwhile the member has voted and acknowledged with what it copied from the others. */
   @Test
+  @Tag("long")
   void aDirectoryThatWasNotMountedForOneStartIsAnOldCopy() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 3)) {
       Path third = directory.resolve("n3");

@@ -298,6 +298,7 @@ final class TableDamageTest {
    * away when the others wanted to be repaired, so they try again only later.
    */
   @Test
+  @Tag("long")
   void noGoodCopyGoesWhileOthersAreDamaged() throws Exception {
     ListAppender<ILoggingEvent> repairs = new ListAppender<>();
     Logger parent = (Logger) LoggerFactory.getLogger("io.tideline.server.partition");

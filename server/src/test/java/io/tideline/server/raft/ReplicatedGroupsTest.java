@@ -415,6 +415,7 @@ final class ReplicatedGroupsTest {
   /** The member that is gone is a process of its own, so that it cannot say good-bye. */
   @ParameterizedTest
   @EnumSource(Gone.class)
+  @Tag("long")
   void groupsElectAnewWithinSecondsWhenTheirLeaderIsGone(Gone how) throws Exception {
     int groups = 30;
     List<InetSocketAddress> addresses = FreePorts.takeAddresses(3);
@@ -462,6 +463,7 @@ final class ReplicatedGroupsTest {
    */
   @ParameterizedTest
   @CsvSource({"30, 0", "3, 200"})
+  @Tag("long")
   void groupsElectAtOnceWhenTheProcessOfTheirLeaderHasEnded(int groups, int forceMillis)
       throws Exception {
     Duration timeout = Duration.ofSeconds(60);

@@ -234,6 +234,7 @@ final class ClusterBackupTest {
   }
 
   @Test
+  @Tag("long")
   void b5AnotherReplicaTakesOverFromANodeThatStops() throws Exception {
     Set<Long> ids = Set.copyOf(createStore("kept", 3));
     // Else the stop may cause an election, during which n1 is no replica to copy.

@@ -354,7 +354,7 @@ final class ListConversationsTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("long")
   void prefixOfTooManyTimelinesIsRefused() {
     appendAll(sessions, 100_000, i -> pair("many", "s" + i), said("bob", "hello"));
     assertThat(sessions.page(sessionsOf("many").setLimit(5)).getConversationsList()).hasSize(5);

@@ -24,7 +24,7 @@ final class HeatCallsTest {
 
   @TempDir private Path directory;
 
-  @Tag("slow")
+  @Tag("long")
   @Test
   void anyNodeShowsWhatFollowersServedAndNamesSilentNodes() throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 3, null, "partition.split_load=100")) {

@@ -143,6 +143,7 @@ final class RangesTest {
   }
 
   @Test
+  @Tag("long")
   void aClusterAddsUpItsNodesAndNamesTheSilent(@TempDir Path directory) throws Exception {
     try (TestCluster cluster = TestCluster.start(directory, 3)) {
       TestNode asked = cluster.node(0);

@@ -144,7 +144,7 @@ final class SearchBoxTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("long")
   void noTextFailsInAnyKindOfField() {
     long seed = Long.getLong("seed", 1);
     Random random = new Random(seed);

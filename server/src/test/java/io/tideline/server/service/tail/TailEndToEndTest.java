@@ -596,7 +596,7 @@ final class TailEndToEndTest {
   }
 
   /** Nothing is new there, while its readers could have it from the others. */
-  @Tag("slow")
+  @Tag("long")
   @Test
   void aTailEndsOnANodeWhosePartitionStandsStillWhileOthersGoOn() throws Exception {
     List<GatedFileSystem> disks =

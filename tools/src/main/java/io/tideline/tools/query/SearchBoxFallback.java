@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 public final class SearchBoxFallback {
   /** A phrase, or a phrase or word that is excluded. */
   private static final Pattern OPERATOR =
-      Pattern.compile("(?<!\\S)(?:-?\"(?<phrase>[^\"]+)\"\\*?|-(?<word>\\S+))");
+      Pattern.compile("(?<!\\S)(?:-?\"(?<phrase>[^\"]+)\"|-(?!-)(?<word>\\S+))");
 
   private SearchBoxFallback() {}
 
@@ -55,8 +55,10 @@ public final class SearchBoxFallback {
   private static Query matches(Query.SearchBox box) {
     List<Query> wanted = new ArrayList<>();
     List<Query> excluded = new ArrayList<>();
-    String text = box.isPrefix() ? box.text() + "*" : box.text();
+    String text = box.text();
+    boolean isPrefix = box.isPrefix();
     for (MatchResult piece : OPERATOR.matcher(text).results().toList()) {
+      isPrefix &= piece.end() < text.length();
       String phrase = piece.group("phrase");
       (piece.group().startsWith("-") ? excluded : wanted)
           .add(
@@ -64,8 +66,9 @@ public final class SearchBoxFallback {
                   ? match(box.field(), piece.group("word"))
                   : Query.phrase(box.field(), phrase));
     }
+    String plain = OPERATOR.matcher(text).replaceAll("") + (isPrefix ? "*" : "");
     // Only the last word of a match can be a prefix, so each "word*" ends one.
-    Arrays.stream(OPERATOR.matcher(text).replaceAll("").split("(?<=\\*)\\s+"))
+    Arrays.stream(plain.split("(?<=\\*)\\s+"))
         .filter(words -> !words.isBlank())
         .forEach(words -> wanted.add(match(box.field(), words.strip())));
     if (wanted.isEmpty()) {

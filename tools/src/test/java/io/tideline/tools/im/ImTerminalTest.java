@@ -182,6 +182,8 @@ class ImTerminalTest {
       assertThat(old.im.search("ida", "\"hello\" -absent", 5).hits()).hasSize(1);
       assertThat(old.im.search("ida", "hel* -hello", 5).hits()).isEmpty();
       assertThat(old.im.search("ida", "-hello", 5).hits()).isEmpty();
+      assertThat(old.im.search("ida", "--hello", 5).hits()).hasSize(1);
+      assertThat(old.im.searchWhileTyping("ida", "hello -h", 5).hits()).hasSize(1);
       assertThat(old.im.searchWhileTyping("ida", "hel", 5).hits()).hasSize(1);
       ida.type("/history 1");
       ida.type("/recall 2");

@@ -2,6 +2,7 @@ package io.tideline.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.grpc.Status;
 import io.tideline.client.IdentifierType;
@@ -177,7 +178,24 @@ class FailpointIT {
   private int guests;
 
   @Test
-  void whateverANodeWasDoingWhenItEndedIsCarriedOutOrUndone() throws Exception {
+  void splitsAndMergesAreCarriedOutOrUndone() throws Exception {
+    takeAll(STEPS.stream().takeWhile(step -> step.change() != Change.MOVE));
+  }
+
+  /** Two splits come first, because two of the later steps merge neighbours. */
+  @Test
+  void movesAndTheOtherStepsAreCarriedOutOrUndone() throws Exception {
+    takeAll(
+        Stream.concat(
+            at(Failpoint.SPLIT_PLANNED, Change.SPLIT, ASKED),
+            STEPS.stream().dropWhile(step -> step.change() != Change.MOVE)));
+  }
+
+  /** {@code -Dtideline.failpoint=SPLIT_} chooses those whose names begin so. */
+  private void takeAll(Stream<Step> all) throws Exception {
+    String only = System.getProperty("tideline.failpoint", "");
+    List<Step> steps = all.filter(step -> step.point().name().startsWith(only)).toList();
+    assumeFalse(steps.isEmpty(), "no step of this test begins with " + only);
     start();
     try (TidelineClient client = client();
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -194,7 +212,7 @@ class FailpointIT {
       Map<String, KeyedWriter.Ack> acks = new TreeMap<>();
       int number = 0;
       for (int round = 0; round < ROUNDS; round++) {
-        for (Step step : steps()) {
+        for (Step step : steps) {
           String name = "w" + number++;
           KeyedWriter writer = new KeyedWriter(client, name, TIMELINES, 400, new AtomicLong());
           Future<Void> writing = threads.submit(writer);
@@ -214,12 +232,6 @@ class FailpointIT {
       Indexes.assertAgreesWithRows(client, TIMELINES);
       assertEqualReplicas(client);
     }
-  }
-
-  /** {@code -Dtideline.failpoint=SPLIT_} chooses those whose names begin so. */
-  private static List<Step> steps() {
-    String only = System.getProperty("tideline.failpoint", "");
-    return STEPS.stream().filter(step -> step.point().name().startsWith(only)).toList();
   }
 
   private void start() throws IOException {

@@ -21,6 +21,7 @@ import io.tideline.proto.v1.ErasureServiceGrpc;
 import io.tideline.proto.v1.HistoryServiceGrpc;
 import io.tideline.proto.v1.MetaServiceGrpc;
 import io.tideline.proto.v1.RestoreServiceGrpc;
+import io.tideline.proto.v1.SearchMessagesRequest;
 import io.tideline.proto.v1.SearchServiceGrpc;
 import io.tideline.proto.v1.StoreServiceGrpc;
 import io.tideline.proto.v1.TimelineHead;
@@ -137,8 +138,16 @@ class LargestCallsIT {
   @Test
   void searchesThatPassManyLongNamesAreAnsweredOrRefusedByName() {
     LargestSearches.prepareLongNames(node.wire());
-    for (Message request : LargestSearches.overLongNames()) {
-      callInACrowd(SearchServiceGrpc.getSearchMessagesMethod(), request, MANY_AT_ONCE, () -> {});
+    for (SearchMessagesRequest request : LargestSearches.overLongNames()) {
+      Set<String> expected = new TreeSet<>(ExpectedOutcomes.inACrowd("SearchMessages"));
+      if (request.hasScope()) {
+        // The names that it finds exceed the 4 MiB of a scope.
+        expected.remove(ExpectedOutcomes.ANSWERED);
+        expected.add("TOO_LARGE");
+      }
+      assertThat(call(SearchServiceGrpc.getSearchMessagesMethod(), request, MANY_AT_ONCE, () -> {}))
+          .isSubsetOf(expected);
+      assertThat(node.isAlive()).isTrue();
     }
   }
 

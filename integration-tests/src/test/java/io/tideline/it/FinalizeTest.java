@@ -87,13 +87,13 @@ class FinalizeTest {
 
       cluster.start(2);
       assertThat(run(cluster.grpcAddress(2), "cluster finalize", ExitCode.OK))
-          .contains("Cluster version 0.4 is active.");
+          .contains("Cluster version 0.5 is active.");
 
       assertThat(client.search().messages(SearchSpec.builder("chat", BOX).build()).hits())
           .hasSize(1);
       assertThat(countAfterAnInsert(client, "after")).isEqualTo(2);
       assertThat(textField(client, "chat").folding()).isEqualTo(TextFolding.CASE);
-      assertThat(client.admin().finalizeUpgrade()).isEqualTo("0.4");
+      assertThat(client.admin().finalizeUpgrade()).isEqualTo("0.5");
       assertThat(run(endpoint, "cluster status", ExitCode.OK))
           .containsPattern("VERSION +0\\.4")
           .doesNotContain("UPGRADE");
@@ -119,7 +119,7 @@ class FinalizeTest {
     }
     try (TestNode node = TestNode.start(config, InstantSource.system());
         TidelineClient client = connect(endpoint(node))) {
-      assertThat(client.admin().versions().active()).isEqualTo("0.4");
+      assertThat(client.admin().versions().active()).isEqualTo("0.5");
       assertThat(identity(config)).content().startsWith("tideline-data 3\n");
       assertThat(countAfterAnInsert(client, "after")).isEqualTo(2);
     }
@@ -131,7 +131,7 @@ class FinalizeTest {
         TidelineClient client = connect(cluster.grpcAddress(0))) {
       createStores(client, 3);
 
-      assertThat(client.admin().versions().active()).isEqualTo("0.4");
+      assertThat(client.admin().versions().active()).isEqualTo("0.5");
       assertThat(textField(client, "chat").folding()).isEqualTo(TextFolding.DEFAULT);
       assertThat(countAfterAnInsert(client, "new")).isEqualTo(2);
     }

@@ -12,10 +12,12 @@ public enum ClusterVersion {
 
   V0_3(1, "0.3"),
 
-  V0_4(2, "0.4");
+  V0_4(2, "0.4"),
+
+  V0_5(3, "0.5");
 
   /** The newest that this program supports. */
-  public static final ClusterVersion NEWEST = V0_4;
+  public static final ClusterVersion NEWEST = V0_5;
 
   private final int number;
   private final String text;

@@ -27,7 +27,7 @@ public record FakeStores(Stores stores, VersionGate versions) {
           1,
           1,
           Set.of(),
-          ClusterNodes.newBuilder().setActiveVersion(ClusterVersion.V0_4.number()).build());
+          ClusterNodes.newBuilder().setActiveVersion(ClusterVersion.NEWEST.number()).build());
 
   /** Answers a method of {@link Partition} that writes. */
   public interface Writes {

@@ -147,6 +147,8 @@ tablestore:
 limits:
   # Largest encoded message, 1KiB to 3MiB. Large messages make large pages, batches and log entries.
   message_bytes_max: 1MiB
+  # Longest a search may take, because it holds a thread that others wait for. grpc.wait_ms_max limits it too.
+  search_ms_max: 10s # live
 
 memory:
   # All off-heap memory together; 0 = automatic: as much as -Xmx, at most a quarter of the machine.

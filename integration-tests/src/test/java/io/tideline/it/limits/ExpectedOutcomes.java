@@ -77,7 +77,7 @@ final class ExpectedOutcomes {
     outcomes.addAll(
         switch (method) {
           case "Tail", "TailCursors" -> Set.of("TOO_MANY_TAILS");
-          // The node gives a search ten seconds, of which it may have waited nearly all.
+          // The node limits the time of a search, of which it may have waited nearly all.
           case "SearchMessages", "SearchMeta", "Aggregate" ->
               Set.of("SEARCH_BUSY", "DEADLINE_EXCEEDED");
           default -> Set.<String>of();

@@ -71,7 +71,7 @@ class LargestCallsIT {
 
   private static final int MANY_AT_ONCE = 64;
 
-  /** So few that a lone search stays far below its ten seconds on a starved machine. */
+  /** So few that a lone search stays far below its time limit on a starved machine. */
   private static final int FEW_INDEXED = 200;
 
   private static final int LARGE_TIMELINES = FULL ? 700 : 60;
@@ -91,7 +91,11 @@ class LargestCallsIT {
   @BeforeEach
   void startNode() {
     // The calls of a crowd take turns, and the node must not give the last one up.
-    node = nodes.start(NodeConfig.defaults().with("grpc.wait_ms_max", 300_000));
+    node =
+        nodes.start(
+            NodeConfig.defaults()
+                .with("grpc.wait_ms_max", 300_000)
+                .with("limits.search_ms_max", 60_000));
   }
 
   @AfterEach

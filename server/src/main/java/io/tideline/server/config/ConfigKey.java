@@ -70,6 +70,7 @@ public enum ConfigKey {
   TABLESTORE_PORT("tablestore.port", "", TextForm.PORT.orEmpty()),
 
   MESSAGE_BYTES_MAX("limits.message_bytes_max", ConfigType.BYTES, 1 << 20, 1 << 10, 3 << 20),
+  SEARCH_MILLIS_MAX("limits.search_ms_max", ConfigType.MILLIS, 10_000, 100, 600_000),
 
   OFF_HEAP_BYTES("memory.off_heap_bytes", ConfigType.AUTO_BYTES, 0, 64L << 20, 1L << 40),
   MEMTABLE_POOL_BYTES("memory.memtable_pool_bytes", ConfigType.AUTO_BYTES, 0, 16L << 20, 1L << 40),
@@ -141,6 +142,7 @@ public enum ConfigKey {
           SLOW_WRITE,
           GRPC_WAIT,
           HTTP_ORIGINS,
+          SEARCH_MILLIS_MAX,
           ENGINE_COMPACTION_RATE,
           ENGINE_SCRUB_PERIOD,
           ENGINE_SCRUB_RATE,

@@ -54,6 +54,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -105,6 +106,7 @@ final class GrpcPort {
    */
   GrpcPort(
       NodeConfig config,
+      LongSupplier searchMillisMax,
       InetSocketAddress address,
       HttpPort http,
       ReplicaHost host,
@@ -180,6 +182,7 @@ final class GrpcPort {
             eraser,
             config.count(ConfigKey.MESSAGE_BYTES_MAX),
             config.count(ConfigKey.GRPC_CALLS_PER_CONNECTION),
+            searchMillisMax,
             info,
             host::logBytes,
             host::replayedEntries,

@@ -273,6 +273,7 @@ public final class TidelineServer implements AutoCloseable {
     GrpcPort grpc =
         new GrpcPort(
             config,
+            live.number(ConfigKey.SEARCH_MILLIS_MAX),
             grpcAddress,
             http,
             host,

@@ -255,6 +255,7 @@ public final class GrpcServices {
       Eraser eraser,
       int messageBytesMax,
       int callsPerConnection,
+      LongSupplier searchMillisMax,
       Supplier<NodeInfo> node,
       LongSupplier logBytes,
       LongSupplier replayedEntries,
@@ -307,7 +308,8 @@ public final class GrpcServices {
             TAILS_SHARE * runner.memory().limitBytes());
     ClusterNodes cluster = new ClusterNodes(catalog, localReplicas, members, peers);
     PartitionSearches searches =
-        new PartitionSearches(localReplicas, members, stores, runner.rightOfWay(), monotonic);
+        new PartitionSearches(
+            localReplicas, members, stores, runner.rightOfWay(), searchMillisMax, monotonic);
     MetaListing metas = new MetaListing(stores, forwarding, new MetaValidator(messages));
     Memberships memberships = new Memberships(metas, clock, door.membershipBytes());
     UserGate gate = new UserGate(catalog, stores, memberships, clock);

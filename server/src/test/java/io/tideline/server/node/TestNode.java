@@ -89,17 +89,21 @@ public final class TestNode implements AutoCloseable {
 
   /** Ports chosen by the machine, little memory, small files. */
   public static NodeConfig config(Path data) throws Exception {
-    return NodeConfig.defaults()
-        .with(
-            "node.data_directory=" + data,
-            "grpc.port=0",
-            "raft.port=0",
-            "http.port=0",
-            "memory.off_heap_bytes=128MiB",
-            "engine.memtable_bytes=4MiB",
-            "log.segment_bytes=4MiB",
-            "disk.reserve_bytes=1MiB",
-            "grpc.stop_grace_ms=1s");
+    return small(NodeConfig.defaults(), data).with("limits.search_ms_max=10m");
+  }
+
+  /** As {@link #config}, with the time limits of {@code base}. */
+  public static NodeConfig small(NodeConfig base, Path data) throws Exception {
+    return base.with(
+        "node.data_directory=" + data,
+        "grpc.port=0",
+        "raft.port=0",
+        "http.port=0",
+        "memory.off_heap_bytes=128MiB",
+        "engine.memtable_bytes=4MiB",
+        "log.segment_bytes=4MiB",
+        "disk.reserve_bytes=1MiB",
+        "grpc.stop_grace_ms=1s");
   }
 
   public TidelineServer server() {

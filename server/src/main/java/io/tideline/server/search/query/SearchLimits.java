@@ -98,8 +98,5 @@ public final class SearchLimits {
   /** Of all groups, as encoded: they must fit into a reply. */
   public static final int GROUP_BYTES_MAX = 3 << 20;
 
-  /** Of one search: it holds a thread that others wait for, and memory that writers do. */
-  public static final long MILLIS_MAX = 10_000;
-
   private SearchLimits() {}
 }

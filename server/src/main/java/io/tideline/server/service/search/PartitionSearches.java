@@ -51,6 +51,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /** PartitionSearchService: searches and describes the indexes of this node's replicas. */
 public final class PartitionSearches {
@@ -65,6 +66,7 @@ public final class PartitionSearches {
   private final Members members;
   private final Stores stores;
   private final SearchThreads threads;
+  private final LongSupplier millisMax;
   private final AtomicLong timeouts = new AtomicLong();
 
   public PartitionSearches(
@@ -72,11 +74,18 @@ public final class PartitionSearches {
       Members members,
       Stores stores,
       RightOfWay rightOfWay,
+      LongSupplier millisMax,
       MonotonicClock monotonic) {
     this.threads = new SearchThreads(rightOfWay, monotonic);
     this.localReplicas = localReplicas;
     this.members = members;
     this.stores = stores;
+    this.millisMax = millisMax;
+  }
+
+  /** The longest that a search which begins now may take. */
+  long millisMax() {
+    return millisMax.getAsLong();
   }
 
   /** As {@link SearchThreads#close}. */
@@ -110,7 +119,7 @@ public final class PartitionSearches {
     validate(request);
     PartitionDescriptor partition =
         store.partition(request.getPartitionId()).orElseThrow(() -> gone(request.getPartitionId()));
-    try (CallContext.Part part = context.part(SearchLimits.MILLIS_MAX)) {
+    try (CallContext.Part part = context.part(millisMax())) {
       CompiledSearch search = new CompiledSearch(request.getPlan());
       part.context().reserve(search.heapBytes());
       byte[] result =
@@ -235,8 +244,8 @@ public final class PartitionSearches {
   static Failure timedOut(long partitionId) {
     return Failure.of(
         ERROR_REASON_DEADLINE_EXCEEDED,
-        "partition %d was not searched within the deadline, which is at most %d ms; narrow the scope or the query, or keep the default order"
-            .formatted(partitionId, SearchLimits.MILLIS_MAX));
+        "partition %d was not searched within the deadline, which is at most the setting limits.search_ms_max; narrow the scope or the query, or keep the default order"
+            .formatted(partitionId));
   }
 
   /** The indexes of the replicas that run here. */

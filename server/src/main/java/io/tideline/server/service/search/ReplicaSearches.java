@@ -14,7 +14,6 @@ import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.Member;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.cluster.PeerCalls;
-import io.tideline.server.search.query.SearchLimits;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.error.CallErrors;
 import io.tideline.server.service.error.ErrorMapper;
@@ -186,7 +185,7 @@ public final class ReplicaSearches {
   }
 
   private Answer ask(Member node, Here here, Supplier<PartitionSearch> request, CallContext whole) {
-    try (CallContext.Part part = whole.part(SearchLimits.MILLIS_MAX)) {
+    try (CallContext.Part part = whole.part(whole.millisLeft())) {
       CallContext context = part.context();
       return new Answer(
           node,

@@ -194,7 +194,7 @@ public final class SearchCalls {
       long millis = asked.allowsPartial() ? left - (left / ANSWER_SHARE) : left;
       List<Failure> failures = new ArrayList<>();
       Reply reply;
-      try (CallContext.Part part = context.part(Math.min(millis, SearchLimits.MILLIS_MAX))) {
+      try (CallContext.Part part = context.part(Math.min(millis, ways.here().millisMax()))) {
         reply = search.answer(new Round(asked, failures, part.context()));
       } catch (FailureException | InvalidSearchException e) {
         if (isCurrent || !isOfSchema(CallErrors.toFailure(e).reason())) {

@@ -41,6 +41,7 @@ import io.tideline.proto.v1.PartitionCoverage;
 import io.tideline.proto.v1.PutRequest;
 import io.tideline.proto.v1.Query;
 import io.tideline.proto.v1.RecallRequest;
+import io.tideline.proto.v1.ReloadConfigRequest;
 import io.tideline.proto.v1.SearchMessagesRequest;
 import io.tideline.proto.v1.SearchMessagesResponse;
 import io.tideline.proto.v1.SearchPage;
@@ -52,14 +53,17 @@ import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TrimRequest;
 import io.tideline.proto.v1.UpdateRequest;
 import io.tideline.server.Transient;
+import io.tideline.server.config.NodeConfig;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -442,7 +446,20 @@ final class SearchScenariosTest {
   @Tag("slow")
   @ParameterizedTest
   @ValueSource(strings = {"scores", "highlights"})
-  void longSearchesHoldNoShortOneUpAndEndWithTheirCallers(String work) throws Exception {
+  void longSearchesHoldNoShortOneUpAndEndWithTheirCallers(String work, @TempDir Path own)
+      throws Exception {
+    Path settings = Files.writeString(own.resolve("node.yaml"), "limits.search_ms_max: 10m");
+    NodeConfig config =
+        TestNode.small(
+            NodeConfig.load(settings, Map.of(), List.of("grpc.wait_ms_max=10m")),
+            own.resolve("data"));
+    try (TestNode patient = TestNode.start(config, InstantSource.system())) {
+      searchBesideLongOnes(patient, settings, work);
+    }
+  }
+
+  private static void searchBesideLongOnes(TestNode node, Path settings, String work)
+      throws Exception {
     Searches store = Searches.create(node, work, CHAT);
     for (int i = 0; i < 20; i++) {
       store.append("a", "text", "a ".repeat(50_000));
@@ -465,14 +482,16 @@ final class SearchScenariosTest {
       slow.getPageBuilder().setHighlight(true).setLimit(1);
     }
     int processors = Runtime.getRuntime().availableProcessors();
-    List<Future<?>> running = new ArrayList<>(begin(slow.build(), Math.max(4, processors)));
+    List<Future<?>> running = new ArrayList<>(begin(node, slow.build(), Math.max(4, processors)));
     try {
       await().until(() -> metric(node, "tideline_search_waiting") > 0);
 
       assertThat(store.names(match("quick"))).containsExactly("b1");
       assertThat(running).noneMatch(Future::isDone);
+      Files.writeString(settings, "limits.search_ms_max: 8s");
+      var _ = node.admin().reloadConfig(ReloadConfigRequest.getDefaultInstance());
       // Far more than the node has threads, so some still wait when their time is nearly up.
-      running.addAll(begin(slow.build(), 2 * running.size()));
+      running.addAll(begin(node, slow.build(), 2 * running.size()));
       await().until(() -> running.stream().anyMatch(SearchScenariosTest::isRefusedAsBusy));
       long unanswered = running.stream().filter(search -> !search.isDone()).count();
       assertThat(metric(node, "tideline_search_waiting"))
@@ -486,7 +505,7 @@ final class SearchScenariosTest {
   }
 
   /** They have no deadline of their own, which could pass before a refusal arrives. */
-  private static List<Future<?>> begin(SearchMessagesRequest search, int count) {
+  private static List<Future<?>> begin(TestNode node, SearchMessagesRequest search, int count) {
     var stub = SearchServiceGrpc.newFutureStub(node.channel());
     return Stream.<Future<?>>generate(() -> stub.searchMessages(search)).limit(count).toList();
   }

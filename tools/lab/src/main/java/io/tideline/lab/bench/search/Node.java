@@ -56,13 +56,23 @@ final class Node implements AutoCloseable {
 
   /** Of this build. */
   static Node start(Bench bench) throws IOException {
-    return start(bench, System.getProperty("java.class.path"));
+    // A slow search is measured to its end.
+    long millis = DEADLINE.toMillis();
+    return start(
+        bench,
+        System.getProperty("java.class.path"),
+        List.of("limits.search_ms_max=" + millis, "grpc.wait_ms_max=" + millis));
   }
 
   static Node start(Bench bench, String classPath) throws IOException {
+    return start(bench, classPath, List.of());
+  }
+
+  private static Node start(Bench bench, String classPath, List<String> settings)
+      throws IOException {
     LocalCluster process =
         new WorkDirectory(bench.context(), bench.newDirectory("node"))
-            .cluster(1, List.of(), launch(classPath));
+            .cluster(1, settings, launch(classPath));
     try {
       var _ = process.startAll();
       return new Node(bench.chat(), process);

@@ -6,6 +6,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 
 import io.tideline.it.harness.Wire;
+import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.Cursor;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
@@ -46,12 +47,18 @@ final class BadLoads {
             "8",
             "above 9"),
         invalid(
-            "load of a recalled entry with a message",
-            load(piece().addEntries(entry(9).setRecalled(true))),
+            "load of a CHANGE entry with a message",
+            load(
+                piece()
+                    .addEntries(
+                        entry(9)
+                            .setKind(EntryKind.ENTRY_KIND_CHANGE)
+                            .setTargetSequenceId(1)
+                            .setChangeType(ChangeType.CHANGE_TYPE_UPDATED))),
             ERROR_REASON_OUT_OF_RANGE,
             "pieces[1].entries[0].message",
             "set",
-            "unset in a recalled entry"),
+            "unset in a CHANGE entry"),
         invalid(
             "load of a trim mark above the last id",
             load(piece().setHead(head().setTrimmedThroughSequenceId(10))),

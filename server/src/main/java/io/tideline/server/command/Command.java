@@ -168,6 +168,8 @@ public sealed interface Command {
    * @param requestId names the caller's request among all for this entry; empty for none. One that
    *     was carried out within the dedup window is a {@link EditResult.Conflict}: what it did is
    *     told by {@link RememberedEdit}
+   * @param requestFingerprint of what the request asks for; from cluster version 0.5 on. With it
+   *     the result has an {@link Effect}
    */
   record ReplaceEntry(
       byte[] timeline,
@@ -177,14 +179,37 @@ public sealed interface Command {
       byte[] value,
       @Nullable Announcement announcement,
       boolean announceOnce,
-      byte[] requestId)
+      byte[] requestId,
+      OptionalLong requestFingerprint)
       implements Command {
 
     /**
-     * From cluster version 0.4 on, it replaces any content of this kind that is not recalled. The
-     * value has no revision, and gets the next one.
+     * From cluster version 0.4 on, it replaces any content of this kind that is not recalled or has
+     * kept fields. The value has no revision, and gets the next one.
      */
     public static final long NOT_RECALLED = -1;
+
+    /** By the rules before cluster version 0.5. */
+    public ReplaceEntry(
+        byte[] timeline,
+        long sequenceId,
+        long expectedFingerprint,
+        int kind,
+        byte[] value,
+        @Nullable Announcement announcement,
+        boolean announceOnce,
+        byte[] requestId) {
+      this(
+          timeline,
+          sequenceId,
+          expectedFingerprint,
+          kind,
+          value,
+          announcement,
+          announceOnce,
+          requestId,
+          OptionalLong.empty());
+    }
 
     public ReplaceEntry {
       Objects.requireNonNull(timeline, "timeline");
@@ -207,7 +232,7 @@ public sealed interface Command {
    *
    * @param announcement appended in its stead at the end; null for none
    * @param requestId names the caller's request, so that its repetition spares what was put there
-   *     since; empty for none
+   *     since; empty for none. That of another edit is a {@link EditResult.Conflict}
    */
   record DeleteEntry(
       byte[] timeline, long sequenceId, @Nullable Announcement announcement, byte[] requestId)

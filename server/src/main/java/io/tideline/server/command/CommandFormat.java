@@ -57,6 +57,7 @@ public final class CommandFormat {
   private static final int HAS_ANNOUNCEMENT = 1;
   private static final int ANNOUNCE_ONCE = 2;
   private static final int HAS_REQUEST_ID = 4;
+  private static final int HAS_REQUEST_FINGERPRINT = 8;
 
   // Flags of FAN_OUT.
   private static final int FAN_OUT_HAS_FIRST_ATTEMPT = 1;
@@ -270,13 +271,16 @@ public final class CommandFormat {
       case Command.PutMeta c -> writePutMeta(out.putByte(PUT_META_ONCE), c).putBytes(c.requestId());
       case Command.ReplaceEntry c -> {
         out.putByte(REPLACE_ENTRY)
-            .putByte(flags(c.announcement(), c.announceOnce(), c.requestId()))
+            .putByte(
+                flags(c.announcement(), c.announceOnce(), c.requestId())
+                    | (c.requestFingerprint().isPresent() ? HAS_REQUEST_FINGERPRINT : 0))
             .putBytes(c.timeline())
             .putLong(c.sequenceId())
             .putLong(c.expectedFingerprint())
             .putByte(c.kind())
             .putBytes(c.value());
         writeEditEnd(out, c.announcement(), c.requestId());
+        c.requestFingerprint().ifPresent(out::putLong);
       }
       case Command.DeleteEntry c -> {
         out.putByte(DELETE_ENTRY)
@@ -528,7 +532,9 @@ public final class CommandFormat {
   }
 
   private static Command readReplaceEntry(BinaryReader in) throws FormatException {
-    int flags = readEditFlags(in, HAS_ANNOUNCEMENT | ANNOUNCE_ONCE | HAS_REQUEST_ID);
+    int flags =
+        readEditFlags(
+            in, HAS_ANNOUNCEMENT | ANNOUNCE_ONCE | HAS_REQUEST_ID | HAS_REQUEST_FINGERPRINT);
     return new Command.ReplaceEntry(
         in.readBytes(),
         in.readLong(),
@@ -537,7 +543,10 @@ public final class CommandFormat {
         in.readBytes(),
         readAnnouncement(in, flags),
         (flags & ANNOUNCE_ONCE) != 0,
-        readRequestId(in, flags));
+        readRequestId(in, flags),
+        (flags & HAS_REQUEST_FINGERPRINT) != 0
+            ? OptionalLong.of(in.readLong())
+            : OptionalLong.empty());
   }
 
   private static Command readDeleteEntry(BinaryReader in) throws FormatException {

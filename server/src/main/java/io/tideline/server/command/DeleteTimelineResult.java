@@ -8,7 +8,7 @@ public sealed interface DeleteTimelineResult extends CommandResult {
    *
    * @param lastSequenceId the last id ever given, 0 if none was; numbering goes on after it
    */
-  record Done(long lastSequenceId) implements DeleteTimelineResult {}
+  record Done(long lastSequenceId, Effect effect) implements DeleteTimelineResult {}
 
   /** The timeline never had an entry and has no meta. */
   record TimelineNotFound() implements DeleteTimelineResult {}

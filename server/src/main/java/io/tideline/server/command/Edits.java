@@ -1,6 +1,8 @@
 package io.tideline.server.command;
 
 import io.tideline.manager.ClusterVersion;
+import io.tideline.proto.internal.v1.RememberedUpdate;
+import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.SequenceMode;
 import java.io.IOException;
 import java.util.Arrays;
@@ -15,18 +17,25 @@ final class Edits {
     if (!canAnnounce(context, replace.announcement())) {
       return new EditResult.NoIdForAnnouncement();
     }
-    byte[] request =
-        requestKey(
-            DedupRecord.EDIT_REPLACED,
-            replace.timeline(),
-            replace.sequenceId(),
-            replace.requestId());
-    if (request != null && context.dedup(request) != null) {
+    byte[] requestId = replace.requestId();
+    if (requestId.length == 0) {
+      return replaceRow(context, replace);
+    }
+    if (RememberedEdit.exists(context, replace)) {
       return new EditResult.Conflict();
     }
     EditResult result = replaceRow(context, replace);
-    if (request != null && result instanceof EditResult.Done(long changeSequenceId)) {
-      remember(context, request, changeSequenceId, 0, Revision.of(replace.value()));
+    if (result instanceof EditResult.Done done) {
+      byte[] timeline = replace.timeline();
+      long id = replace.sequenceId();
+      int revision = Revision.of(replace.value());
+      if (replace.requestFingerprint().isPresent()) {
+        byte[] key = RememberedEdit.key(timeline, id, requestId);
+        RememberedEdit.put(context, key, replace.requestFingerprint().getAsLong(), done, revision);
+      } else {
+        byte[] key = DedupRecord.editKey(timeline, DedupRecord.EDIT_REPLACED, id, requestId);
+        remember(context, key, done.changeSequenceId(), 0, revision);
+      }
     }
     return result;
   }
@@ -42,24 +51,36 @@ final class Edits {
     if (value == null) {
       return new EditResult.Conflict();
     }
-    if (row.kind() != replace.kind() || !Arrays.equals(row.value(), value)) {
+    boolean changes = row.kind() != replace.kind() || !Arrays.equals(row.value(), value);
+    Effect effect = replace.requestFingerprint().isPresent() ? Effect.of(changes) : Effect.UNKNOWN;
+    if (changes) {
       // The time stays that of the append: an edit does not put off expiry.
       context.out.put(timeline, replace.sequenceId(), row.timestampMillis(), replace.kind(), value);
     }
     Command.Announcement announcement = replace.announcement();
     if (announcement == null) {
-      return new EditResult.Done(0);
+      return new EditResult.Done(0, effect);
     }
-    if (!replace.announceOnce()) {
-      return new EditResult.Done(
-          context.append(context.timeline(timeline), announcement.kind(), announcement.value()));
-    }
-    byte[] key = DedupRecord.editKey(timeline, DedupRecord.EDIT_REPLACED, replace.sequenceId());
-    DedupRecord first = context.dedup(key);
-    if (first != null) {
-      return new EditResult.Done(first.sequenceId());
-    }
-    return new EditResult.Done(announceAndRemember(context, timeline, key, announcement));
+    return new EditResult.Done(
+        replace.announceOnce()
+            ? announceRecall(context, timeline, replace.sequenceId(), announcement, effect)
+            : context.append(context.timeline(timeline), announcement.kind(), announcement.value()),
+        effect);
+  }
+
+  /** The id of the announcement: an earlier one's, unless this recall has removed more. */
+  static long announceRecall(
+      ApplyContext context,
+      byte[] timeline,
+      long sequenceId,
+      Command.Announcement announcement,
+      Effect effect)
+      throws IOException {
+    byte[] key = DedupRecord.editKey(timeline, DedupRecord.EDIT_REPLACED, sequenceId);
+    DedupRecord first = effect == Effect.CHANGED ? null : context.dedup(key);
+    return first == null
+        ? announceAndRemember(context, timeline, key, announcement)
+        : first.sequenceId();
   }
 
   /** What a row becomes; null if it is not as the command expects. */
@@ -68,7 +89,7 @@ final class Edits {
       throws FormatException {
     long expected = replace.expectedFingerprint();
     if (expected == Command.ReplaceEntry.NOT_RECALLED && context.isActive(ClusterVersion.V0_4)) {
-      return row.kind() == replace.kind() && !Revision.isRecalled(row.value())
+      return row.kind() == replace.kind() && !Revision.isWhollyRecalled(row.value())
           ? Revision.set(replace.value(), Revision.of(row.value()) + 1)
           : null;
     }
@@ -81,16 +102,41 @@ final class Edits {
     if (!canAnnounce(context, delete.announcement())) {
       return new EditResult.NoIdForAnnouncement();
     }
-    byte[] request =
-        requestKey(
-            DedupRecord.EDIT_DELETED, delete.timeline(), delete.sequenceId(), delete.requestId());
-    DedupRecord first = request == null ? null : context.dedup(request);
+    if (delete.requestId().length == 0) {
+      return deleteRow(context, delete);
+    }
+    byte[] oldKey =
+        DedupRecord.editKey(
+            delete.timeline(), DedupRecord.EDIT_DELETED, delete.sequenceId(), delete.requestId());
+    DedupRecord first = context.dedup(oldKey);
     if (first != null) {
       return new EditResult.Done(first.sequenceId());
     }
+    if (context.isActive(ClusterVersion.V0_5)) {
+      return deleteOnce(context, delete);
+    }
     EditResult result = deleteRow(context, delete);
-    if (request != null && result instanceof EditResult.Done(long changeSequenceId)) {
-      remember(context, request, changeSequenceId, 0, 0);
+    if (result instanceof EditResult.Done done) {
+      remember(context, oldKey, done.changeSequenceId(), 0, 0);
+    }
+    return result;
+  }
+
+  private static EditResult deleteOnce(ApplyContext context, Command.DeleteEntry delete)
+      throws IOException {
+    byte[] key = RememberedEdit.key(delete.timeline(), delete.sequenceId(), delete.requestId());
+    long fingerprint =
+        RememberedEdit.fingerprint(
+            ChangeType.CHANGE_TYPE_DELETED, delete.announcement() != null, new byte[0]);
+    RememberedUpdate first = context.rememberedUpdate(key);
+    if (first != null) {
+      return first.getFingerprint() == fingerprint
+          ? new EditResult.Done(first.getChangeSequenceId(), Effect.of(first.getChanged()))
+          : new EditResult.Conflict();
+    }
+    EditResult result = deleteRow(context, delete);
+    if (result instanceof EditResult.Done done) {
+      RememberedEdit.put(context, key, fingerprint, done, 0);
     }
     return result;
   }
@@ -100,18 +146,20 @@ final class Edits {
     byte[] timeline = delete.timeline();
     byte[] key = DedupRecord.editKey(timeline, DedupRecord.EDIT_DELETED, delete.sequenceId());
     ApplyContext.Row row = context.row(timeline, delete.sequenceId());
+    Effect effect = effect(context, row != null);
     if (row == null) {
       DedupRecord first = context.dedup(key);
       return first == null || first.sequenceId() == DedupRecord.PUT_SINCE
           ? new EditResult.Missing()
-          : new EditResult.Done(first.sequenceId());
+          : new EditResult.Done(first.sequenceId(), effect);
     }
     context.out.delete(timeline, delete.sequenceId());
     if (isManual(context)) {
       remember(context, key, 0, 0, Revision.of(row.value()));
-      return new EditResult.Done(0);
+      return new EditResult.Done(0, effect);
     }
-    return new EditResult.Done(announceAndRemember(context, timeline, key, delete.announcement()));
+    return new EditResult.Done(
+        announceAndRemember(context, timeline, key, delete.announcement()), effect);
   }
 
   /**
@@ -155,7 +203,8 @@ final class Edits {
     if (meta != null) {
       context.deleteMeta(timeline, meta);
     }
-    return new DeleteTimelineResult.Done(head.lastSequenceId());
+    boolean changes = meta != null || head.lastSequenceId() > head.trimmedThrough();
+    return new DeleteTimelineResult.Done(head.lastSequenceId(), effect(context, changes));
   }
 
   private static boolean canAnnounce(
@@ -167,12 +216,8 @@ final class Edits {
     return context.state().options().sequenceMode() == SequenceMode.SEQUENCE_MODE_MANUAL;
   }
 
-  /** Key of what is remembered of a request, null if it has no id. */
-  private static byte @Nullable [] requestKey(
-      int edit, byte[] timeline, long sequenceId, byte[] requestId) {
-    return requestId.length == 0
-        ? null
-        : DedupRecord.editKey(timeline, edit, sequenceId, requestId);
+  private static Effect effect(ApplyContext context, boolean changes) {
+    return context.isActive(ClusterVersion.V0_5) ? Effect.of(changes) : Effect.UNKNOWN;
   }
 
   /** The id of the announcement, 0 if there is none; a repetition of the edit will know it. */

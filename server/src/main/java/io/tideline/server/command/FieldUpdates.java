@@ -3,6 +3,7 @@ package io.tideline.server.command;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tideline.lsm.ReadView;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.FieldUpdate;
 import io.tideline.proto.internal.v1.FieldUpdateOutcome;
 import io.tideline.proto.internal.v1.RememberedUpdate;
@@ -14,6 +15,7 @@ import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.UpdateMode;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.fields.FieldOperations;
+import io.tideline.server.fields.Recalls;
 import io.tideline.server.fields.UpdateModes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -88,6 +90,9 @@ public final class FieldUpdates {
     if (present == null || !isAsExpected()) {
       return CONFLICT;
     }
+    if (update.getRecallExceptCount() > 0) {
+      return recall(present);
+    }
     UpdateMode mode = update.getMode();
     boolean exists = row == null ? meta != null : hasFields(present);
     if (exists && UpdateModes.needsAbsent(mode)) {
@@ -138,8 +143,10 @@ public final class FieldUpdates {
     return Entry.getDefaultInstance();
   }
 
-  private static boolean hasFields(Entry entry) {
-    return entry.getKind() == EntryKind.ENTRY_KIND_MESSAGE && !entry.getRecalled();
+  private boolean hasFields(Entry entry) {
+    return entry.getRecalled()
+        ? !update.hasMode() && Recalls.keeps(entry, update.getOperationsMap().keySet())
+        : entry.getKind() == EntryKind.ENTRY_KIND_MESSAGE;
   }
 
   private boolean onlyRemoves() {
@@ -219,17 +226,39 @@ public final class FieldUpdates {
       context.deleteMeta(command.timeline(), meta);
       return finish(result, NO_FIELDS, false);
     }
-    Command.Announcement announcement =
-        update.getAnnouncement().isEmpty()
-            ? null
-            : new Command.Announcement(
-                EntryKind.ENTRY_KIND_CHANGE_VALUE, update.getAnnouncement().toByteArray());
     Command.DeleteEntry delete =
         new Command.DeleteEntry(
-            command.timeline(), command.sequenceId().orElseThrow(), announcement, new byte[0]);
-    return Edits.delete(context, delete) instanceof EditResult.Done(long changeSequenceId)
-        ? finish(result.setChangeSequenceId(changeSequenceId), NO_FIELDS, false)
+            command.timeline(), command.sequenceId().orElseThrow(), announcement(), new byte[0]);
+    return Edits.delete(context, delete) instanceof EditResult.Done done
+        ? finish(result.setChangeSequenceId(done.changeSequenceId()), NO_FIELDS, false)
         : CONFLICT;
+  }
+
+  private FieldUpdateOutcome recall(Entry present) throws IOException {
+    if (row == null || present.getKind() != EntryKind.ENTRY_KIND_MESSAGE) {
+      return CONFLICT;
+    }
+    long id = command.sequenceId().orElseThrow();
+    Entry recalled = Recalls.apply(present, update.getRecallExceptList());
+    boolean changes = recalled.getRevision() != present.getRevision();
+    if (changes) {
+      context.out.put(
+          command.timeline(), id, row.timestampMillis(), row.kind(), ProtoFormat.encode(recalled));
+    }
+    RememberedUpdate.Builder result = RememberedUpdate.newBuilder().setChanged(changes);
+    Command.Announcement announcement = announcement();
+    if (announcement != null) {
+      result.setChangeSequenceId(
+          Edits.announceRecall(context, command.timeline(), id, announcement, Effect.of(changes)));
+    }
+    return finish(result, NO_FIELDS, false);
+  }
+
+  private Command.@Nullable Announcement announcement() {
+    return update.getAnnouncement().isEmpty()
+        ? null
+        : new Command.Announcement(
+            EntryKind.ENTRY_KIND_CHANGE_VALUE, update.getAnnouncement().toByteArray());
   }
 
   private RememberedUpdate.Builder sums(Message fields) {
@@ -248,7 +277,7 @@ public final class FieldUpdates {
   }
 
   private FieldUpdateOutcome repeated(RememberedUpdate first, Message present) {
-    if (first.getFingerprint() == fingerprint()) {
+    if (first.getFingerprint() == fingerprint() && announcesAs(first)) {
       return FieldUpdateOutcome.newBuilder()
           .setDone(done(first, present).setDuplicate(true))
           .build();
@@ -259,6 +288,17 @@ public final class FieldUpdates {
                 .setReason(ErrorReason.ERROR_REASON_MESSAGE_KEY_REUSED)
                 .setValue(update.getRequestId()))
         .build();
+  }
+
+  /** The fingerprint leaves this out, so that it is the same under all cluster versions. */
+  private boolean announcesAs(RememberedUpdate first) {
+    if (!context.isActive(ClusterVersion.V0_5)) {
+      return true;
+    }
+    // Of an absent entry there was nothing to announce.
+    return update.getAnnouncement().isEmpty()
+        ? first.getChangeSequenceId() == 0
+        : first.getChangeSequenceId() != 0 || UpdateModes.allowsAbsent(update.getMode());
   }
 
   /** Of the entry or meta as a whole. */
@@ -274,6 +314,7 @@ public final class FieldUpdates {
         FieldUpdateOutcome.Done.newBuilder()
             .setRevision(result.getRevision())
             .setChangeSequenceId(result.getChangeSequenceId())
+            .setChanged(result.getChanged())
             .setTimeMs(result.getTimeMs());
     if (!update.getOmitValues()) {
       Message values =
@@ -306,7 +347,9 @@ public final class FieldUpdates {
 
   private long fingerprint() {
     FieldUpdate.Builder change =
-        FieldUpdate.newBuilder().putAllOperations(update.getOperationsMap());
+        FieldUpdate.newBuilder()
+            .putAllOperations(update.getOperationsMap())
+            .addAllRecallExcept(update.getRecallExceptList());
     if (UpdateModes.replaces(update.getMode()) || UpdateModes.deletes(update.getMode())) {
       change.getModeBuilder().setEffect(update.getMode().getEffect());
     }

@@ -48,6 +48,9 @@ public final class ResultFormat {
   private static final int TIME_EXPIRED = 30;
   private static final int LOADED = 32;
   private static final int FIELDS_UPDATED = 33;
+  private static final int EDIT_DONE_WITH_EFFECT = 34;
+  private static final int TIMELINE_DELETED_WITH_EFFECT = 35;
+  private static final int META_REQUEST_ID_REUSED = 36;
 
   private ResultFormat() {}
 
@@ -91,7 +94,10 @@ public final class ResultFormat {
       case PutResult r -> writePut(out, r);
       case TrimResult r -> writeTrim(out, r);
       case EditResult r -> writeEdit(out, r);
-      case DeleteTimelineResult.Done r -> out.putByte(TIMELINE_DELETED).putLong(r.lastSequenceId());
+      case DeleteTimelineResult.Done r -> {
+        out.putByte(r.effect() == Effect.UNKNOWN ? TIMELINE_DELETED : TIMELINE_DELETED_WITH_EFFECT);
+        writeEffect(out.putLong(r.lastSequenceId()), r.effect());
+      }
       case DeleteTimelineResult.TimelineNotFound r -> out.putByte(DELETED_TIMELINE_NOT_FOUND);
       case PutMetaResult r -> writeMeta(out, r);
       case DeleteMetaResult r -> out.putByte(META_DELETED).putByte(r.existed() ? 1 : 0);
@@ -161,11 +167,18 @@ public final class ResultFormat {
 
   private static void writeEdit(BinaryWriter out, EditResult result) {
     switch (result) {
-      case EditResult.Done r -> out.putByte(EDIT_DONE).putLong(r.changeSequenceId());
+      case EditResult.Done r -> {
+        out.putByte(r.effect() == Effect.UNKNOWN ? EDIT_DONE : EDIT_DONE_WITH_EFFECT);
+        writeEffect(out.putLong(r.changeSequenceId()), r.effect());
+      }
       case EditResult.Missing r -> out.putByte(EDIT_MISSING);
       case EditResult.Conflict r -> out.putByte(EDIT_CONFLICT);
       case EditResult.NoIdForAnnouncement r -> out.putByte(NO_ID_FOR_ANNOUNCEMENT);
     }
+  }
+
+  private static void writeEffect(BinaryWriter out, Effect effect) {
+    effect.ifKnown(changed -> out.putByte(changed ? 1 : 0));
   }
 
   private static void writeCursors(BinaryWriter out, CursorsResult result) {
@@ -202,6 +215,7 @@ public final class ResultFormat {
               .putLong(r.revision())
               .putLong(r.version())
               .putLong(r.updateTimeMillis());
+      case PutMetaResult.RequestIdReused r -> out.putByte(META_REQUEST_ID_REUSED);
       case PutMetaResult.Conflict r ->
           out.putByte(META_CONFLICT).putLong(r.version()).putLong(r.revision());
     }
@@ -236,15 +250,19 @@ public final class ResultFormat {
       case TIMELINE_NOT_FOUND -> new TrimResult.TimelineNotFound();
       case META_PUT -> new PutMetaResult.Done(in.readLong(), in.readLong(), in.readLong());
       case META_CONFLICT -> new PutMetaResult.Conflict(in.readLong(), in.readLong());
+      case META_REQUEST_ID_REUSED -> new PutMetaResult.RequestIdReused();
       case FIELDS_UPDATED ->
           new CommandResult.FieldsUpdated(
               ProtoFormat.parse(FieldUpdateOutcome.parser(), in.readBytes(), "an update's result"));
       case META_DELETED -> new DeleteMetaResult(readBoolean(in));
       case EDIT_DONE -> new EditResult.Done(in.readLong());
+      case EDIT_DONE_WITH_EFFECT -> new EditResult.Done(in.readLong(), Effect.of(readBoolean(in)));
       case EDIT_MISSING -> new EditResult.Missing();
       case EDIT_CONFLICT -> new EditResult.Conflict();
       case NO_ID_FOR_ANNOUNCEMENT -> new EditResult.NoIdForAnnouncement();
-      case TIMELINE_DELETED -> new DeleteTimelineResult.Done(in.readLong());
+      case TIMELINE_DELETED -> new DeleteTimelineResult.Done(in.readLong(), Effect.UNKNOWN);
+      case TIMELINE_DELETED_WITH_EFFECT ->
+          new DeleteTimelineResult.Done(in.readLong(), Effect.of(readBoolean(in)));
       case DELETED_TIMELINE_NOT_FOUND -> new DeleteTimelineResult.TimelineNotFound();
       default -> throw new FormatException("result type " + type + " is unknown");
     };

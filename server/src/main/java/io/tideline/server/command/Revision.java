@@ -9,8 +9,9 @@ import java.util.Arrays;
  * <p>A row's value is a protobuf message whose field 5, a varint, is the revision; absent for 0. Of
  * several the last counts, as protobuf has it, so one is set by adding it at the end.
  */
-final class Revision {
+public final class Revision {
 
+  private static final int MESSAGE_TAG = 4 << 3 | 2;
   private static final int TAG = 5 << 3;
   private static final int RECALLED_TAG = 6 << 3;
   private static final int VARINT_BYTES_MAX = 10;
@@ -27,8 +28,14 @@ final class Revision {
     return new Revision(value).read(TAG);
   }
 
-  static boolean isRecalled(byte[] value) throws FormatException {
+  /** Whether the entry was recalled, with or without fields that it keeps. */
+  public static boolean isRecalled(byte[] value) throws FormatException {
     return new Revision(value).read(RECALLED_TAG) != 0;
+  }
+
+  /** Whether the entry was recalled, and keeps no field. */
+  static boolean isWhollyRecalled(byte[] value) throws FormatException {
+    return isRecalled(value) && new Revision(value).read(MESSAGE_TAG) == 0;
   }
 
   /** The value with another revision. */
@@ -44,6 +51,7 @@ final class Revision {
     return Arrays.copyOf(with, end);
   }
 
+  /** The number that a field has, or its length; 0 if it is absent. */
   private int read(int wanted) throws FormatException {
     int found = 0;
     while (position < value.length) {
@@ -56,7 +64,13 @@ final class Revision {
           }
         }
         case 1 -> skip(Long.BYTES);
-        case 2 -> skip(varint());
+        case 2 -> {
+          long length = varint();
+          skip(length);
+          if (tag == wanted) {
+            found = (int) length;
+          }
+        }
         case 5 -> skip(Integer.BYTES);
         default -> throw malformed();
       }

@@ -34,7 +34,7 @@
  * 8 CHANGE_CATALOG := change bytes
  * 9 REPLACE_ENTRY    := flags u8 | timeline bytes | sequenceId i64 | expectedFingerprint i64
  *                       | kind u8 | value bytes [ announcement if flags &amp; 1 ]
- *                       [ requestId bytes if flags &amp; 4 ]
+ *                       [ requestId bytes if flags &amp; 4 ] [ requestFingerprint i64 if flags &amp; 8 ]
  * 10 DELETE_ENTRY    := flags u8 | timeline bytes | sequenceId i64 [ announcement if flags &amp; 1 ]
  *                       [ requestId bytes if flags &amp; 4 ]
  * 11 DELETE_TIMELINE := timeline bytes
@@ -99,11 +99,13 @@
  *                  [ | requestId ]; fingerprint is 0, or with requestId the revision that the edit
  *                  gave, or without it that of what was deleted from a MANUAL store
  *            of a PUT_META_ONCE: FE | 5 | fingerprint of the value i64 | requestId; the ids are the
- *                  meta's revision and version
+ *                  meta's revision and version; from cluster version 0.5 on, the key has 0
+ *                  instead, and the value has that fingerprint
  *            of a SET_CURSORS: FE | 6 | sequenceId i64 | reader | 00 | requestId; and, with the time
  *                  of the cursor's last one, FE | 7 | 0 i64 | reader
  *            of UPDATE_FIELDS: key as of an edit, with 3 for an entry, or 4 and the id 0 for meta
- *                  value RememberedUpdate of field_update.proto
+ *                  value RememberedUpdate of field_update.proto; from cluster version 0.5 on,
+ *                  also of every other edit with a requestId
  * CURSOR     key timeline | reader | length of reader u16                                         (big-endian)
  *            value format u8 | epoch i64 | sequenceId i64 | updateTime i64                        (big-endian)
  * PARTITION  key 01

@@ -161,6 +161,23 @@ final class CommandFormatTest {
     assertThat(CommandFormat.decode(bytes)).usingRecursiveComparison().isEqualTo(batch);
   }
 
+  @Test
+  void bytesOfAReplacementWithARequestFingerprint() throws Exception {
+    Command replace =
+        new Command.ReplaceEntry(
+            text("a"), 3, 4, 1, text("v"), null, false, text("r"), OptionalLong.of(258));
+    CommandBatch batch = new CommandBatch(1, List.of(replace));
+    byte[] bytes = CommandFormat.encode(batch);
+    assertThat(HexFormat.of().formatHex(bytes, 10, bytes.length - Integer.BYTES))
+        .isEqualTo(
+            "090c0161"
+                + "0300000000000000"
+                + "0400000000000000"
+                + "0101760172"
+                + "0201000000000000");
+    assertThat(CommandFormat.decode(bytes)).usingRecursiveComparison().isEqualTo(batch);
+  }
+
   /** In the golden file both bytes are 1. */
   @Test
   void bytesOfAPutThatMayNotOverwrite() {

@@ -1,5 +1,7 @@
 package io.tideline.server.command;
 
+import static io.tideline.server.command.Effect.CHANGED;
+import static io.tideline.server.command.Effect.UNCHANGED;
 import static io.tideline.server.command.MachineFixture.DAY;
 import static io.tideline.server.command.MachineFixture.append;
 import static io.tideline.server.command.MachineFixture.bytes;
@@ -104,9 +106,9 @@ final class EditsTest {
             new EditResult.Done(0),
             new EditResult.Done(0),
             new AppendResult.Appended(2, 1, 10, false, 0),
-            new EditResult.Done(0),
+            new EditResult.Done(0, CHANGED),
             new EditResult.Missing(),
-            new DeleteTimelineResult.Done(2),
+            new DeleteTimelineResult.Done(2, CHANGED),
             new EditResult.Missing(),
             new AppendResult.Appended(3, 2, 10, false, 0));
     assertThat(rows("a")).containsExactly("3@10 after");
@@ -145,13 +147,17 @@ final class EditsTest {
   }
 
   @Test
-  void aRepeatedDeleteAnswersAsTheFirstAndItsNumberIsNotGivenAgain() throws Exception {
+  void aSecondDeleteChangesNothingAndItsNumberIsNotGivenAgain() throws Exception {
     fixture.apply(1, options(SequenceMode.SEQUENCE_MODE_DENSE, 0, 1_000));
     fixture.apply(10, append("a", "", "one"), append("a", "", "two"));
-    assertThat(fixture.applyOne(20, delete("a", 2, null))).isEqualTo(new EditResult.Done(0));
-    assertThat(fixture.applyOne(21, delete("a", 2, null))).isEqualTo(new EditResult.Done(0));
-    assertThat(fixture.applyOne(22, delete("a", 1, NOTICE))).isEqualTo(new EditResult.Done(3));
-    assertThat(fixture.applyOne(23, delete("a", 1, NOTICE))).isEqualTo(new EditResult.Done(3));
+    assertThat(fixture.applyOne(20, delete("a", 2, null)))
+        .isEqualTo(new EditResult.Done(0, CHANGED));
+    assertThat(fixture.applyOne(21, delete("a", 2, null)))
+        .isEqualTo(new EditResult.Done(0, UNCHANGED));
+    assertThat(fixture.applyOne(22, delete("a", 1, NOTICE)))
+        .isEqualTo(new EditResult.Done(3, CHANGED));
+    assertThat(fixture.applyOne(23, delete("a", 1, NOTICE)))
+        .isEqualTo(new EditResult.Done(3, UNCHANGED));
     assertThat(fixture.applyOne(1_500, delete("a", 1, NOTICE))).isEqualTo(new EditResult.Missing());
     assertThat(fixture.applyOne(1_501, append("a", "", "next")))
         .isEqualTo(new AppendResult.Appended(4, 3, 1_501, false, 0));
@@ -162,8 +168,10 @@ final class EditsTest {
   void whatWasPutWhereAnEntryWasDeletedIsNotDeletedOnceItHasExpired() throws Exception {
     fixture.apply(1, options(SequenceMode.SEQUENCE_MODE_MANUAL, 100, 1_000));
     fixture.applyOne(10, new Command.Put(bytes("a"), 2, false, KIND, bytes("xv")));
-    assertThat(fixture.applyOne(11, delete("a", 2, null))).isEqualTo(new EditResult.Done(0));
-    assertThat(fixture.applyOne(12, delete("a", 2, null))).isEqualTo(new EditResult.Done(0));
+    assertThat(fixture.applyOne(11, delete("a", 2, null)))
+        .isEqualTo(new EditResult.Done(0, CHANGED));
+    assertThat(fixture.applyOne(12, delete("a", 2, null)))
+        .isEqualTo(new EditResult.Done(0, UNCHANGED));
     fixture.applyOne(13, new Command.Put(bytes("a"), 2, false, KIND, bytes("xw")));
     assertThat(fixture.applyOne(200, delete("a", 2, null))).isEqualTo(new EditResult.Missing());
   }
@@ -195,7 +203,8 @@ final class EditsTest {
         .isEqualTo(new EditResult.NoIdForAnnouncement());
     assertThat(fixture.applyOne(12, replace("a", -7, "xv", "xw", null)))
         .isEqualTo(new EditResult.Done(0));
-    assertThat(fixture.applyOne(13, delete("a", -7, null))).isEqualTo(new EditResult.Done(0));
+    assertThat(fixture.applyOne(13, delete("a", -7, null)))
+        .isEqualTo(new EditResult.Done(0, CHANGED));
     fixture.applyOne(14, new Command.Put(bytes("a"), -7, false, KIND, bytes("xanew")));
     assertThat(rows("a"))
         .as("field 5 says that it is the second one")
@@ -209,10 +218,10 @@ final class EditsTest {
     fixture.applyOne(11, new Command.PutMeta(bytes("a"), Command.PutMeta.ANY_VERSION, bytes("m")));
     fixture.applyOne(11, new Command.PutMeta(bytes("m"), Command.PutMeta.ANY_VERSION, bytes("m")));
     Command gone = new Command.DeleteTimeline(bytes("a"));
-    assertThat(fixture.applyOne(12, gone)).isEqualTo(new DeleteTimelineResult.Done(2));
+    assertThat(fixture.applyOne(12, gone)).isEqualTo(new DeleteTimelineResult.Done(2, CHANGED));
     assertThat(fixture.applyOne(12, new Command.DeleteTimeline(bytes("m"))))
         .as("one that has nothing but meta")
-        .isEqualTo(new DeleteTimelineResult.Done(0));
+        .isEqualTo(new DeleteTimelineResult.Done(0, CHANGED));
     assertThat(fixture.applyOne(12, new Command.DeleteTimeline(bytes("m"))))
         .isEqualTo(new DeleteTimelineResult.TimelineNotFound());
     fixture.engine.flush().get();

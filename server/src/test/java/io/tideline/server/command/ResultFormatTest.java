@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.lsm.testing.Golden;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -40,7 +41,7 @@ class ResultFormatTest {
           new EditResult.Missing(),
           new EditResult.Conflict(),
           new EditResult.NoIdForAnnouncement(),
-          new DeleteTimelineResult.Done(25),
+          new DeleteTimelineResult.Done(25, Effect.UNKNOWN),
           new DeleteTimelineResult.TimelineNotFound(),
           new PutMetaResult.Done(19, 20, 21),
           new PutMetaResult.Conflict(22, 23),
@@ -57,6 +58,19 @@ class ResultFormatTest {
   @Test
   void bytesAreThoseOfTheGoldenFile() {
     Golden.assertSame("results-v1", ResultFormat.encode(ALL));
+  }
+
+  @Test
+  void bytesOfResultsThatTellTheirEffect() throws Exception {
+    List<CommandResult> results =
+        List.of(
+            new EditResult.Done(3, Effect.CHANGED),
+            new DeleteTimelineResult.Done(4, Effect.UNCHANGED),
+            new PutMetaResult.RequestIdReused());
+    byte[] bytes =
+        HexFormat.of().parseHex("0103" + "22030000000000000001" + "23040000000000000000" + "24");
+    assertThat(ResultFormat.encode(results)).isEqualTo(bytes);
+    assertThat(ResultFormat.decode(bytes)).isEqualTo(results);
   }
 
   @Test

@@ -607,7 +607,9 @@ final class TimelineModelTest {
       Request request = new Request(edited, text(replace.requestId()));
       if (mode == SequenceMode.SEQUENCE_MODE_MANUAL && replace.announcement() != null) {
         assertThat(result).as(how).isEqualTo(new EditResult.NoIdForAnnouncement());
-      } else if (isDone(request)) {
+      } else if (isDone(request)
+          || isDone(deletion(timeline, replace.sequenceId(), request.id(), false))
+          || isDone(deletion(timeline, replace.sequenceId(), request.id(), true))) {
         assertThat(result).as(how).isEqualTo(new EditResult.Conflict());
       } else if (row == null) {
         assertThat(result).as(how).isEqualTo(new EditResult.Missing());
@@ -632,23 +634,33 @@ final class TimelineModelTest {
       }
     }
 
+    private static Request deletion(String timeline, long id, String requestId, boolean announces) {
+      return new Request(
+          new Edited(timeline, announces ? "deleted and announced" : "deleted", id), requestId);
+    }
+
     private void checkDelete(String how, Command.DeleteEntry delete, CommandResult result) {
       String timeline = text(delete.timeline());
       Edited edited = new Edited(timeline, "deleted", delete.sequenceId());
       Announced first = edits.get(edited);
-      Request request = new Request(edited, text(delete.requestId()));
+      boolean announces = delete.announcement() != null;
+      Request request =
+          deletion(timeline, delete.sequenceId(), text(delete.requestId()), announces);
       if (mode == SequenceMode.SEQUENCE_MODE_MANUAL && delete.announcement() != null) {
         assertThat(result).as(how).isEqualTo(new EditResult.NoIdForAnnouncement());
       } else if (isDone(request)) {
         assertThat(result).as(how).isEqualTo(requests.get(request).answer());
+      } else if (isDone(deletion(timeline, delete.sequenceId(), request.id(), !announces))) {
+        assertThat(result).as(how).isEqualTo(new EditResult.Conflict());
       } else if (present(timeline, delete.sequenceId()) != null) {
         note(request, result);
         deletedRevisions.put(edited, revisionOf(rowsOf(timeline).get(delete.sequenceId()).text()));
         rowsOf(timeline).remove(delete.sequenceId());
         long id = checkAnnounced(how, timeline, delete.announcement(), result);
+        assertThat(result).as(how).isEqualTo(new EditResult.Done(id, Effect.CHANGED));
         edits.put(edited, new Announced(id, bears + window + 1));
       } else if (first != null && first.id() != PUT_SINCE && first.expires() > time) {
-        assertThat(result).as(how).isEqualTo(new EditResult.Done(first.id()));
+        assertThat(result).as(how).isEqualTo(new EditResult.Done(first.id(), Effect.UNCHANGED));
         note(request, result);
       } else {
         assertThat(result).as(how).isEqualTo(new EditResult.Missing());
@@ -694,11 +706,14 @@ final class TimelineModelTest {
             .as(how)
             .isEqualTo(
                 hadMeta
-                    ? new DeleteTimelineResult.Done(0)
+                    ? new DeleteTimelineResult.Done(0, Effect.CHANGED)
                     : new DeleteTimelineResult.TimelineNotFound());
         return;
       }
-      assertThat(result).as(how).isEqualTo(new DeleteTimelineResult.Done(last.get(timeline)));
+      Effect effect = Effect.of(hadMeta || !last.get(timeline).equals(trimmed.get(timeline)));
+      assertThat(result)
+          .as(how)
+          .isEqualTo(new DeleteTimelineResult.Done(last.get(timeline), effect));
       trimmed.merge(timeline, last.get(timeline), Math::max);
       rowsOf(timeline).headMap(last.get(timeline), true).clear();
       epochs.merge(timeline, 1, Integer::sum);

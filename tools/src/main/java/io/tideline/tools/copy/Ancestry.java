@@ -97,7 +97,9 @@ final class Ancestry {
     if (entry.equals(copied)) {
       return false;
     }
-    if (order != 0 || copied.recalled() || entry.revision() <= copied.revision()) {
+    if (order != 0
+        || (copied.recalled() && !entry.recalled())
+        || entry.revision() <= copied.revision()) {
       throw written(timeline, "has another entry " + entry.sequenceId() + " than the source");
     }
     return true;

@@ -8,7 +8,9 @@ import io.tideline.proto.v1.ChangeType;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.Message;
+import io.tideline.server.command.FormatException;
 import io.tideline.server.command.ProtoFormat;
+import io.tideline.server.command.Revision;
 import io.tideline.server.json.JsonValues;
 import java.nio.file.Path;
 
@@ -27,9 +29,6 @@ public final class StoredEntry {
 
   /** Tag of rows with entries of kind CHANGE; on disk. */
   public static final int KIND_CHANGE = EntryKind.ENTRY_KIND_CHANGE_VALUE;
-
-  /** A recalled entry has only its kind, its revision and the flag. */
-  private static final int RECALLED_BYTES_MAX = 2 + 6 + 2;
 
   private StoredEntry() {}
 
@@ -65,10 +64,13 @@ public final class StoredEntry {
     return fields.equals(entry.getMessage()) ? entry : entry.toBuilder().setMessage(fields).build();
   }
 
-  /** Whether the present row was recalled. The size tells of nearly all that they were not. */
+  /** Whether the present row was recalled. Its fields are not decoded. */
   public static boolean isRecalled(RowCursor row) throws CorruptionException {
-    return row.valueSize() <= RECALLED_BYTES_MAX
-        && decode(row.value(), row.sequenceId()).getRecalled();
+    try {
+      return Revision.isRecalled(row.value());
+    } catch (FormatException e) {
+      throw damaged(row.sequenceId(), e);
+    }
   }
 
   /** Reads a row value. */
@@ -76,8 +78,12 @@ public final class StoredEntry {
     try {
       return Entry.parseFrom(value);
     } catch (InvalidProtocolBufferException e) {
-      throw new CorruptionException(
-          Path.of("entry " + sequenceId), 0, "an encoded entry", String.valueOf(e.getMessage()));
+      throw damaged(sequenceId, e);
     }
+  }
+
+  private static CorruptionException damaged(long sequenceId, Exception why) {
+    return new CorruptionException(
+        Path.of("entry " + sequenceId), 0, "an encoded entry", String.valueOf(why.getMessage()));
   }
 }

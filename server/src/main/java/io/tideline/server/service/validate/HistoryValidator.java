@@ -122,9 +122,7 @@ public final class HistoryValidator {
     }
     unset(path.field("target_sequence_id"), entry.getTargetSequenceId() != 0, "a MESSAGE entry");
     unset(path.field("change_type"), entry.getChangeTypeValue() != 0, "a MESSAGE entry");
-    if (entry.getRecalled()) {
-      unset(path.field("message"), entry.getMessage().getFieldsCount() > 0, "a recalled entry");
-    } else {
+    if (!entry.getRecalled() || entry.getMessage().getFieldsCount() > 0) {
       messages.validate(path.field("message"), entry.hasMessage(), entry.getMessage());
     }
   }

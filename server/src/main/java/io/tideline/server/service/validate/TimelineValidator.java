@@ -150,6 +150,11 @@ public final class TimelineValidator {
   }
 
   public void validate(RecallRequest request) {
+    FieldPath keep = FieldPath.of("keep_fields");
+    Check.countAtMost(keep, request.getKeepFieldsCount(), Limits.FIELDS_MAX, "keep fewer fields");
+    for (int i = 0; i < request.getKeepFieldsCount(); i++) {
+      Check.fieldName(keep.index(i), request.getKeepFields(i));
+    }
     validateNotExtreme(SEQUENCE_ID, request.getSequenceId());
     StoreValidator.validateRequestId(request.getRequestId());
     validateRoute(request.getRoute());

@@ -13,13 +13,16 @@ import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.UpdateMode;
 import io.tideline.proto.v1.UpdateRequest;
+import io.tideline.server.fields.Recalls;
 import io.tideline.server.fields.UpdateModes;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.call.SessionToken;
 import io.tideline.server.service.error.Failure;
+import io.tideline.server.service.error.RequestIds;
 import io.tideline.server.service.read.FilterEvaluator;
+import java.util.OptionalLong;
 
 /** The entry that an edit is about: where it is, and what it must be like. */
 record EditTarget(
@@ -27,6 +30,16 @@ record EditTarget(
 
   Failure about(Failure failure) {
     return failure.withStore(store.name()).withTimeline(timeline);
+  }
+
+  Failure reused(String requestId) {
+    return about(RequestIds.reused(requestId, "another edit of entry " + id));
+  }
+
+  /** The entry as the subject of a change that is applied in the log. */
+  OperationWrites.Subject subject(boolean isConditional, OperationWrites.Inspection inspection) {
+    return new OperationWrites.Subject(
+        store.name(), timeline, key, OptionalLong.of(id), partition, isConditional, inspection);
   }
 
   ByteString token(long position) {
@@ -53,11 +66,16 @@ record EditTarget(
   void requireUpdatable(UpdateRequest request, Entry present, CallContext context)
       throws InterruptedException {
     requireMessage(present, "updated");
-    if (present.getRecalled()) {
+    if (present.getRecalled() && !changesKeptFields(request, present)) {
       throw about(
               Failure.of(
                       ERROR_REASON_CONDITION_FAILED,
-                      "entry " + id + " was recalled; it has no content to update")
+                      "entry "
+                          + id
+                          + " was recalled; "
+                          + (present.hasMessage()
+                              ? "update only the fields that it has kept, without a mode"
+                              : "it has no content to update"))
                   .withField("sequence_id")
                   .withValue("recalled")
                   .withLimit("an entry that is not recalled"))
@@ -94,6 +112,13 @@ record EditTarget(
                   .withValue("revision " + revision))
           .toException();
     }
+  }
+
+  private static boolean changesKeptFields(UpdateRequest request, Entry present) {
+    return !request.hasMode()
+        && Recalls.keeps(present, request.getOperationsMap().keySet())
+        && Recalls.keeps(present, request.getSetFieldsMap().keySet())
+        && Recalls.keeps(present, request.getRemoveFieldsList());
   }
 
   void requireMessage(Entry present, String edited) {

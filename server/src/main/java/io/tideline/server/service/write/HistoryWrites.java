@@ -6,7 +6,6 @@ import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.Cursor;
 import io.tideline.proto.v1.Entry;
-import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.LoadTimelinesRequest;
 import io.tideline.proto.v1.LoadTimelinesResponse;
 import io.tideline.proto.v1.Meta;
@@ -90,6 +89,10 @@ public final class HistoryWrites {
             .withTimeline(piece.getTimeline())
             .toException();
       }
+      if (piece.getEntriesList().stream()
+          .anyMatch(entry -> entry.getRecalled() && entry.getMessage().getFieldsCount() > 0)) {
+        versions.require(ClusterVersion.V0_5, "loading a recalled entry with fields");
+      }
       keys.add(key);
       bytes += (long) key.length * (HistoryValidator.items(piece) + IDENTIFIERS_OF_PIECE);
     }
@@ -132,7 +135,7 @@ public final class HistoryWrites {
             .setRecalled(entry.getRecalled())
             .setTargetSequenceId(entry.getTargetSequenceId())
             .setChangeType(entry.getChangeType());
-    if (entry.getKind() == EntryKind.ENTRY_KIND_MESSAGE && !entry.getRecalled()) {
+    if (entry.getMessage().getFieldsCount() > 0) {
       stored.setMessage(entry.getMessage());
     }
     return new LoadedPiece.Row(

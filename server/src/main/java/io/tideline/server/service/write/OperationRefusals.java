@@ -7,6 +7,7 @@ import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.FieldOperation;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.error.RequestIds;
 import java.util.Locale;
 import java.util.Map;
 
@@ -16,6 +17,9 @@ final class OperationRefusals {
   private OperationRefusals() {}
 
   static Failure of(Refusal refusal, Map<String, FieldOperation> operations) {
+    if (refusal.getReason() == ErrorReason.ERROR_REASON_MESSAGE_KEY_REUSED) {
+      return RequestIds.reused(refusal.getValue(), "other operations, or another edit");
+    }
     FieldPath path = path(refusal, operations);
     return Failure.of(refusal.getReason(), path + " " + problem(refusal))
         .withField(path.toString())
@@ -24,9 +28,6 @@ final class OperationRefusals {
   }
 
   private static FieldPath path(Refusal refusal, Map<String, FieldOperation> operations) {
-    if (refusal.getReason() == ErrorReason.ERROR_REASON_MESSAGE_KEY_REUSED) {
-      return FieldPath.of("request_id");
-    }
     if (refusal.getReason() == ErrorReason.ERROR_REASON_SEQUENCE_ID_EXISTS
         || refusal.getReason() == ErrorReason.ERROR_REASON_NOT_RETAINED) {
       return FieldPath.of("sequence_id");
@@ -60,8 +61,6 @@ final class OperationRefusals {
       case ERROR_REASON_TOO_LARGE ->
           "would give %s, more than %s; remove or shorten some values".formatted(value, limit);
       case ERROR_REASON_REQUIRED -> "would leave no field; keep one, or delete the entry or meta";
-      case ERROR_REASON_MESSAGE_KEY_REUSED ->
-          "was used for other operations; give each update an id of its own";
       case ERROR_REASON_SEQUENCE_ID_EXISTS ->
           "is %s, which has an entry, but the mode forbids one; use another id".formatted(value);
       case ERROR_REASON_META_ALREADY_EXISTS -> "has meta, but the mode forbids that; update it";

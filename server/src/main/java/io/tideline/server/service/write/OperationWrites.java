@@ -113,9 +113,8 @@ public final class OperationWrites {
     versions.require(ClusterVersion.V0_4, "an update with operations");
   }
 
-  /** Whether operations are allowed, by what this node has heard so far. */
-  boolean isActiveHere() {
-    return versions.isActiveHere(ClusterVersion.V0_4);
+  VersionGate versions() {
+    return versions;
   }
 
   /** Only the node that the client called can tell, so ask before the call is passed on. */

@@ -9,6 +9,7 @@ import io.grpc.MethodDescriptor;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.FieldUpdate;
 import io.tideline.proto.v1.ChangeType;
@@ -17,7 +18,6 @@ import io.tideline.proto.v1.DeleteResponse;
 import io.tideline.proto.v1.DeleteTimelineRequest;
 import io.tideline.proto.v1.DeleteTimelineResponse;
 import io.tideline.proto.v1.Entry;
-import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.RecallRequest;
@@ -31,7 +31,9 @@ import io.tideline.proto.v1.UpdateResponse;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.DeleteTimelineResult;
 import io.tideline.server.command.EditResult;
+import io.tideline.server.command.Effect;
 import io.tideline.server.command.RememberedEdit;
+import io.tideline.server.fields.Recalls;
 import io.tideline.server.fields.UpdateModes;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.replica.WriteOutcome;
@@ -50,10 +52,11 @@ import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.MessageValidator;
 import io.tideline.server.service.validate.TimelineValidator;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeSet;
 import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
 
@@ -62,8 +65,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Update and Recall read the entry, decide what it becomes, and put that on condition that the
  * entry still is what was read; if it is not they start over. A Recall then drops that condition,
- * because operations through other nodes could come between every time. An Update with operations
- * goes to {@link OperationWrites} instead.
+ * because operations through other nodes could come between every time. An Update with operations,
+ * or a Recall that keeps fields, goes to {@link OperationWrites} instead.
  */
 public final class TimelineEdits {
 
@@ -155,7 +158,8 @@ public final class TimelineEdits {
   }
 
   /** What an edit led to, and the session token that tells of it. */
-  private record Edited(int revision, long changeSequenceId, ByteString sessionToken) {}
+  private record Edited(
+      int revision, long changeSequenceId, Effect effect, ByteString sessionToken) {}
 
   public Reply update(UpdateRequest request, CallContext context) throws Exception {
     validator.validate(request);
@@ -194,9 +198,7 @@ public final class TimelineEdits {
         edit(
             target,
             present -> updated(request, target, present.entry(), context),
-            announcement(request.getAnnounce(), target, ChangeType.CHANGE_TYPE_UPDATED),
-            false,
-            request.getRequestId(),
+            EditRequest.of(request),
             context);
     return Reply.of(
         UpdateResponse.newBuilder()
@@ -225,12 +227,7 @@ public final class TimelineEdits {
       update.setAnnouncement(ByteString.copyFrom(StoredEntry.ofChange(target.id(), type)));
     }
     OperationWrites.Subject subject =
-        new OperationWrites.Subject(
-            target.store().name(),
-            target.timeline(),
-            target.key(),
-            OptionalLong.of(target.id()),
-            target.partition(),
+        target.subject(
             request.hasCondition() || request.hasExpectedRevision(),
             view -> {
               Present present = present(view, target, context);
@@ -264,40 +261,60 @@ public final class TimelineEdits {
 
   public Reply recall(RecallRequest request, CallContext context) throws Exception {
     validator.validate(request);
+    boolean keeps = request.getKeepFieldsCount() > 0;
+    if (keeps) {
+      operations.versions().require(ClusterVersion.V0_5, "a recall with keep_fields");
+    }
     return whereItIsLed(
         EntryCall.of(request),
         TimelineServiceGrpc.getRecallMethod(),
         request,
         context,
-        target -> recall(request, target, context));
+        target ->
+            keeps ? recallKeeping(request, target, context) : recall(request, target, context));
   }
 
   private Reply recall(RecallRequest request, EditTarget target, CallContext context)
       throws Exception {
     Edited edited =
         edit(
-            target,
-            present -> recalled(target, present.entry()),
-            announcement(request.getAnnounce(), target, ChangeType.CHANGE_TYPE_RECALLED),
-            true,
-            request.getRequestId(),
-            context);
+            target, present -> recalled(target, present.entry()), EditRequest.of(request), context);
+    RecallResponse.Builder reply =
+        RecallResponse.newBuilder().setChangeSequenceId(edited.changeSequenceId());
+    edited.effect().ifKnown(reply::setChanged);
+    return Reply.of(reply.setSessionToken(edited.sessionToken()).build());
+  }
+
+  private Reply recallKeeping(RecallRequest request, EditTarget target, CallContext context)
+      throws Exception {
+    FieldUpdate.Builder update =
+        FieldUpdate.newBuilder()
+            .addAllRecallExcept(new TreeSet<>(request.getKeepFieldsList()))
+            .setRequestId(request.getRequestId());
+    if (request.getAnnounce()) {
+      update.setAnnouncement(
+          ByteString.copyFrom(StoredEntry.ofChange(target.id(), ChangeType.CHANGE_TYPE_RECALLED)));
+    }
+    OperationWrites.Subject subject =
+        target.subject(
+            false,
+            view -> {
+              Present present = present(view, target, context);
+              target.requireMessage(present.entry(), "recalled");
+              return Command.ReplaceEntry.fingerprint(present.kind(), present.value());
+            });
+    OperationWrites.Updated updated = operations.apply(subject, update, locks, context);
     return Reply.of(
         RecallResponse.newBuilder()
-            .setChangeSequenceId(edited.changeSequenceId())
-            .setSessionToken(edited.sessionToken())
+            .setChangeSequenceId(updated.done().getChangeSequenceId())
+            .setChanged(updated.done().getChanged())
+            .setSessionToken(updated.sessionToken())
             .build());
   }
 
   private static Entry recalled(EditTarget target, Entry present) {
     target.requireMessage(present, "recalled");
-    return present.getRecalled()
-        ? present
-        : Entry.newBuilder()
-            .setKind(EntryKind.ENTRY_KIND_MESSAGE)
-            .setRevision(present.getRevision() + 1)
-            .setRecalled(true)
-            .build();
+    return Recalls.apply(present, List.of());
   }
 
   public Reply delete(DeleteRequest request, CallContext context) throws Exception {
@@ -323,17 +340,16 @@ public final class TimelineEdits {
           context.awaitApplied(target.partition().deleteEntry(command));
       switch (applied.result()) {
         case EditResult.Done done -> {
-          return Reply.of(
-              DeleteResponse.newBuilder()
-                  .setChangeSequenceId(done.changeSequenceId())
-                  .setSessionToken(target.token(applied.position()))
-                  .build());
+          DeleteResponse.Builder reply =
+              DeleteResponse.newBuilder().setChangeSequenceId(done.changeSequenceId());
+          done.effect().ifKnown(reply::setChanged);
+          return Reply.of(reply.setSessionToken(target.token(applied.position())).build());
         }
         case EditResult.NoIdForAnnouncement noId -> throw cannotAnnounce(target).toException();
         // Throws unless there is one by now.
         case EditResult.Missing missing -> requirePresent(target, context);
         case EditResult.Conflict conflict ->
-            throw new IllegalStateException("a delete does not depend on the content");
+            throw target.reused(request.getRequestId()).toException();
       }
     }
     throw contended(target).toException();
@@ -348,12 +364,14 @@ public final class TimelineEdits {
     WriteOutcome.Applied<DeleteTimelineResult> applied =
         context.awaitApplied(partition.deleteTimeline(new Command.DeleteTimeline(key)));
     return switch (applied.result()) {
-      case DeleteTimelineResult.Done done ->
-          Reply.of(
-              DeleteTimelineResponse.newBuilder()
-                  .setLastSequenceId(done.lastSequenceId())
-                  .setSessionToken(SessionToken.of(partition.partitionId(), applied.position()))
-                  .build());
+      case DeleteTimelineResult.Done done -> {
+        DeleteTimelineResponse.Builder reply =
+            DeleteTimelineResponse.newBuilder()
+                .setLastSequenceId(done.lastSequenceId())
+                .setSessionToken(SessionToken.of(partition.partitionId(), applied.position()));
+        done.effect().ifKnown(reply::setChanged);
+        yield Reply.of(reply.build());
+      }
       case DeleteTimelineResult.TimelineNotFound missing ->
           throw Failure.of(
                   ERROR_REASON_TIMELINE_NOT_FOUND,
@@ -395,18 +413,13 @@ public final class TimelineEdits {
     return target;
   }
 
-  /**
-   * @param requestId empty if a repetition is not to be known
-   */
-  private Edited edit(
-      EditTarget target,
-      Change change,
-      Command.@Nullable Announcement announcement,
-      boolean isRecall,
-      String requestId,
-      CallContext context)
+  private Edited edit(EditTarget target, Change change, EditRequest request, CallContext context)
       throws Exception {
-    byte[] request = requestId.getBytes(StandardCharsets.UTF_8);
+    byte[] requestId = request.id().getBytes(StandardCharsets.UTF_8);
+    OptionalLong fingerprint =
+        operations.versions().isActiveHere(ClusterVersion.V0_5)
+            ? OptionalLong.of(request.fingerprint())
+            : OptionalLong.empty();
     Lock lock = locks.of(target.partition().partitionId(), target.key());
     context.awaitLock(lock);
     try {
@@ -414,15 +427,28 @@ public final class TimelineEdits {
         Present present;
         Reads reads = new Reads(ReadOptions.getDefaultInstance(), context);
         try (ReadView view = reads.view(target.partition())) {
-          Optional<RememberedEdit> done = doneBefore(view, target, request);
-          if (done.isPresent()) {
-            return new Edited(done.get().revision(), done.get().changeSequenceId(), reads.token());
+          RememberedEdit first =
+              RememberedEdit.find(
+                      view, target.key(), target.id(), requestId, fingerprint.isPresent())
+                  .orElse(null);
+          if (first != null) {
+            if (!request.repeats(first)) {
+              throw target.reused(request.id()).toException();
+            }
+            return new Edited(
+                first.revision(), first.changeSequenceId(), first.effect(), reads.token());
           }
           present = present(view, target, context);
         }
         Entry entry = change.of(present);
         long expected = Command.ReplaceEntry.fingerprint(present.kind(), present.value());
-        if (isRecall && round > 0 && !present.entry().getRecalled() && operations.isActiveHere()) {
+        boolean isRecall = request.type() == ChangeType.CHANGE_TYPE_RECALLED;
+        // Else its bytes stay: encoded again, they could differ and count as a change.
+        boolean changes = entry.getRevision() != present.entry().getRevision();
+        if (isRecall
+            && round > 0
+            && changes
+            && operations.versions().isActiveHere(ClusterVersion.V0_4)) {
           expected = Command.ReplaceEntry.NOT_RECALLED;
           entry = entry.toBuilder().clearRevision().build();
         }
@@ -436,14 +462,18 @@ public final class TimelineEdits {
                             target.id(),
                             expected,
                             present.kind(),
-                            StoredEntry.encode(entry),
-                            announcement,
+                            changes ? StoredEntry.encode(entry) : present.value(),
+                            announcement(request.announces(), target, request.type()),
                             isRecall,
-                            request)));
+                            requestId,
+                            fingerprint)));
         switch (applied.result()) {
           case EditResult.Done done -> {
             return new Edited(
-                entry.getRevision(), done.changeSequenceId(), target.token(applied.position()));
+                entry.getRevision(),
+                done.changeSequenceId(),
+                done.effect(),
+                target.token(applied.position()));
           }
           case EditResult.NoIdForAnnouncement noId -> throw cannotAnnounce(target).toException();
           // Edited or removed since it was read, perhaps by an earlier attempt of this request.
@@ -455,14 +485,6 @@ public final class TimelineEdits {
       lock.unlock();
     }
     throw contended(target).toException();
-  }
-
-  /** What an earlier attempt of a request has done; empty for a request without an id. */
-  private static Optional<RememberedEdit> doneBefore(
-      ReadView view, EditTarget target, byte[] request) throws IOException {
-    return request.length == 0
-        ? Optional.empty()
-        : RememberedEdit.find(view, target.key(), target.id(), request);
   }
 
   private static void requirePresent(EditTarget target, CallContext context) throws Exception {

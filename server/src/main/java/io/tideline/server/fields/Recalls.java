@@ -1,0 +1,38 @@
+package io.tideline.server.fields;
+
+import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.Message;
+import java.util.Collection;
+
+/** What a recall leaves of an entry, and what may be changed afterwards. */
+public final class Recalls {
+
+  private Recalls() {}
+
+  /** The entry after a recall that keeps some fields; the same if there is nothing to remove. */
+  public static Entry apply(Entry present, Collection<String> keptNames) {
+    Message fields = present.getMessage();
+    Message.Builder kept = Message.newBuilder();
+    for (String name : keptNames) {
+      if (fields.containsFields(name)) {
+        kept.putFields(name, fields.getFieldsOrThrow(name));
+      }
+    }
+    if (present.getRecalled() && kept.getFieldsCount() == fields.getFieldsCount()) {
+      return present;
+    }
+    Entry.Builder recalled =
+        Entry.newBuilder()
+            .setKind(present.getKind())
+            .setRevision(present.getRevision() + 1)
+            .setRecalled(true);
+    return (kept.getFieldsCount() == 0 ? recalled : recalled.setMessage(kept)).build();
+  }
+
+  /** Whether a recalled entry has all these fields, so that their update brings back no other. */
+  public static boolean keeps(Entry entry, Collection<String> names) {
+    return entry.getRecalled()
+        && entry.hasMessage()
+        && names.stream().allMatch(entry.getMessage()::containsFields);
+  }
+}

@@ -393,6 +393,7 @@ public final class GrpcServices {
             timelineService(
                 stores,
                 forwarding,
+                new VersionGate(catalog, stores),
                 messages,
                 validator,
                 times,
@@ -461,6 +462,7 @@ public final class GrpcServices {
   private static ServerServiceDefinition timelineService(
       Stores stores,
       Forwarding forwarding,
+      VersionGate versions,
       MessageValidator messages,
       TimelineValidator validator,
       AppendTimes times,
@@ -481,7 +483,8 @@ public final class GrpcServices {
     TimelineListing listing = new TimelineListing(stores, forwarding, validator);
     UserReads users = new UserReads(gate, validator, reads, many, listing);
     ConversationCalls conversations =
-        new ConversationCalls(stores, forwarding, new Summaries(stores, forwarding));
+        new ConversationCalls(
+            stores, forwarding, new Summaries(stores, forwarding), versions, clock);
     MetaCalls metas = new MetaCalls(stores, forwarding, messages, operations);
     DeliveryCalls delivery =
         new DeliveryCalls(stores, reads, many, metas, new CursorCalls(stores, forwarding), clock);

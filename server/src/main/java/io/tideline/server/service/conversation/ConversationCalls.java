@@ -4,6 +4,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 
 import com.google.protobuf.ByteString;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.ListConversationsRequest;
 import io.tideline.proto.v1.ReadOptions;
@@ -17,8 +18,11 @@ import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.Sight;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.Stores;
+import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.ConversationValidator;
+import java.time.InstantSource;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.IntFunction;
 
 /**
@@ -29,6 +33,7 @@ import java.util.function.IntFunction;
  * only their order is read, a thousand at a time, and then the rest for those on the {@link Page}.
  * A summary that is larger than its share of memory is read again too, once it is known to be on
  * the page. A timeline takes the position that its last read gives it, so a page is always sorted.
+ * Later pages keep the order of the first; see {@link PageToken}.
  *
  * <p>Threading: safe for many threads; blocks the caller's.
  */
@@ -42,11 +47,20 @@ public final class ConversationCalls {
   private final Stores stores;
   private final Forwarding forwarding;
   private final Summaries summaries;
+  private final VersionGate versions;
+  private final InstantSource clock;
 
-  public ConversationCalls(Stores stores, Forwarding forwarding, Summaries summaries) {
+  public ConversationCalls(
+      Stores stores,
+      Forwarding forwarding,
+      Summaries summaries,
+      VersionGate versions,
+      InstantSource clock) {
     this.stores = stores;
     this.forwarding = forwarding;
     this.summaries = summaries;
+    this.versions = versions;
+    this.clock = clock;
   }
 
   public Reply list(ListConversationsRequest request, CallContext context) throws Exception {
@@ -62,6 +76,11 @@ public final class ConversationCalls {
   public Reply list(
       ListConversationsRequest request, IntFunction<Sight> sights, CallContext context)
       throws Exception {
+    // Until then, the next page may be asked of a node that cannot keep the order.
+    OptionalLong begunMillis =
+        versions.isActiveHere(ClusterVersion.V0_5)
+            ? OptionalLong.of(clock.millis())
+            : OptionalLong.empty();
     while (true) {
       StoreDescriptor store = stores.require(request.getStore(), context);
       Attempt attempt = new Attempt(Query.of(request, store), context);
@@ -69,7 +88,7 @@ public final class ConversationCalls {
       attempt.complete();
       Optional<Failure> momentary = attempt.page.momentaryFailure();
       if (momentary.isEmpty() || !context.waitsOut(momentary.get())) {
-        return attempt.page.toReply(attempt.read.getSessionToken(), context);
+        return attempt.page.toReply(attempt.read.getSessionToken(), begunMillis, context);
       }
     }
   }
@@ -112,7 +131,7 @@ public final class ConversationCalls {
       this.context = context;
       this.page =
           new Page(
-              Position.of(request.getPageToken(), query.store()),
+              query.token(),
               request.hasLimit() ? request.getLimit() : Limits.PAGE_ENTRIES_DEFAULT,
               request.hasPrefix());
       this.pageMemory = new ReusedMemory(context);

@@ -45,6 +45,7 @@ final class NewestMessages {
   private boolean isCutShort;
   private long nextSequenceId;
   private long oldestMillis = NO_TIME;
+  private long untilMillis = Long.MAX_VALUE;
   private int rowsLeft = Limits.CONVERSATION_ROWS_MAX;
   private long bytesLeft = Limits.CONVERSATION_FILTERED_BYTES_MAX;
 
@@ -56,6 +57,11 @@ final class NewestMessages {
     this.cursor = cursor;
     this.parser = parser;
     this.pace = pace;
+  }
+
+  /** Before the scan: entries with a later time are no messages. */
+  void ignoreAfter(long timeMillis) {
+    untilMillis = timeMillis;
   }
 
   void scan(ReadView view, byte[] timeline, Sight sight) throws IOException, InterruptedException {
@@ -92,7 +98,9 @@ final class NewestMessages {
     }
     pace.work(ROW_BYTES);
     oldestMillis = row.timestampMillis();
-    if (row.kind() == StoredEntry.KIND_MESSAGE && !StoredEntry.isRecalled(row)) {
+    if (row.kind() == StoredEntry.KIND_MESSAGE
+        && !StoredEntry.isRecalled(row)
+        && row.timestampMillis() <= untilMillis) {
       takeMessage(row, id);
     }
     return !isKnownFrom(id - 1);

@@ -52,7 +52,7 @@ final class Page {
 
   private record Failed(Candidate candidate, Failure failure) {}
 
-  private final Position start;
+  private final PageToken token;
   private final int limit;
   private final boolean needsMessages;
   private final List<Row> rows = new ArrayList<>();
@@ -63,8 +63,8 @@ final class Page {
   /**
    * @param needsMessages whether timelines without a message are left out
    */
-  Page(Position start, int limit, boolean needsMessages) {
-    this.start = start;
+  Page(PageToken token, int limit, boolean needsMessages) {
+    this.token = token;
     this.limit = limit;
     this.needsMessages = needsMessages;
   }
@@ -106,10 +106,14 @@ final class Page {
     for (int place = 0; place < candidates.size(); place++) {
       Candidate candidate = candidates.get(place);
       TimelineSummary summary = summaries.get(place);
-      Row row = new Row(new Position(summary.getTimeMs(), candidate.key()), candidate, summary);
+      long timeMillis =
+          summary.getTimeMs() == PartitionSummaries.ONLY_NEWER
+              ? NewestMessages.NO_TIME
+              : summary.getTimeMs();
+      Row row = new Row(new Position(timeMillis, candidate.key()), candidate, summary);
       if (summary.hasError()) {
         fail(candidate, ErrorMapper.fromItemError(summary.getError()));
-      } else if (mayHave(row.position())) {
+      } else if (mayHave(row)) {
         add(row);
       }
     }
@@ -125,10 +129,10 @@ final class Page {
     }
   }
 
-  private boolean mayHave(Position position) {
-    return !(needsMessages && position.timeMillis() == NewestMessages.NO_TIME)
-        && position.compareTo(start) >= 0
-        && (next == null || position.compareTo(next) < 0);
+  private boolean mayHave(Row row) {
+    return !(needsMessages && row.summary().getTimeMs() == NewestMessages.NO_TIME)
+        && !token.hasPassed(row.position())
+        && (next == null || row.position().compareTo(next) < 0);
   }
 
   private void cutToLimits() {
@@ -178,11 +182,18 @@ final class Page {
     return bytes;
   }
 
-  /** Of a page without incomplete rows. */
-  Reply toReply(ByteString sessionToken, CallContext context) throws IOException {
+  /**
+   * Of a page without incomplete rows.
+   *
+   * @param begunMillis as in {@link PageToken#next}
+   */
+  Reply toReply(ByteString sessionToken, OptionalLong begunMillis, CallContext context)
+      throws IOException {
+    List<Position> positions = rows.stream().map(Row::position).toList();
     ListConversationsResponse.Builder end =
         ListConversationsResponse.newBuilder()
-            .setNextPageToken(next == null ? ByteString.EMPTY : next.toToken())
+            .setNextPageToken(
+                next == null ? ByteString.EMPTY : token.next(positions, next, begunMillis).encode())
             .setSessionToken(sessionToken);
     for (Failed one : failed) {
       end.addConversationsBuilder()

@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class PartitionSummaries {
 
+  /** The time of a timeline whose messages are all too new for the order. It comes last. */
+  static final long ONLY_NEWER = NewestMessages.NO_TIME + 1;
+
   private final Query query;
   private final ReadView view;
   private final SmallReservations memory;
@@ -63,7 +66,7 @@ final class PartitionSummaries {
     }
     NewestMessages messages = new NewestMessages(query, NewestMessages.ALL_READ, parser, pace);
     messages.scan(view, candidate.key(), candidate.sight());
-    return TimelineSummary.newBuilder().setTimeMs(messages.timeMillis()).build();
+    return TimelineSummary.newBuilder().setTimeMs(orderTime(messages, candidate, pace)).build();
   }
 
   /** With its content, unless that has more than {@code bytesMax}. */
@@ -92,7 +95,7 @@ final class PartitionSummaries {
                 : sizeOf(Conversation.LAST_MESSAGE_FIELD_NUMBER, entrySize(last, stored)))
             + sizeOf(Conversation.META_FIELD_NUMBER, meta);
     TimelineSummary.Builder summary =
-        TimelineSummary.newBuilder().setTimeMs(messages.timeMillis()).setSize(size);
+        TimelineSummary.newBuilder().setTimeMs(orderTime(messages, candidate, pace)).setSize(size);
     if (size <= bytesMax) {
       memory.take(size);
       byte[] content = new byte[size];
@@ -105,6 +108,22 @@ final class PartitionSummaries {
       summary.setContent(UnsafeByteOperations.unsafeWrap(content));
     }
     return summary.build();
+  }
+
+  /** Scans again if the last message is too new for the order of this page. */
+  private long orderTime(NewestMessages present, Candidate candidate, Pace pace)
+      throws IOException, InterruptedException {
+    long orderMillis = query.token().orderMillis();
+    if (present.timeMillis() <= orderMillis) {
+      return present.timeMillis();
+    }
+    NewestMessages earlier = new NewestMessages(query, NewestMessages.ALL_READ, parser, pace);
+    earlier.ignoreAfter(orderMillis);
+    earlier.scan(view, candidate.key(), candidate.sight());
+    long timeMillis = earlier.timeMillis();
+    return timeMillis == NewestMessages.NO_TIME || timeMillis > orderMillis
+        ? ONLY_NEWER
+        : timeMillis;
   }
 
   private @Nullable CursorRecord cursor(TimelineFacts facts) throws IOException {

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 record Query(
     ListConversationsRequest request,
     StoreDescriptor store,
+    PageToken token,
     byte @Nullable [] reader,
     @Nullable FieldFilter messageFilter,
     @Nullable FieldFilter unreadFilter,
@@ -26,6 +27,7 @@ record Query(
     return new Query(
         request,
         store,
+        PageToken.of(request.getPageToken(), store),
         request.getReader().isEmpty() ? null : request.getReader().getBytes(StandardCharsets.UTF_8),
         request.hasMessageFilter() ? FieldFilter.of(request.getMessageFilter()) : null,
         request.hasUnreadFilter() ? FieldFilter.of(request.getUnreadFilter()) : null,

@@ -49,11 +49,14 @@ import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The list's rules and limits, on one node. */
 final class ListConversationsTest {
@@ -176,6 +179,42 @@ final class ListConversationsTest {
         .containsExactly("0+", "16+", "17");
     assertThat(List.of(beyond.getCoverage(), counted.getCoverage()))
         .allMatch(one -> one.getStatus() == COVERAGE_STATUS_MORE && one.getNextSequenceId() == 1);
+  }
+
+  /** The limits are below and above the number of timelines that a token names. */
+  @ParameterizedTest
+  @ValueSource(ints = {15, 35})
+  void conversationsThatGetMessagesBetweenPagesComeOnceInTheirPlaces(int limit) {
+    String agent = "moving" + limit;
+    List<String> rooms = IntStream.range(0, 41).mapToObj(i -> "r" + i).toList();
+    for (int i = 0; i < 40; i++) {
+      sessions.send(pair(agent, rooms.get(i)), said("bob", "old"), 9_000 - i);
+    }
+    ListConversationsRequest.Builder request = sessionsOf(agent).setLimit(limit);
+    ListConversationsResponse first = sessions.page(request);
+    // As from a partition whose clock is behind.
+    sessions.send(pair(agent, "r38"), said("bob", "new"), 8_999);
+    appendAll(sessions, rooms.size(), i -> pair(agent, rooms.get(i)), said("bob", "new"));
+
+    List<Conversation> later = sessions.all(request.setPageToken(first.getNextPageToken()));
+
+    assertThat(first.getConversationsList())
+        .extracting(Chat::name)
+        .isEqualTo(rooms.subList(0, limit));
+    assertThat(later).extracting(Chat::name).isEqualTo(rooms.subList(limit, rooms.size()));
+    assertThat(later)
+        .extracting(one -> one.getLastMessage().getMessage())
+        .containsOnly(said("bob", "new"));
+  }
+
+  @Test
+  void namedConversationThatGetsItsFirstMessageBetweenPagesIsListed() {
+    ListConversationsRequest.Builder request = chat.named("empty1", "empty2", "empty3").setLimit(1);
+    request.setPageToken(chat.page(request).getNextPageToken());
+    chat.send("empty1", said("bob", "hello"));
+    chat.send("empty3", said("bob", "hello"));
+
+    assertThat(chat.all(request)).extracting(Chat::name).containsExactly("empty2", "empty3");
   }
 
   @Test

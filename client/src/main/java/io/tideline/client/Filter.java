@@ -24,9 +24,9 @@ public sealed interface Filter {
   }
 
   /**
-   * JSON that has exactly this text, as in {@code equalJson("call.error", "null")}. No {@link
-   * Value} is JSON, so the result is a {@link Comparison} of CONTAINS with the text as UTF-8 bytes,
-   * which has no other meaning.
+   * The value of this JSON text, however it is written, as in {@code equalJson("call.error",
+   * "null")}. No {@link Value} is JSON, so the result is a {@link Comparison} of CONTAINS with the
+   * text as UTF-8 bytes, which has no other meaning.
    */
   static Filter equalJson(String field, String text) {
     byte[] utf8 = Utf8.requireWellFormed(text).getBytes(StandardCharsets.UTF_8);

@@ -7,6 +7,7 @@ import io.tideline.proto.v1.Filter;
 import io.tideline.proto.v1.FilterList;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.Value;
+import io.tideline.server.json.JsonEquality;
 import io.tideline.server.json.JsonPath;
 import io.tideline.server.json.JsonPath.Reach;
 import io.tideline.server.json.JsonValues;
@@ -72,16 +73,7 @@ public final class FilterEvaluator {
     ComparisonOperator operator = comparison.getOperator();
     Value operand = comparison.getValue();
     if (JsonValues.isJson(operand)) {
-      pace.work(length(operand));
-      String text = JsonValues.text(operand).strip();
-      boolean isEqual = operator == ComparisonOperator.COMPARISON_OPERATOR_EQUAL;
-      return (isEqual || operator == ComparisonOperator.COMPARISON_OPERATOR_NOT_EQUAL)
-          && anyInJson(
-              name,
-              fields,
-              Reach.WHOLE,
-              found -> JsonValues.text(found).equals(text) == isEqual,
-              pace);
+      return matchesJson(name, operator, operand, fields, pace);
     }
     Value found = fields.get(name);
     if (found != null && !JsonValues.isJson(found)) {
@@ -94,6 +86,32 @@ public final class FilterEvaluator {
     }
     return anyInJson(
         name, fields, Reach.ELEMENTS, element -> matchesElement(element, operator, operand), pace);
+  }
+
+  /** A JSON operand is compared by value, whatever kind the field has. */
+  private static boolean matchesJson(
+      String name, ComparisonOperator operator, Value operand, Map<String, Value> fields, Pace pace)
+      throws InterruptedException {
+    pace.work(length(operand));
+    JsonEquality json = new JsonEquality(operand);
+    boolean isEqual = operator == ComparisonOperator.COMPARISON_OPERATOR_EQUAL;
+    boolean isOrder = !isEqual && operator != ComparisonOperator.COMPARISON_OPERATOR_NOT_EQUAL;
+    if (isOrder && !json.isNumber()) {
+      return false;
+    }
+    Predicate<Value> test = found -> json.isEqualTo(found) == isEqual;
+    if (isOrder) {
+      Value number = new JsonPath(name).values(Map.of(name, operand), Reach.ELEMENTS, 1).getFirst();
+      test = found -> matchesElement(found, operator, number);
+    }
+    Value plain = fields.get(name);
+    if (plain != null && !JsonValues.isJson(plain)) {
+      pace.work(plain.getSerializedSize());
+      if (test.test(plain)) {
+        return true;
+      }
+    }
+    return anyInJson(name, fields, isOrder ? Reach.ELEMENTS : Reach.WHOLE, test, pace);
   }
 
   private static boolean anyInJson(

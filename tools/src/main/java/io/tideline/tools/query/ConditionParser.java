@@ -156,6 +156,7 @@ final class ConditionParser {
   /** As in "!spam" and "text:-spam", where the sign would be dropped as punctuation. */
   private boolean seemsNegated(Word word) {
     return (word.raw().startsWith("!") || word.raw().startsWith("-"))
+        && !QueryScanner.isNegativeNumber(word.raw(), 0)
         && (!TextWords.hasNone(word.text()) || in.sees("(") || in.sees("\""));
   }
 

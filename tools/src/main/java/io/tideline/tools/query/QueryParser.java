@@ -131,7 +131,7 @@ public final class QueryParser {
     }
     add(
         parts,
-        piece.startsWith("-") && !piece.startsWith("--")
+        piece.startsWith("-") && !piece.startsWith("--") && !QueryScanner.isNegativeNumber(piece, 0)
             ? conditions.not(() -> conditions.asTyped(fields.texts(), piece.substring(1)))
             : conditions.asTyped(fields.texts(), piece));
   }
@@ -221,8 +221,13 @@ public final class QueryParser {
   }
 
   private boolean takeNot(@Nullable IndexField field) {
-    boolean isSign = field != null && field.type() != FieldType.TEXT && in.seesNegativeNumber();
+    boolean isSign = in.seesNegativeNumber() && (field != null || !seesCondition());
     return in.takeKeyword("NOT") || (!isSign && !in.seesLoneDash() && in.take("-"));
+  }
+
+  private boolean seesCondition() {
+    Matcher condition = CONDITION.matcher(in.peekPiece());
+    return condition.matches() && isField(condition.group(3));
   }
 
   /** An operand, with the field that is named before it, if one is. */

@@ -58,8 +58,14 @@ final class QueryScanner {
   }
 
   boolean seesNegativeNumber() {
-    int digit = index + (sees("-.") ? 2 : 1);
-    return sees("-") && digit < query.length() && Character.isDigit(query.charAt(digit));
+    return isNegativeNumber(query, index);
+  }
+
+  static boolean isNegativeNumber(String text, int start) {
+    int digit = start + (text.startsWith("-.", start) ? 2 : 1);
+    return text.startsWith("-", start)
+        && digit < text.length()
+        && Character.isDigit(text.charAt(digit));
   }
 
   /** As in "lunch - today", where it negates nothing. */

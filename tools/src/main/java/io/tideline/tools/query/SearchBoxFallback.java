@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 public final class SearchBoxFallback {
   /** A phrase, or a phrase or word that is excluded. */
   private static final Pattern OPERATOR =
-      Pattern.compile("(?<!\\S)(?:-?\"(?<phrase>[^\"]+)\"|-(?!-)(?<word>\\S+))");
+      Pattern.compile("(?<!\\S)(?:-?\"(?<phrase>[^\"]+)\"|-(?!-|\\.?\\p{Nd})(?<word>\\S+))");
 
   private SearchBoxFallback() {}
 

@@ -46,8 +46,9 @@ public final class SearchBoxText {
       at++;
       return;
     }
-    // Not in "--force", and not right after a phrase.
-    boolean isExcluded = is(at, '-') && !is(at + 1, '-') && (at == 0 || isBlank(at - 1));
+    // Not in "--force" or "-5", and not right after a phrase.
+    boolean isExcluded =
+        is(at, '-') && !is(at + 1, '-') && !beginsNumber(at + 1) && (at == 0 || isBlank(at - 1));
     at += isExcluded ? 1 : 0;
     if (opensPhrase(at)) {
       phrase(isExcluded);
@@ -88,6 +89,11 @@ public final class SearchBoxText {
   private boolean opensPhrase(int index) {
     return isQuote(index)
         && (index == 0 || !CharacterKind.of(text.codePointBefore(index)).isOfWord());
+  }
+
+  private boolean beginsNumber(int index) {
+    int digit = is(index, '.') ? index + 1 : index;
+    return digit < text.length() && Character.isDigit(text.charAt(digit));
   }
 
   private boolean isQuote(int index) {

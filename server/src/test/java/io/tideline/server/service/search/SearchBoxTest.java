@@ -59,6 +59,9 @@ final class SearchBoxTest {
           door -"dark red"  | red door, dark       | door            | dark red door
           door -gre*        | a red door           | door            | a grey door
           push --force      | push with force      | push+force      | push it
+          error -110        | error: -110          | error+110       | error: -2
+          -.5               | by -.5               | 5               | by one
+          error -"110"      | error: -2            | error           | error: -110
           salt - pepper     | pepper and salt      | pepper+salt     | salt
           harb* tour        | tour of the harbour  | tour+harbour    | harbour tours
           "old harb"*       | the old harbour      | old harbour     | old town harbour

@@ -18,6 +18,15 @@ record Commit(
   /** Raised with every change of {@link Fields} or of the analyzers: indexes are built again. */
   private static final String FORMAT = "3";
 
+  /**
+   * Raised when {@link FieldTexts} gives other strings. An older index still answers, and is built
+   * again meanwhile.
+   */
+  private static final String TEXTS_VERSION = "2";
+
+  /** No store asks for it, so an index with this generation is built again. */
+  private static final long OUTDATED_GENERATION = -1;
+
   static Commit empty(long partitionId, long position, IndexSchema schema) {
     return new Commit(partitionId, position, schema, Long.MAX_VALUE, Long.MIN_VALUE);
   }
@@ -33,10 +42,15 @@ record Commit(
     if (Boolean.parseBoolean(data.get("trims"))) {
       throw new IOException("it has documents of trimmed entries");
     }
+    IndexSchema schema =
+        IndexSchema.parseFrom(Base64.getDecoder().decode(data.getOrDefault("schema", "")));
+    boolean isOutdated =
+        !TEXTS_VERSION.equals(data.get("texts"))
+            && schema.getFieldsList().stream().anyMatch(Documents::isText);
     return new Commit(
         Long.parseLong(data.getOrDefault("partition", "")),
         Long.parseLong(data.getOrDefault("position", "")),
-        IndexSchema.parseFrom(Base64.getDecoder().decode(data.getOrDefault("schema", ""))),
+        isOutdated ? schema.toBuilder().setGeneration(OUTDATED_GENERATION).build() : schema,
         Long.parseLong(data.getOrDefault("oldest", "")),
         Long.parseLong(data.getOrDefault("newest", "")));
   }
@@ -44,6 +58,7 @@ record Commit(
   Map<String, String> encode() {
     return Map.of(
         "format", FORMAT,
+        "texts", TEXTS_VERSION,
         "partition", Long.toString(partitionId),
         "position", Long.toString(position),
         "schema", Base64.getEncoder().encodeToString(schema.toByteArray()),

@@ -187,15 +187,42 @@ public final class Documents {
       }
     }
     for (IndexField field : declared.values()) {
-      addOrMark(field, Fields.valuesOf(field, fields, Fields.VALUES_MAX + 1), document);
+      if (!isText(field)) {
+        addOrMark(field, Fields.valuesOf(field, fields, Fields.VALUES_MAX + 1), document);
+      }
+    }
+    // Last, because texts make do with the room that is left.
+    for (IndexField field : declared.values()) {
+      if (isText(field)) {
+        addOrMark(
+            field, new FieldTexts(field, fields, Fields.VALUES_MAX - document.size()), document);
+      }
+    }
+  }
+
+  static boolean isText(IndexField field) {
+    return field.getType() == IndexFieldType.INDEX_FIELD_TYPE_TEXT;
+  }
+
+  private void addOrMark(IndexField field, FieldTexts texts, List<IndexableField> document) {
+    if (texts.hasOtherType()) {
+      mark(field, document);
+      return;
+    }
+    for (String string : texts.strings()) {
+      document.add(new TextField(field.getName(), string, Field.Store.NO));
     }
   }
 
   private void addOrMark(IndexField field, List<Value> values, List<IndexableField> document) {
     if (!add(field, values, document)) {
-      document.add(new KeywordField(Fields.DIRTY, field.getName(), Field.Store.NO));
-      dirtyValue.run();
+      mark(field, document);
     }
+  }
+
+  private void mark(IndexField field, List<IndexableField> document) {
+    document.add(new KeywordField(Fields.DIRTY, field.getName(), Field.Store.NO));
+    dirtyValue.run();
   }
 
   /** The server has encoded it: the name comes before the value. */
@@ -258,7 +285,7 @@ public final class Documents {
       }
     }
     List<String> strings = Fields.strings(values);
-    boolean isText = field.getType() == IndexFieldType.INDEX_FIELD_TYPE_TEXT;
+    boolean isText = isText(field);
     int count = document.size() + (strings.size() * (field.getSuffixes() ? 2 : 1));
     if ((strings.size() > 1 && count > Fields.VALUES_MAX) || (!isText && !areKeywords(strings))) {
       return false;

@@ -109,22 +109,23 @@ public final class Fields {
 
   /**
    * The first so many values that a message has for a field of an index, fitting or not. It has
-   * none for a field of the identifier.
+   * none for a field of the identifier. Text fields have {@link FieldTexts} instead.
    */
-  public static List<Value> valuesOf(IndexField field, Map<String, Value> message, int countMax) {
-    boolean isText = field.getType() == IndexFieldType.INDEX_FIELD_TYPE_TEXT;
-    Reach reach = isText ? Reach.STRINGS : Reach.ELEMENTS;
+  static List<Value> valuesOf(IndexField field, Map<String, Value> message, int countMax) {
     return switch (FieldSource.of(field.getName())) {
-      case FieldSource.Plain(String path) -> new JsonPath(path).values(message, reach, countMax);
+      case FieldSource.Plain(String path) ->
+          new JsonPath(path).values(message, Reach.ELEMENTS, countMax);
       case FieldSource.Parsed(String path) ->
           ParsedStrings.read(
-              field.getType(), new JsonPath(path).values(message, reach, countMax), countMax);
+              field.getType(),
+              new JsonPath(path).values(message, Reach.ELEMENTS, countMax),
+              countMax);
       case FieldSource.Identifier _ -> List.of();
     };
   }
 
   /** Of strings and lists of strings; other values have none. */
-  public static List<String> strings(List<Value> values) {
+  static List<String> strings(List<Value> values) {
     List<String> strings = new ArrayList<>(values.size());
     for (Value value : values) {
       if (value.hasStringValue()) {

@@ -9,6 +9,7 @@ import io.tideline.server.json.JsonValues;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -30,12 +31,13 @@ final class ParsedStrings {
   static List<Value> read(IndexFieldType type, List<Value> given, int countMax) {
     List<Value> values = new ArrayList<>();
     for (int i = 0; i < given.size() && values.size() < countMax; i++) {
-      Value value = given.get(i);
-      if (isString(value) && value.getStringValue().stripLeading().startsWith("[")) {
-        values.addAll(elements(value.getStringValue(), countMax - values.size()));
-      } else {
-        values.add(value);
-      }
+      forEach(
+          given.get(i),
+          value -> {
+            if (values.size() < countMax) {
+              values.add(value);
+            }
+          });
     }
     if (type == IndexFieldType.INDEX_FIELD_TYPE_GEO_POINT) {
       values.replaceAll(value -> isString(value) ? point(value.getStringValue()) : value);
@@ -47,24 +49,30 @@ final class ParsedStrings {
     return value.hasStringValue() && !JsonValues.isJson(value);
   }
 
-  private static List<Value> elements(String array, int countMax) {
-    List<Value> elements = new ArrayList<>();
+  /** Gives the elements of a string that holds an array, and any other value as it is. */
+  static void forEach(Value value, Consumer<Value> action) {
+    if (!isString(value) || !value.getStringValue().stripLeading().startsWith("[")) {
+      action.accept(value);
+    } else if (!readElements(value.getStringValue(), action)) {
+      action.accept(UNREADABLE);
+    }
+  }
+
+  /** Returns false if it turns out to be no flat array. */
+  private static boolean readElements(String array, Consumer<Value> action) {
     try (JsonParser in = JsonValues.parser(array)) {
       in.nextToken();
       for (JsonToken token = in.nextToken(); token != JsonToken.END_ARRAY; token = in.nextToken()) {
         if (token == null || token.isStructStart()) {
-          return List.of(UNREADABLE);
-        }
-        if (elements.size() == countMax) {
-          return elements;
+          return false;
         }
         if (token != JsonToken.VALUE_NULL) {
-          elements.add(scalar(in));
+          action.accept(scalar(in));
         }
       }
-      return in.nextToken() == null ? elements : List.of(UNREADABLE);
+      return in.nextToken() == null;
     } catch (IOException malformed) {
-      return List.of(UNREADABLE);
+      return false;
     }
   }
 

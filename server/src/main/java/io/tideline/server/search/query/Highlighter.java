@@ -3,7 +3,7 @@ package io.tideline.server.search.query;
 import io.tideline.proto.v1.Fragment;
 import io.tideline.proto.v1.Highlight;
 import io.tideline.proto.v1.IndexField;
-import io.tideline.server.search.index.Fields;
+import io.tideline.server.search.index.FieldTexts;
 import io.tideline.server.search.text.Analyzers;
 import io.tideline.server.search.text.Chain;
 import io.tideline.server.text.Graphemes;
@@ -56,9 +56,8 @@ final class Highlighter {
     for (Map.Entry<IndexField, Set<Query>> mark : marks.entrySet()) {
       String name = mark.getKey().getName();
       List<String> texts =
-          Fields.strings(
-              Fields.valuesOf(
-                  mark.getKey(), message.getFieldsMap(), TEXT_CHARS_MAX / FRAGMENT_CHARS));
+          new FieldTexts(mark.getKey(), message.getFieldsMap(), TEXT_CHARS_MAX / FRAGMENT_CHARS)
+              .strings();
       Highlight.Builder highlight = Highlight.newBuilder().setField(name);
       int room = TEXT_CHARS_MAX;
       for (int i = 0;

@@ -3,6 +3,7 @@ package io.tideline.server.search.index;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import io.tideline.proto.v1.IndexFieldType;
 import io.tideline.proto.v1.IndexKind;
 import io.tideline.proto.v1.IndexSchema;
 import java.io.IOException;
@@ -40,10 +41,30 @@ final class IndexFormatTest {
         .isEqualTo(
             Map.of(
                 "format", "3",
+                "texts", "2",
                 "partition", "1",
                 "position", "2",
                 "schema", "",
                 "oldest", "4",
                 "newest", "5"));
+  }
+
+  @Test
+  void anOlderIndexOfTextKeepsItsFieldsButIsNotTheWantedOne() throws IOException {
+    IndexSchema.Builder schema = IndexSchema.newBuilder().addFields(IndexedEngine.WORD);
+    assertThat(readAsOlder(schema.build())).isEqualTo(schema.build());
+
+    schema.addFieldsBuilder().setName("text").setType(IndexFieldType.INDEX_FIELD_TYPE_TEXT);
+    IndexSchema older = readAsOlder(schema.build());
+
+    assertThat(older).isNotEqualTo(schema.build());
+    assertThat(older.getFieldsList()).isEqualTo(schema.getFieldsList());
+    assertThat(Commit.decode(Commit.empty(1, 2, older).encode()).schema()).isEqualTo(older);
+  }
+
+  private static IndexSchema readAsOlder(IndexSchema schema) throws IOException {
+    Map<String, String> data = new HashMap<>(Commit.empty(1, 2, schema).encode());
+    data.remove("texts");
+    return Commit.decode(data).schema();
   }
 }

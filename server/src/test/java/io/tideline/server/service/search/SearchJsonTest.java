@@ -18,11 +18,14 @@ import io.tideline.proto.v1.IndexSchema;
 import io.tideline.proto.v1.MetricFunction;
 import io.tideline.proto.v1.Query;
 import io.tideline.proto.v1.SearchMessagesRequest;
+import io.tideline.proto.v1.SearchPage;
 import io.tideline.proto.v1.Value;
 import io.tideline.server.node.TestNode;
 import io.tideline.server.service.Refusals;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -166,5 +169,46 @@ final class SearchJsonTest {
 
     assertThat(later.names(term("calls.tokens", 7))).containsExactly("a1");
     assertThat(later.names(term("_dirty", "calls.tokens"))).containsExactly("a2");
+  }
+
+  @Test
+  void aTextHasAnyNumberOfStringsAndLeavesRoomForOtherFields() {
+    Searches many = Searches.create(node, "many", PATHS);
+    String strings = "['first', 'second'," + "'x',".repeat(33_000) + "'last']";
+    many.append(
+        "a",
+        "calls",
+        json("{'args': {'query': " + strings + "}, 'name': ['b', 'c']}"),
+        "content",
+        List.of("one", "two"));
+
+    assertThat(many.names(match("calls.args.query", "first last"))).containsExactly("a1");
+    assertThat(many.names(match("content", "two"))).containsExactly("a1");
+    assertThat(many.names(term("calls.name", "c"))).containsExactly("a1");
+    assertThat(many.names(Query.newBuilder().setExists("_dirty").build())).isEmpty();
+  }
+
+  @Test
+  void inlineBase64HasNoWordsButTheTextAroundItHas() {
+    byte[] bytes = new byte[90_000];
+    new Random(1).nextBytes(bytes);
+    String picture = Base64.getEncoder().encodeToString(bytes) + "/cat/A==";
+    Searches inline = Searches.create(node, "inline", PATHS);
+    inline.append("a", "content", json("[{'data': '" + picture + "'}, {'text': 'harbour'}]"));
+    inline.append("a", "content", "![](data:image/png;base64,iVBO/cat/A==) harbour");
+    inline.append("a", "content", picture.replace('/', '_').replace('+', '-') + " harbour");
+    inline.append("a", "content", "/home/Pictures2".repeat(100) + "/cat");
+    inline.append("a", "content", "key " + picture.substring(picture.length() - 700));
+
+    assertThat(inline.names(match("content", "cat"))).containsExactlyInAnyOrder("a4", "a5");
+    assertThat(
+            inline
+                .search(
+                    inline
+                        .request(match("content", "harbour"))
+                        .setPage(SearchPage.newBuilder().setHighlight(true)))
+                .getHitsList())
+        .hasSize(3)
+        .allMatch(hit -> hit.getHighlightsCount() == 1);
   }
 }

@@ -3,6 +3,7 @@ package io.tideline.tools.transfer;
 import io.tideline.client.Entry;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.HeadResult;
+import io.tideline.client.Identifier;
 import io.tideline.client.Projection;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
@@ -33,6 +34,10 @@ final class ClientSource implements TimelineSource {
   private static final int SCANS_AT_ONCE = 16;
 
   private static final int PAGE_ENTRIES = 1_000;
+
+  /** A shorter name has room for one more character. */
+  private static final int LONG_NAME_CHARS = 1_000;
+
   private static final Projection IDENTITY =
       Projection.of(
           ChatFormat.CONVERSATION, ChatFormat.SENDER, ChatFormat.TIME_MILLIS, ChatFormat.TEXT);
@@ -61,6 +66,18 @@ final class ClientSource implements TimelineSource {
                 (TimelineHead head) ->
                     Map.entry(head.timeline(), summary.apply(head, newestFirst(head.timeline())))))
         .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+  }
+
+  /** It is the epoch of a timeline that does not exist, and sorts into the same partition. */
+  @Override
+  public long restoreEpoch(TimelineKey conversation) {
+    String name = ChatMapping.name(conversation);
+    String stem =
+        name.length() < LONG_NAME_CHARS
+            ? name
+            : name.substring(0, name.offsetByCodePoints(name.length(), -1));
+    return head(client.heads(conversation.store(), List.of(Identifier.of(stem + '\1'))).getFirst())
+        .epoch();
   }
 
   private List<TimelineHead> heads(List<TimelineKey> timelines) {

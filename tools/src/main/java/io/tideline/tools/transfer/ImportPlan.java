@@ -251,7 +251,9 @@ final class ImportPlan {
     Map<TimelineKey, StoredConversation> found =
         source.read(
             List.copyOf(unread.keySet()),
-            (head, entries) -> new StoredConversation(head, entries, horizon, times));
+            (head, entries) ->
+                new StoredConversation(
+                    head, entries, horizon, times, () -> source.restoreEpoch(head.timeline())));
     StoredConversation absent = new StoredConversation();
     unread.forEach(
         (timeline, conversation) -> {

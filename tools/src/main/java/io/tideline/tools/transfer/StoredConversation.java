@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,9 +66,14 @@ final class StoredConversation {
    * Reads the whole timeline.
    *
    * @param horizon see {@link #isRecent}
+   * @param restoreEpoch see {@link TimelineSource#restoreEpoch}; asked only if it matters
    */
   StoredConversation(
-      TimelineHead head, Iterable<Entry> newestFirst, Instant horizon, EntryTimes times) {
+      TimelineHead head,
+      Iterable<Entry> newestFirst,
+      Instant horizon,
+      EntryTimes times,
+      LongSupplier restoreEpoch) {
     epoch = head.epoch();
     String name = ChatMapping.name(head.timeline());
     long nextId = head.lastSequenceId();
@@ -111,8 +117,11 @@ final class StoredConversation {
     }
     removedCount += missing + GivenIds.among(nextId, head);
     if (newestMillis >= 0) {
-      boolean wasDeleted = epoch > 0 && epoch < EPOCH_AS_TIME_MIN;
-      add(new Gap(0, laterMillis, missing + (wasDeleted ? 0 : GivenIds.among(nextId, head))));
+      long beginning = GivenIds.among(nextId, head);
+      long deletions =
+          beginning > 0 && epoch >= EPOCH_AS_TIME_MIN ? epoch - restoreEpoch.getAsLong() : epoch;
+      boolean wasDeleted = deletions > 0 && deletions < EPOCH_AS_TIME_MIN;
+      add(new Gap(0, laterMillis, missing + (wasDeleted ? 0 : beginning)));
     }
   }
 

@@ -19,4 +19,7 @@ interface TimelineSource {
    */
   <T> Map<TimelineKey, T> read(
       List<TimelineKey> timelines, BiFunction<TimelineHead, Iterable<Entry>, T> summary);
+
+  /** The part of a timeline's epoch that comes from a restore or a recovery. Any thread. */
+  long restoreEpoch(TimelineKey conversation);
 }

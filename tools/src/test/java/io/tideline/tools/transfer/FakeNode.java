@@ -130,6 +130,11 @@ final class FakeNode implements AppendSink, TimelineSource {
   }
 
   @Override
+  public long restoreEpoch(TimelineKey conversation) {
+    return 0;
+  }
+
+  @Override
   public <T> Map<TimelineKey, T> read(
       List<TimelineKey> asked, BiFunction<TimelineHead, Iterable<Entry>, T> summary) {
     Map<TimelineKey, T> found = new HashMap<>();

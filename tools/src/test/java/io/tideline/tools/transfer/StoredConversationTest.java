@@ -22,6 +22,7 @@ class StoredConversationTest {
     "its first entry was deleted, 0, 2, 2, true",
     "and then it was restored, 1800000000000, 2, 2, true",
     "the whole timeline was deleted, 1, 2, 2, false",
+    "and then that was restored, 1800000000001, 2, 2, false",
     "it began after a restore, 1800000000000, 1800000000000001, 1, false",
   })
   void onlyARemovedBeginningKeepsAnEarlierMessageOut(
@@ -34,7 +35,12 @@ class StoredConversationTest {
             TimelineKey.of("chat", "c"), id, id, OptionalLong.empty(), appended, epoch, now, true);
 
     assertThat(
-            new StoredConversation(head, List.of(entry), now, EntryTimes.ofTheImport(true))
+            new StoredConversation(
+                    head,
+                    List.of(entry),
+                    now,
+                    EntryTimes.ofTheImport(true),
+                    () -> 1_800_000_000_000L)
                 .takeGap(1_000))
         .as(history)
         .isEqualTo(isKeptOut);

@@ -72,6 +72,11 @@ public final class RestoreSpec {
     return new RestoreSpec(request.toBuilder().setReplicas(replicas));
   }
 
+  /** A store whose name is taken gets one that ends in {@code _restored}; the plan tells it. */
+  public RestoreSpec besideExisting() {
+    return new RestoreSpec(request.toBuilder().setBeside(true));
+  }
+
   /** Leaves out accounts and issuers. */
   public RestoreSpec withoutAccounts() {
     return new RestoreSpec(request.toBuilder().setWithoutAccounts(true));

@@ -2,15 +2,16 @@ package io.tideline.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tideline.client.TidelineClient;
 import io.tideline.it.harness.InProcessCli;
-import io.tideline.server.backup.repository.Repository;
-import io.tideline.server.backup.repository.SampleBackups;
-import io.tideline.server.backup.storage.TargetSettings;
+import io.tideline.server.node.TestNode;
 import io.tideline.tools.cli.ExitCode;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,7 +20,7 @@ class TargetCommandsTest {
   @TempDir Path directory;
 
   @Test
-  void encryptedBackupsAreListedVerifiedAndPruned() throws IOException {
+  void encryptedBackupsAreListedVerifiedAndPruned() throws Exception {
     Path key = directory.resolve("key");
     Path folder = directory.resolve("backups");
     String from = " --from " + folder + " --key-file " + key;
@@ -27,10 +28,18 @@ class TargetCommandsTest {
     assertThat(run("keygen " + key, ExitCode.CANNOT_CREATE)).contains("exists already");
     assertThat(run("list" + from, ExitCode.NO_INPUT)).contains("does not exist");
     List<String> ids;
-    try (Repository repository =
-        Repository.openOrCreate(
-            folder.toString(), TargetSettings.DEFAULTS.withKeyFile(key), SampleBackups.CLUSTER)) {
-      ids = new SampleBackups(repository).three();
+    try (TestNode node =
+            TestNode.start(
+                TestNode.config(directory.resolve("data")).with("backup.key_file=" + key),
+                InstantSource.offset(InstantSource.system(), Duration.ofDays(-1)));
+        TidelineClient client =
+            TidelineClient.builder()
+                .addresses(node.server().info().address().grpcAddress())
+                .build()) {
+      ids =
+          Stream.generate(() -> client.backups().create(folder.toString()).backupId())
+              .limit(3)
+              .toList();
     }
 
     assertThat(run("list --from " + folder, ExitCode.CONFIG)).contains("are encrypted");

@@ -364,7 +364,8 @@ public final class CatalogImage {
               new AccessChanges(
                       edit, change.getAccess().getByEntryTime() ? entryTimeMillis : timeMillis)
                   .apply(change.getAccess());
-          case ACTIVATE_VERSION -> new VersionChanges(edit).activate(change.getActivateVersion());
+          case ACTIVATE_VERSION ->
+              new VersionChanges(edit).activate(change.getActivateVersion(), entryTimeMillis);
           case UNSAFE_RECOVERY -> new RecoveryChanges(edit, change.getUnsafeRecovery()).apply();
           case ERASURE -> new ErasureChanges(edit).apply(change.getErasure(), timeMillis);
           case CHANGE_NOT_SET -> throw new IllegalArgumentException("the change is empty");

@@ -118,7 +118,7 @@ final class RecoveryChanges {
     ActivateVersion.Builder all =
         ActivateVersion.newBuilder().setVersion(ClusterVersion.V0_3.number());
     edit.nodes().getNodesList().forEach(node -> all.addNodes(node.getNodeId()));
-    var _ = new VersionChanges(edit).activate(all.build());
+    var _ = new VersionChanges(edit).activate(all.build(), recovery.getTimeMs());
   }
 
   /** Partitions keep the options with the higher revision, also those of a lost change. */

@@ -3,6 +3,7 @@ package io.tideline.manager;
 import io.tideline.proto.internal.v1.ActivateVersion;
 import io.tideline.proto.internal.v1.CatalogOutcome;
 import io.tideline.proto.internal.v1.ClusterNode;
+import io.tideline.proto.internal.v1.ClusterNodes;
 
 /** The cluster's active version rises. */
 final class VersionChanges {
@@ -17,7 +18,7 @@ final class VersionChanges {
    * Each store gets the version as a new revision of its options. So it reaches the log of each
    * partition as options do, and a node that has not heard of it cannot take it back.
    */
-  CatalogOutcome activate(ActivateVersion activate) {
+  CatalogOutcome activate(ActivateVersion activate, long timeMillis) {
     int version = ClusterVersion.of(activate.getVersion()).number();
     if (edit.nodes().getActiveVersion() >= version) {
       return Outcomes.nodes(edit.nodes());
@@ -27,7 +28,14 @@ final class VersionChanges {
         return Outcomes.invalid("nodes", node.getNodeId() + " has joined meanwhile; try again");
       }
     }
-    edit.setNodes(edit.nodes().toBuilder().setActiveVersion(version).build());
+    ClusterNodes.Builder nodes = edit.nodes().toBuilder();
+    if (version >= ClusterVersion.V0_5.number() && !nodes.hasFounding()) {
+      nodes
+          .getFoundingBuilder()
+          .setTimeMs(Math.max(1, timeMillis))
+          .setUpgraded(nodes.getActiveVersion() >= ClusterVersion.V0_3.number());
+    }
+    edit.setNodes(nodes.setActiveVersion(version).build());
     for (StoreDescriptor store : edit.stores()) {
       edit.put(
           store.with(

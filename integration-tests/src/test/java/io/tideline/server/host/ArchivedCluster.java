@@ -29,6 +29,7 @@ import io.tideline.server.backup.archive.ArchiveStatus;
 import io.tideline.server.backup.archive.LogCopier;
 import io.tideline.server.backup.replay.Replay;
 import io.tideline.server.backup.repository.Lease;
+import io.tideline.server.backup.repository.Owner;
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.backup.repository.Tables;
 import io.tideline.server.backup.storage.TargetSettings;
@@ -205,7 +206,10 @@ final class ArchivedCluster implements AutoCloseable {
 
   long backUp(Meanwhile afterSnapshots, Meanwhile beforeManifest) throws Exception {
     try (Repository repository =
-            Repository.openOrCreate(target.toString(), TargetSettings.DEFAULTS, "cluster");
+            Repository.openOwn(
+                target.toString(),
+                TargetSettings.DEFAULTS,
+                Owner.of("cluster", host().catalog().image()));
         Lease lease = repository.lease(Lease.Purpose.BACKUP, MonotonicClock.SYSTEM);
         LogCopier copier =
             LogCopier.start(host().logs(), host().catalog(), repository, host().clock())) {

@@ -129,7 +129,8 @@ public final class BackupCommands {
       description = "Read everything at a target, and name each damaged or missing object.",
       footer = {
         "",
-        "The exit code is 65 if it finds any.",
+        "It then plans restores to both ends of each backup's listed times, and checks the log",
+        "between them. The exit code is 65 if it finds a problem.",
         "",
         "Examples:",
         "  tideline backup verify --from /mnt/backups/chat",
@@ -158,7 +159,7 @@ public final class BackupCommands {
         names = "--work-dir",
         paramLabel = "DIR",
         description =
-            "Where a drill keeps its files, a few partitions at a time (default: the system's"
+            "Where it replays the catalog, and a drill a few partitions at a time (default: the system's"
                 + " temporary directory).")
     private Path workParent = Path.of(System.getProperty("java.io.tmpdir"));
 
@@ -180,6 +181,10 @@ public final class BackupCommands {
       }
       List<String> discarded =
           discards ? Verification.discardDamagedTables(repository, result) : List.of();
+      List<Verification.Problem> found =
+          result.problems().isEmpty()
+              ? Drill.checkListedTimes(repository, new RealFileSystem(), newWorkDirectory())
+              : result.problems();
       ObjectNode json =
           Json.object()
               .put("backups", result.backups())
@@ -187,7 +192,7 @@ public final class BackupCommands {
               .put("bytes", result.bytes());
       ArrayNode problems = json.putArray("problems");
       List<String> lines = new ArrayList<>();
-      for (Verification.Problem problem : result.problems()) {
+      for (Verification.Problem problem : found) {
         ObjectNode row =
             problems
                 .addObject()
@@ -224,19 +229,20 @@ public final class BackupCommands {
       return problems.isEmpty() ? ExitCode.OK : ExitCode.DATA;
     }
 
-    private void drill(Repository repository, List<String> lines, ObjectNode json)
-        throws IOException {
+    private Path newWorkDirectory() throws IOException {
       if (!Files.isDirectory(workParent)) {
         throw new ToolException(
             ExitCode.USAGE,
             "--work-dir " + workParent + " is no directory",
             "Name one with room for a few partitions.");
       }
-      Drill.Result drill =
-          Drill.run(
-              repository,
-              new RealFileSystem(),
-              Files.createTempDirectory(workParent, "tideline-drill-"));
+      return Files.createTempDirectory(workParent, "tideline-drill-");
+    }
+
+    private void drill(Repository repository, List<String> lines, ObjectNode json)
+        throws IOException {
+      Drill.Result drill = Drill.run(repository, new RealFileSystem(), newWorkDirectory());
+      drill.warnings().forEach(warning -> format.output(context).warn("Note: " + warning + "."));
       ArrayNode stores =
           json.putObject("drill").put("time_ms", drill.timeMillis()).putArray("stores");
       lines.add(

@@ -44,7 +44,7 @@ import picocli.CommandLine.Spec;
     footer = {
       "",
       "The first node of --endpoint restores, so a folder is on that node's machine.",
-      "No live store is changed. The new ones appear together, or not at all. Ctrl-C cancels.",
+      "The new stores appear together, or not at all. Only --replace touches live ones. Ctrl-C cancels.",
       "If the command is killed or loses its connection, the restore goes on: see 'tideline job'.",
       "",
       "Examples:",
@@ -114,6 +114,19 @@ public final class RestoreCommand implements Callable<Integer> {
   @Option(names = "--no-accounts", description = "Leave out accounts and issuers.")
   private boolean withoutAccounts;
 
+  @Option(names = "--beside", description = "Restore a store whose name is taken as NAME_restored.")
+  private boolean isBeside;
+
+  @Option(
+      names = "--replace",
+      description =
+          "First drop and purge the stores that have taken the names since the restored time, as on a"
+              + " rebuilt cluster. Their content is lost, also if the restore then fails.")
+  private boolean replaces;
+
+  @Option(names = "--yes", description = "Required to confirm that --replace purges stores.")
+  private boolean yes;
+
   @Option(names = "--dry-run", description = "Show what would be restored, and change nothing.")
   private boolean isDryRun;
 
@@ -132,6 +145,9 @@ public final class RestoreCommand implements Callable<Integer> {
         Watch watch = new Watch(output)) {
       RestoreClient restores = client.restores();
       spec = withTimelines(spec, restores);
+      if (replaces) {
+        Namesakes.find(client, spec).purge(yes, output);
+      }
       FollowedRestore restore = new FollowedRestore(client, output);
       plan = isDryRun ? restores.plan(spec) : restore.run(spec, watch::update);
       jobId = restore.jobId();
@@ -149,6 +165,10 @@ public final class RestoreCommand implements Callable<Integer> {
     if (store == null && (newName != null || !timelines.isEmpty())) {
       throw wrong((newName != null ? "--as" : "--timeline") + " needs --store");
     }
+    if (replaces && (isBeside || isDryRun || newName != null || !timelines.isEmpty())) {
+      throw wrong(
+          "--replace excludes --beside, --as, --timeline and --dry-run; --beside --dry-run shows the taken names");
+    }
     RestoreSpec spec =
         RestoreSpec.from(
                 target == null
@@ -162,6 +182,7 @@ public final class RestoreCommand implements Callable<Integer> {
       }
       spec = store == null ? spec : spec.withStore(store);
       spec = newName == null ? spec : spec.withNewName(newName);
+      spec = isBeside ? spec.besideExisting() : spec;
       spec = ttl == null ? spec : spec.withTtl(ttl);
     } catch (IllegalArgumentException wrongForm) {
       throw wrong(String.valueOf(wrongForm.getMessage()));
@@ -198,7 +219,7 @@ public final class RestoreCommand implements Callable<Integer> {
           case STORE_NOT_FOUND, TIMELINE_NOT_FOUND ->
               "Nothing was restored. 'tideline backup list' shows which times --time can name.";
           case STORE_ALREADY_EXISTS ->
-              "Nothing was restored. --store STORE --as NAME restores one beside the live one.";
+              "Nothing was restored. --store STORE --as NAME restores one beside the live one, and --beside all. On a rebuilt cluster, see --replace.";
           case BACKUP_FAILED ->
               refused.field().equals("job_id")
                   ? "Run the restore again if it is still wanted."

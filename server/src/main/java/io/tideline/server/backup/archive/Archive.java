@@ -2,6 +2,7 @@ package io.tideline.server.backup.archive;
 
 import io.tideline.manager.CatalogImage;
 import io.tideline.proto.internal.v1.ArchiveProgress;
+import io.tideline.server.backup.repository.Owner;
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.backup.storage.TargetSettings;
 import io.tideline.server.catalog.Catalog;
@@ -214,8 +215,8 @@ public final class Archive implements AutoCloseable {
       ArchiveRecord open = record;
       if (open == null) {
         Repository opened =
-            Repository.openOrCreate(
-                target.location(), target.settings(), logs.members().clusterId());
+            Repository.openOwn(
+                target.location(), target.settings(), Owner.of(logs.members().clusterId(), image));
         repository = opened;
         open = new ArchiveRecord(logs, catalog, opened, clock, scheduler, stored);
         record = open;

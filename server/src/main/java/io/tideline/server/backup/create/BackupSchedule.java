@@ -4,6 +4,7 @@ import io.tideline.proto.internal.v1.BackupManifest;
 import io.tideline.proto.v1.CreateBackupResponse;
 import io.tideline.server.backup.repository.Prune;
 import io.tideline.server.backup.repository.Repository;
+import io.tideline.server.backup.storage.TargetException;
 import io.tideline.server.clock.Backoff;
 import io.tideline.server.clock.Periodic;
 import io.tideline.server.clock.Timeout;
@@ -68,6 +69,7 @@ public final class BackupSchedule {
 
   // Confined to the task that makes backups.
   private @Nullable Checked checked;
+  private @Nullable BackupSettings ownerCheckedWith;
   private boolean isPruneDue;
   private final Backoff backoff;
   private @Nullable Timeout pause;
@@ -139,6 +141,7 @@ public final class BackupSchedule {
 
   private void work(BackupSettings now, String target) throws IOException, InterruptedException {
     if (!now.timetable().isOn() && !isWanted.get()) {
+      checkOwner(now, target);
       return;
     }
     if (isDue(now) || !isChecked(target)) {
@@ -152,6 +155,24 @@ public final class BackupSchedule {
       prune(now, target);
       isPruneDue = false;
     }
+  }
+
+  /**
+   * Also without a timetable, health tells a rebuilt cluster that there is something to restore.
+   */
+  private void checkOwner(BackupSettings now, String target) throws IOException {
+    if (now.equals(ownerCheckedWith)) {
+      return;
+    }
+    try (Repository repository = Repository.open(target, now.access())) {
+      repository.requireOwnedBy(cluster.owner());
+    } catch (TargetException e) {
+      if (e.kind() == TargetException.Kind.FOREIGN) {
+        throw e;
+      }
+      LOG.debug("no backup is due, so the target need not be readable", e);
+    }
+    ownerCheckedWith = now;
   }
 
   private boolean isDue(BackupSettings now) {

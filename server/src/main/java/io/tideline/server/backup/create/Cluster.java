@@ -1,5 +1,6 @@
 package io.tideline.server.backup.create;
 
+import io.tideline.server.backup.repository.Owner;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.LocalReplicas;
 import io.tideline.server.clock.Scheduler;
@@ -25,4 +26,9 @@ public record Cluster(
     ClusterLogs logs,
     LongSupplier logSyncs,
     InstantSource clock,
-    Scheduler monotonic) {}
+    Scheduler monotonic) {
+
+  Owner owner() {
+    return Owner.of(members.clusterId(), catalog.image());
+  }
+}

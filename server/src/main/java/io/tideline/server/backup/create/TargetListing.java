@@ -104,7 +104,7 @@ final class TargetListing {
   private ListedBackups list(Target target, long lastMillis, List<ListedBackup> before) {
     ListedBackups.Builder list = ListedBackups.newBuilder();
     try (Repository repository = Repository.open(target.location(), target.access())) {
-      repository.requireOf(cluster.members().clusterId());
+      repository.requireOwnedBy(cluster.owner());
       List<String> ids = repository.backupIds().reversed();
       list.setTotal(ids.size());
       for (String id : ids.subList(0, Math.min(ids.size(), BACKUPS_MAX))) {

@@ -73,6 +73,10 @@ final class Ancestry {
     }
   }
 
+  private static final Comparator<Node> KEY_ORDER =
+      Comparator.comparing(
+          node -> node.lineage.getStartKey(), ByteString.unsignedLexicographicalComparator());
+
   private final Repository repository;
   private final long timeMillis;
   private final Map<Long, PartitionBackup> snapshots = new HashMap<>();
@@ -108,12 +112,10 @@ final class Ancestry {
     List<Node> inUse =
         ancestry.ordered.stream()
             .filter(node -> node.hasBegun && node.successors.stream().noneMatch(s -> s.hasBegun))
-            .sorted(
-                Comparator.comparing(
-                    node -> node.lineage.getStartKey(),
-                    ByteString.unsignedLexicographicalComparator()))
+            .sorted(KEY_ORDER)
             .toList();
     requireWhole(inUse, backup);
+    ancestry.requireOneOrigin(backup);
     return inUse;
   }
 
@@ -160,6 +162,24 @@ final class Ancestry {
     nodes.put(id, node);
     ordered.add(node);
     return node;
+  }
+
+  /** Before cluster version 0.5, a cluster that was founded again replaced lineages by its own. */
+  private void requireOneOrigin(BackupManifest backup) throws TargetException {
+    long storeId = ordered.getLast().lineage.getStoreId();
+    boolean hasSnapshots =
+        snapshots.values().stream().anyMatch(part -> part.getLineage().getStoreId() == storeId);
+    List<Node> roots =
+        ordered.stream().filter(node -> node.parents.isEmpty()).sorted(KEY_ORDER).toList();
+    for (Node root : roots) {
+      if (root.lineage.getStoreId() != storeId || (hasSnapshots && root.snapshot == null)) {
+        throw new TargetException(
+            TargetException.Kind.DAMAGED,
+            "the lineage of partition %d in %s does not continue backup %s"
+                .formatted(root.id(), repository.location(), backup.getId()));
+      }
+    }
+    requireWhole(roots, backup);
   }
 
   private static void requireWhole(List<Node> inUse, BackupManifest backup) throws TargetException {

@@ -38,11 +38,18 @@ record Coverage(List<LogCursor> ends, String gap) {
 
   /** Whether the logs have every write that was acknowledged before a time. */
   boolean reaches(long timeMillis) {
-    return !ends.isEmpty()
-        && ends.stream()
-            .allMatch(
-                end ->
-                    end.getState() == LogCursor.State.DELETED
-                        || end.getCompleteThroughMs() >= timeMillis);
+    return !ends.isEmpty() && throughMillis() >= timeMillis;
+  }
+
+  /** The latest such time; 0 if there is none. */
+  long throughMillis() {
+    return ends.stream()
+        .mapToLong(
+            end ->
+                end.getState() == LogCursor.State.DELETED
+                    ? Long.MAX_VALUE
+                    : end.getCompleteThroughMs())
+        .min()
+        .orElse(0);
   }
 }

@@ -7,8 +7,8 @@ import io.tideline.lsm.KeyRange;
 import io.tideline.lsm.RangeHash;
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.manager.StoreDescriptor;
-import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.backup.repository.Repository;
+import io.tideline.server.backup.repository.Verification;
 import io.tideline.server.partition.PartitionDisks;
 import java.io.Closeable;
 import java.io.IOException;
@@ -32,7 +32,7 @@ public final class Drill {
   /** What one store had. */
   public record Store(String name, long timelines, long entries) {}
 
-  public record Result(long timeMillis, List<Store> stores) {}
+  public record Result(long timeMillis, List<Store> stores, List<String> warnings) {}
 
   private Drill() {}
 
@@ -41,24 +41,53 @@ public final class Drill {
    */
   public static Result run(Repository repository, FileSystem files, Path workDirectory)
       throws IOException {
+    return with(
+        repository,
+        files,
+        workDirectory,
+        (replays, resources) -> {
+          List<String> warnings = new ArrayList<>();
+          try (RestorePoint point = RestorePoint.newest(repository, "", replays, warnings::add)) {
+            List<Store> stores = new ArrayList<>();
+            for (StoreDescriptor store : point.stores()) {
+              stores.add(read(store, point.replay(), resources));
+            }
+            return new Result(point.replay().timeMillis(), stores, warnings);
+          }
+        });
+  }
+
+  /**
+   * Names the listed times that cannot be restored. It replays only the catalog.
+   *
+   * @param workDirectory is created, and deleted with all that is in it
+   */
+  public static List<Verification.Problem> checkListedTimes(
+      Repository repository, FileSystem files, Path workDirectory) throws IOException {
+    return with(
+        repository,
+        files,
+        workDirectory,
+        (replays, _) -> new ListedTimes(repository, replays).problems());
+  }
+
+  private interface Work<T> {
+    T run(RestorePoint.Replays replays, EngineResources resources) throws IOException;
+  }
+
+  private static <T> T with(
+      Repository repository, FileSystem files, Path workDirectory, Work<T> work)
+      throws IOException {
     files.createDirectories(workDirectory);
     try (Closeable _ = () -> PartitionDisks.deleteTree(files, workDirectory);
-        EngineResources resources = EngineResources.create(files, MEMTABLE_BYTES, CACHE_BYTES, 1);
-        Replay replay =
-            Replay.open(
-                repository,
-                OptionalLong.empty(),
-                workDirectory.resolve("replay"),
-                resources,
-                EngineOptions.DEFAULTS)) {
+        EngineResources resources = EngineResources.create(files, MEMTABLE_BYTES, CACHE_BYTES, 1)) {
       resources.setBackgroundReadBytesPerSecond(READ_BYTES_PER_SECOND);
-      List<Store> stores = new ArrayList<>();
-      for (StoreDescriptor store : replay.catalog().storesByName()) {
-        if (store.state() == StoreState.LIVE) {
-          stores.add(read(store, replay, resources));
-        }
-      }
-      return new Result(replay.timeMillis(), stores);
+      Path directory = workDirectory.resolve("replay");
+      return work.run(
+          time ->
+              Replay.open(
+                  repository, OptionalLong.of(time), directory, resources, EngineOptions.DEFAULTS),
+          resources);
     }
   }
 

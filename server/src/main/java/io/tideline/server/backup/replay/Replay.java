@@ -63,6 +63,10 @@ public final class Replay implements Closeable {
       this.whole = whole;
     }
 
+    Ancestry.Node node() {
+      return node;
+    }
+
     /** In the cluster that was backed up. */
     public long partitionId() {
       return node.id();

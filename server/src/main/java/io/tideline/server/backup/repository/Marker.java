@@ -17,7 +17,8 @@ final class Marker {
   private Marker() {}
 
   /** Marks an empty target, and leaves a marked one as it is. */
-  static void create(ObjectStore store, String clusterId, @Nullable RepositoryKey key)
+  static void create(
+      ObjectStore store, String clusterId, long foundingMillis, @Nullable RepositoryKey key)
       throws IOException {
     store.create();
     if (store.anyName().isEmpty()) {
@@ -25,15 +26,20 @@ final class Marker {
           RepositoryMarker.newBuilder()
               .setFormat(FORMAT)
               .setClusterId(clusterId)
+              .setFoundingMs(foundingMillis)
               .setKeyCheck(
                   key == null ? ByteString.EMPTY : ByteString.copyFrom(key.check(clusterId)))
               .build();
-      new CheckedObjects(store, null).put(Layout.MARKER, marker.toByteArray());
+      write(store, marker);
     }
   }
 
-  /** The id of the repository's cluster, if this version and this key can read the repository. */
-  static String readClusterId(ObjectStore store, @Nullable RepositoryKey key) throws IOException {
+  static void write(ObjectStore store, RepositoryMarker marker) throws IOException {
+    new CheckedObjects(store, null).put(Layout.MARKER, marker.toByteArray());
+  }
+
+  /** The marker, if this version and this key can read the repository. */
+  static RepositoryMarker read(ObjectStore store, @Nullable RepositoryKey key) throws IOException {
     if (store.find(Layout.MARKER).isEmpty()) {
       throw unmarked(store);
     }
@@ -62,7 +68,7 @@ final class Marker {
                       + " target"
                   : " are encrypted with another key than the one in backup.key_file"));
     }
-    return marker.getClusterId();
+    return marker;
   }
 
   private static TargetException unmarked(ObjectStore store) throws IOException {

@@ -2,6 +2,7 @@ package io.tideline.server.backup.repository;
 
 import io.tideline.proto.internal.v1.BackupManifest;
 import io.tideline.proto.internal.v1.PartitionBackup;
+import io.tideline.proto.internal.v1.RepositoryMarker;
 import io.tideline.proto.internal.v1.SnapshotFile;
 import io.tideline.server.backup.storage.ObjectStore;
 import io.tideline.server.backup.storage.TargetException;
@@ -31,15 +32,19 @@ public final class Repository implements Closeable {
   private static final DateTimeFormatter ID =
       DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss-SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
 
+  private static final String FOREIGN_ADVICE =
+      ". If its stores are missing here, `tideline restore` brings them back. For new backups,"
+          + " give each cluster a folder or prefix of its own in backup.target";
+
   private final ObjectStore store;
   private final CheckedObjects objects;
-  private final String clusterId;
+  private final RepositoryMarker marker;
   private final boolean isEncrypted;
 
-  private Repository(ObjectStore store, @Nullable RepositoryKey key, String clusterId) {
+  private Repository(ObjectStore store, @Nullable RepositoryKey key, RepositoryMarker marker) {
     this.store = store;
     this.objects = new CheckedObjects(store, key);
-    this.clusterId = clusterId;
+    this.marker = marker;
     this.isEncrypted = key != null;
   }
 
@@ -49,7 +54,30 @@ public final class Repository implements Closeable {
     return open(ObjectStore.of(target, settings), key, null);
   }
 
-  /** Opens the repository of this cluster, and creates it if the target is empty. */
+  /** Opens a repository for backups, log and prunes, and creates it if the target is empty. */
+  public static Repository openOwn(String target, TargetSettings settings, Owner owner)
+      throws IOException {
+    RepositoryKey key = keyOf(settings);
+    ObjectStore store = ObjectStore.of(target, settings);
+    try {
+      Marker.create(store, owner.clusterId(), owner.foundingMillis(), key);
+      RepositoryMarker found = Marker.read(store, key);
+      new Repository(store, key, found).requireOwnedBy(owner);
+      RepositoryMarker own = found.toBuilder().setFoundingMs(owner.foundingMillis()).build();
+      if (!own.equals(found)) {
+        Marker.write(store, own);
+      }
+      return new Repository(store, key, own);
+    } catch (IOException | RuntimeException e) {
+      store.close();
+      throw e;
+    }
+  }
+
+  /**
+   * Opens the repository of any founding of a cluster, and creates it if the target is empty. That
+   * is for erasures: they replace nothing, and must also reach the backups of an earlier founding.
+   */
   public static Repository openOrCreate(String target, TargetSettings settings, String clusterId)
       throws IOException {
     RepositoryKey key = keyOf(settings);
@@ -59,15 +87,15 @@ public final class Repository implements Closeable {
   /**
    * Takes over a store, and closes it on failure.
    *
-   * @param writer the id of the cluster that will add backups; null for none
+   * @param writer the id of the cluster that will add to it; null for none
    */
   public static Repository open(
       ObjectStore store, @Nullable RepositoryKey key, @Nullable String writer) throws IOException {
     try {
       if (writer != null) {
-        Marker.create(store, writer, key);
+        Marker.create(store, writer, 0, key);
       }
-      Repository repository = new Repository(store, key, Marker.readClusterId(store, key));
+      Repository repository = new Repository(store, key, Marker.read(store, key));
       if (writer != null) {
         repository.requireOf(writer);
       }
@@ -80,12 +108,31 @@ public final class Repository implements Closeable {
 
   /** Refuses the repository of another cluster. */
   public void requireOf(String cluster) throws TargetException {
-    if (!cluster.equals(clusterId)) {
+    if (!cluster.equals(clusterId())) {
       throw new TargetException(
           Kind.FOREIGN,
           store.location()
-              + (" holds the backups of cluster " + clusterId + ", but this is cluster " + cluster)
-              + "; give each cluster a folder or prefix of its own");
+              + (" holds the backups of cluster "
+                  + clusterId()
+                  + ", but this is cluster "
+                  + cluster)
+              + FOREIGN_ADVICE);
+    }
+  }
+
+  /** Also refuses the repository of another founding of the same cluster. */
+  public void requireOwnedBy(Owner owner) throws IOException {
+    requireOf(owner.clusterId());
+    boolean isOwn =
+        marker.getFoundingMs() == 0
+            ? owner.hasRunUnnamed() || backupIds().isEmpty()
+            : marker.getFoundingMs() == owner.foundingMillis();
+    if (!isOwn) {
+      throw new TargetException(
+          Kind.FOREIGN,
+          store.location()
+              + " holds the backups of another cluster with the same id, as after a loss of all disks"
+              + FOREIGN_ADVICE);
     }
   }
 
@@ -104,7 +151,7 @@ public final class Repository implements Closeable {
   }
 
   public String clusterId() {
-    return clusterId;
+    return marker.getClusterId();
   }
 
   public boolean isEncrypted() {

@@ -5,6 +5,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FEATURE_NOT_ACTIVE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PARTITION_UNAVAILABLE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_QUOTA_EXCEEDED;
+import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
 
 import io.tideline.lsm.fs.FileSystem;
 import io.tideline.manager.CatalogImage;
@@ -20,7 +21,9 @@ import io.tideline.proto.v1.RestorePlan;
 import io.tideline.proto.v1.RestoreRequest;
 import io.tideline.proto.v1.RestoreResponse;
 import io.tideline.proto.v1.RestoreStage;
+import io.tideline.server.backup.replay.History;
 import io.tideline.server.backup.replay.Replay;
+import io.tideline.server.backup.replay.RestorePoint;
 import io.tideline.server.backup.repository.ErasureCopies;
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.backup.restore.PlannedStore.Piece;
@@ -34,6 +37,7 @@ import io.tideline.server.partition.PartitionDisks;
 import io.tideline.server.replica.WriteOutcome;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -96,14 +100,20 @@ final class RestoreJob {
   /** Returns the plan, with the ids of the stores unless it is a dry run. */
   RestorePlan run(Job<?> job) throws IOException, InterruptedException {
     RestoreRequest request = order.request();
-    OptionalLong time =
-        request.getTimeMs() == 0 ? OptionalLong.empty() : OptionalLong.of(request.getTimeMs());
-    try (Replay replay = replay(time, "replay")) {
+    try (RestorePoint point = point()) {
+      Replay replay = point.replay();
       requireVersionOf(replay);
       List<PlannedStore> stores =
-          new StorePlanner(order, replay, node.catalog(), node.clock().millis(), plan::addWarnings)
+          new StorePlanner(order, point, node.catalog(), node.clock().millis(), plan::addWarnings)
               .plan();
       RestoredAccess access = planAccess(replay);
+      if (stores.isEmpty() && (request.getTimeMs() == 0 || access.equals(RestoredAccess.NONE))) {
+        throw new RestoreException(
+            ERROR_REASON_STORE_NOT_FOUND,
+            "",
+            "%s has no store at %s; choose another time or target"
+                .formatted(repository.location(), Instant.ofEpochMilli(replay.timeMillis())));
+      }
       String clusterId = node.members().clusterId();
       if (!access.issuers().isEmpty() && !clusterId.equals(repository.clusterId())) {
         plan.addWarnings(
@@ -129,9 +139,21 @@ final class RestoreJob {
     }
   }
 
-  private Replay replay(OptionalLong time, String name) throws IOException {
+  private RestorePoint point() throws IOException {
+    RestoreRequest request = order.request();
+    RestorePoint.Replays replays = time -> replay(time, "replay");
+    return request.getTimeMs() == 0
+        ? RestorePoint.newest(repository, request.getStore(), replays, plan::addWarnings)
+        : RestorePoint.at(request.getTimeMs(), request.getStore(), replays);
+  }
+
+  private Replay replay(long timeMillis, String name) throws IOException {
     return Replay.open(
-        repository, time, directory.resolve(name), node.resources(), node.engineOptions());
+        repository,
+        OptionalLong.of(timeMillis),
+        directory.resolve(name),
+        node.resources(),
+        node.engineOptions());
   }
 
   /** What a newer cluster version has written must not reach a node that may still go back. */
@@ -153,10 +175,11 @@ final class RestoreJob {
     if (!request.getStore().isEmpty() || request.getWithoutAccounts()) {
       return RestoredAccess.NONE;
     }
-    if (request.getTimeMs() == 0) {
+    long newestMillis = History.at(repository, replay.timeMillis()).newestMillis();
+    if (newestMillis == replay.timeMillis()) {
       return accessOf(replay);
     }
-    try (Replay newest = replay(OptionalLong.empty(), "newest")) {
+    try (Replay newest = replay(newestMillis, "newest")) {
       requireVersionOf(newest);
       return accessOf(newest);
     }

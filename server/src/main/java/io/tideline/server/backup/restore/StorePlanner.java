@@ -12,6 +12,7 @@ import io.tideline.proto.v1.RestoreRequest;
 import io.tideline.proto.v1.StorageType;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.server.backup.replay.Replay;
+import io.tideline.server.backup.replay.RestorePoint;
 import io.tideline.server.backup.restore.PlannedStore.Piece;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.identifier.IdentifierCodec;
@@ -31,18 +32,27 @@ final class StorePlanner {
   /** Names in a message: a cluster may have a thousand stores. */
   private static final int NAMES_SHOWN = 10;
 
+  /** As for CreateStore. */
+  private static final int NAME_CHARS_MAX = 63;
+
   private final RestoreOrder order;
   private final RestoreRequest request;
   private final Replay replay;
+  private final List<StoreDescriptor> chosen;
   private final Catalog live;
   private final long nowMillis;
   private final Consumer<String> warnings;
 
   StorePlanner(
-      RestoreOrder order, Replay replay, Catalog live, long nowMillis, Consumer<String> warnings) {
+      RestoreOrder order,
+      RestorePoint point,
+      Catalog live,
+      long nowMillis,
+      Consumer<String> warnings) {
     this.order = order;
     this.request = order.request();
-    this.replay = replay;
+    this.replay = point.replay();
+    this.chosen = point.stores();
     this.live = live;
     this.nowMillis = nowMillis;
     this.warnings = warnings;
@@ -54,7 +64,10 @@ final class StorePlanner {
       String name = request.getStore().isEmpty() ? source.name() : request.getNewName();
       Optional<StoreDescriptor> holder = live.image().find(name);
       if (holder.isPresent()) {
-        throw nameTaken(name, holder.get().state());
+        if (!request.getBeside() || holder.get().state() == StoreState.RESTORING) {
+          throw nameTaken(name, holder.get().state());
+        }
+        name = freeName(name, stores);
       }
       StoreOptions options = fitted(name, withTtl(name, source));
       if (!options.getLoading().isEmpty()) {
@@ -68,19 +81,29 @@ final class StorePlanner {
     return stores;
   }
 
+  private String freeName(String taken, List<PlannedStore> planned) {
+    for (int number = 1; ; number++) {
+      String suffix = "_restored" + (number == 1 ? "" : number);
+      String name =
+          taken.substring(0, Math.min(taken.length(), NAME_CHARS_MAX - suffix.length())) + suffix;
+      if (live.image().find(name).isEmpty()
+          && chosen.stream().noneMatch(store -> store.name().equals(name))
+          && planned.stream().noneMatch(store -> store.name().equals(name))) {
+        return name;
+      }
+    }
+  }
+
   private List<StoreDescriptor> sources() throws RestoreException {
     List<StoreDescriptor> all =
         replay.catalog().storesByName().stream()
             .filter(store -> store.state() == StoreState.LIVE)
             .toList();
     String name = request.getStore();
-    if (name.isEmpty()) {
-      return all;
+    if (name.isEmpty() || !chosen.isEmpty()) {
+      return chosen;
     }
     Optional<StoreDescriptor> named = replay.catalog().find(name);
-    if (named.filter(all::contains).isPresent()) {
-      return List.of(named.get());
-    }
     throw new RestoreException(
         ERROR_REASON_STORE_NOT_FOUND,
         name,

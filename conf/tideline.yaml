@@ -251,7 +251,15 @@ backup:
   # The S3 server, for example https://s3.eu-central-1.amazonaws.com. Needed for s3:// targets.
   s3_endpoint: "" # live
   s3_region: us-east-1 # live
-  # A file in the format of ~/.aws/credentials. Empty: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY of the environment.
+  # path: requests go to HOST/BUCKET. virtual: to BUCKET.HOST, which Alibaba OSS requires.
+  s3_addressing: path # live
+  # keys: the file, variables or instance role below. web_identity: AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE.
+  # container: the agent that AWS_CONTAINER_CREDENTIALS_RELATIVE_URI or _FULL_URI names (ECS, EKS Pod Identity).
+  s3_credentials_provider: keys # live
+  # Needed for web_identity, for example https://sts.eu-central-1.amazonaws.com.
+  s3_sts_endpoint: "" # live
+  # A file in the format of ~/.aws/credentials, read for each request (section default or AWS_PROFILE). Empty:
+  # AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY of the environment.
   s3_credentials_file: "" # live
   # Whether a node without credentials asks the machine's metadata service for those of its EC2 role.
   s3_instance_role: false # live

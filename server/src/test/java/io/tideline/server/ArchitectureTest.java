@@ -271,7 +271,8 @@ final class ArchitectureTest {
   void theS3LibraryStaysInItsStore() {
     noClasses()
         .that()
-        .haveNameNotMatching(SERVER + "\\.backup\\.storage\\.S3(Store|Clients).*")
+        .haveNameNotMatching(
+            SERVER + "\\.backup\\.storage\\.S3(Store|Clients|Credentials|Requests).*")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("software.amazon..")

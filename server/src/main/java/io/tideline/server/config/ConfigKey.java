@@ -124,6 +124,12 @@ public enum ConfigKey {
   BACKUP_KEY_FILE("backup.key_file", "", TextForm.PATH.orEmpty()),
   BACKUP_S3_ENDPOINT("backup.s3_endpoint", "", TextForm.ENDPOINT.orEmpty()),
   BACKUP_S3_REGION("backup.s3_region", "us-east-1", TextForm.NAME),
+  BACKUP_S3_ADDRESSING("backup.s3_addressing", "path", TextForm.oneOf("path", "virtual")),
+  BACKUP_S3_CREDENTIALS_PROVIDER(
+      "backup.s3_credentials_provider",
+      "keys",
+      TextForm.oneOf("keys", "web_identity", "container")),
+  BACKUP_S3_STS_ENDPOINT("backup.s3_sts_endpoint", "", TextForm.ENDPOINT.orEmpty()),
   BACKUP_S3_CREDENTIALS_FILE("backup.s3_credentials_file", "", TextForm.PATH.orEmpty()),
   BACKUP_S3_INSTANCE_ROLE("backup.s3_instance_role", "false", TextForm.BOOLEAN),
 

@@ -373,9 +373,15 @@ public final class NodeConfig {
         folder(ConfigKey.BACKUP_KEY_FILE).orElse(null),
         text(ConfigKey.BACKUP_S3_ENDPOINT),
         text(ConfigKey.BACKUP_S3_REGION),
-        folder(ConfigKey.BACKUP_S3_CREDENTIALS_FILE).orElse(null),
-        Boolean.parseBoolean(text(ConfigKey.BACKUP_S3_INSTANCE_ROLE)),
-        sources.environment());
+        text(ConfigKey.BACKUP_S3_ADDRESSING).equals("virtual"),
+        new TargetSettings.Credentials(
+            TargetSettings.Provider.valueOf(
+                text(ConfigKey.BACKUP_S3_CREDENTIALS_PROVIDER).toUpperCase(Locale.ROOT)),
+            folder(ConfigKey.BACKUP_S3_CREDENTIALS_FILE).orElse(null),
+            Boolean.parseBoolean(text(ConfigKey.BACKUP_S3_INSTANCE_ROLE)),
+            text(ConfigKey.BACKUP_S3_STS_ENDPOINT),
+            sources.environment()),
+        /* retryMillis= */ 0);
   }
 
   private Optional<Path> folder(ConfigKey key) {

@@ -69,7 +69,7 @@ final class TargetOptions {
                         ExitCode.USAGE,
                         "no backup target is named",
                         "Give --from TARGET, or --config with a file that sets backup.target."));
-    try (Repository repository = Repository.open(chosen, node.targetSettings())) {
+    try (Repository repository = Repository.open(chosen, node.targetSettings().forJob())) {
       return work.run(repository);
     } catch (TargetException e) {
       throw told(e);

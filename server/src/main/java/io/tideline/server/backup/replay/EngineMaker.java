@@ -99,10 +99,12 @@ final class EngineMaker {
         node.snapshot != null
             ? EngineSnapshot.read(fileSystem, directory).state().position().index()
             : node.lineage.getFirstIndex() - 1;
-    LogReader log =
-        new LogReader(setting.repository(), node.id(), index, endIndex, setting.sinceMillis());
-    ArchivedEntry entry = log.next();
-    if (entry != null) {
+    try (LogReader log =
+        new LogReader(setting.repository(), node.id(), index, endIndex, setting.sinceMillis())) {
+      ArchivedEntry entry = log.next();
+      if (entry == null) {
+        return directory;
+      }
       try (Engine engine = open(directory)) {
         StateMachine machine =
             node.id() == PartitionHost.CATALOG_PARTITION

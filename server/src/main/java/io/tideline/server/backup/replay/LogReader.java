@@ -1,7 +1,9 @@
 package io.tideline.server.backup.replay;
 
 import io.tideline.proto.internal.v1.ArchivedEntry;
+import io.tideline.proto.internal.v1.LogChunk;
 import io.tideline.server.backup.repository.ChunkInfo;
+import io.tideline.server.backup.repository.ReadAhead;
 import io.tideline.server.backup.repository.Repository;
 import io.tideline.server.backup.storage.TargetException;
 import java.io.IOException;
@@ -13,24 +15,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a stretch of one partition's log from its chunks, each entry once. One chunk is in memory
- * at a time.
+ * Reads a stretch of one partition's log from its chunks, each entry once. It reads ahead, because
+ * a quiet partition has a chunk for every few entries.
  *
  * <p>Threading: confined.
  */
-final class LogReader {
+final class LogReader implements AutoCloseable {
   private final Repository repository;
   private final long partitionId;
   private final long endIndex;
-  private final Comparator<ChunkInfo> preference;
-
-  /** By first index. */
-  private final List<ChunkInfo> chunks;
-
-  /** Those before {@link #nextChunk} that may have entries still to be read. */
-  private final List<ChunkInfo> reached = new ArrayList<>();
-
-  private int nextChunk;
+  private final ReadAhead<ChunkInfo, LogChunk> chunks;
   private Iterator<ArchivedEntry> entries = Collections.emptyIterator();
 
   /** Every entry up to this one was returned, or is in {@link #entries}. */
@@ -48,12 +42,17 @@ final class LogReader {
     this.partitionId = partitionId;
     this.loadedIndex = afterIndex;
     this.endIndex = endIndex;
-    this.chunks = afterIndex < endIndex ? repository.log().chunks(partitionId) : List.of();
+    List<ChunkInfo> all = afterIndex < endIndex ? repository.log().chunks(partitionId) : List.of();
     // A partition that was put back to an earlier state has used some indexes twice. The entries
     // that continue a backup are the first ones since it began.
-    this.preference =
+    Comparator<ChunkInfo> preference =
         Comparator.comparing((ChunkInfo chunk) -> chunk.lastTimeMillis() < sinceMillis)
             .thenComparingLong(chunk -> Math.abs(chunk.firstTimeMillis() - sinceMillis));
+    this.chunks =
+        new ReadAhead<>(
+            chain(all, afterIndex, endIndex, preference),
+            ChunkInfo::storedBytes,
+            repository.log()::get);
   }
 
   /** The next entry that has commands; null at the end. */
@@ -63,28 +62,49 @@ final class LogReader {
         return null;
       }
       long after = loadedIndex;
-      ChunkInfo chunk = chunkWith(after + 1);
+      if (!chunks.hasNext()) {
+        throw new TargetException(
+            TargetException.Kind.MISSING,
+            repository.location()
+                + (" lacks entry " + (after + 1) + " of the log of partition " + partitionId)
+                + "; `tideline backup verify` shows what is affected");
+      }
+      LogChunk chunk = chunks.next();
       entries =
-          repository.log().get(chunk).getEntriesList().stream()
+          chunk.getEntriesList().stream()
               .filter(entry -> entry.getIndex() > after && entry.getIndex() <= endIndex)
               .iterator();
-      loadedIndex = chunk.lastIndex();
+      loadedIndex = chunk.getLastIndex();
     }
     return entries.next();
   }
 
-  private ChunkInfo chunkWith(long index) throws TargetException {
-    while (nextChunk < chunks.size() && chunks.get(nextChunk).firstIndex() <= index) {
-      reached.add(chunks.get(nextChunk++));
+  @Override
+  public void close() {
+    chunks.close();
+  }
+
+  /**
+   * The chunks to read, up to the end or the first hole.
+   *
+   * @param all by first index
+   */
+  private static List<ChunkInfo> chain(
+      List<ChunkInfo> all, long afterIndex, long endIndex, Comparator<ChunkInfo> preference) {
+    List<ChunkInfo> chain = new ArrayList<>();
+    List<ChunkInfo> candidates = new ArrayList<>();
+    int next = 0;
+    for (long reached = afterIndex; reached < endIndex; reached = chain.getLast().lastIndex()) {
+      long index = reached + 1;
+      while (next < all.size() && all.get(next).firstIndex() <= index) {
+        candidates.add(all.get(next++));
+      }
+      candidates.removeIf(chunk -> chunk.lastIndex() < index);
+      if (candidates.isEmpty()) {
+        break;
+      }
+      chain.add(Collections.min(candidates, preference));
     }
-    reached.removeIf(chunk -> chunk.lastIndex() < index);
-    if (reached.isEmpty()) {
-      throw new TargetException(
-          TargetException.Kind.MISSING,
-          repository.location()
-              + (" lacks entry " + index + " of the log of partition " + partitionId)
-              + "; `tideline backup verify` shows what is affected");
-    }
-    return Collections.min(reached, preference);
+    return chain;
   }
 }

@@ -6,7 +6,6 @@ import io.tideline.proto.internal.v1.PartitionLineage;
 import io.tideline.server.backup.storage.ObjectStore;
 import io.tideline.server.backup.storage.ObjectStore.Stored;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -87,13 +86,9 @@ public final class ArchivedLog {
   }
 
   public List<PartitionLineage> lineages() throws IOException {
-    List<PartitionLineage> lineages = new ArrayList<>();
-    for (Stored object : store.list(Layout.LINEAGE)) {
-      if (Layout.isKnown(object.name())) {
-        lineages.add(objects.get(object.name(), PartitionLineage.parser()));
-      }
-    }
-    return lineages;
+    return ReadAhead.all(
+        store.list(Layout.LINEAGE).stream().map(Stored::name).filter(Layout::isKnown).toList(),
+        name -> objects.get(name, PartitionLineage.parser()));
   }
 
   public void putProgress(ArchiveProgress progress) throws IOException {

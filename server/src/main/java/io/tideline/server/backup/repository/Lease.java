@@ -2,6 +2,7 @@ package io.tideline.server.backup.repository;
 
 import io.tideline.server.backup.storage.ObjectStore;
 import io.tideline.server.backup.storage.ObjectStore.Stored;
+import io.tideline.server.backup.storage.Retries;
 import io.tideline.server.backup.storage.TargetException;
 import io.tideline.server.backup.storage.TargetException.Kind;
 import io.tideline.server.clock.MonotonicClock;
@@ -110,9 +111,19 @@ public final class Lease implements Closeable {
 
   /** Refuses to go on if others may have taken the lease for lapsed. */
   public void requireHeld() throws TargetException {
-    if (closed.getCount() == 0 || clock.millis() - renewedMillis > TRUST_MILLIS) {
+    if (!isHeld()) {
       throw lost();
     }
+  }
+
+  /** Makes a change that is safe only under the lease. Its retries end when the lease does. */
+  void whileHeld(Retries.Requests change) throws IOException {
+    requireHeld();
+    Retries.onlyWhile(this::isHeld, change);
+  }
+
+  private boolean isHeld() {
+    return closed.getCount() > 0 && clock.millis() - renewedMillis <= TRUST_MILLIS;
   }
 
   private TargetException lost() {
@@ -135,13 +146,13 @@ public final class Lease implements Closeable {
     }
   }
 
-  /** Synchronized with {@link #close}, so that no renewal brings a deleted lease back. */
+  /** Synchronized with {@link #delete}, so that no renewal brings a deleted lease back. */
   synchronized void renew() throws IOException {
     requireHeld();
     long began = clock.millis();
     // Empty, so that a prune can still take a lease on a full disk.
     try (ObjectStore.Upload upload = store.upload(name, 0)) {
-      upload.commit();
+      whileHeld(upload::commit);
     }
     requireHeld();
     renewedMillis = began;
@@ -149,14 +160,19 @@ public final class Lease implements Closeable {
 
   /** Gives the lease up. If the target does not answer, the lease lapses by itself. */
   @Override
-  public synchronized void close() {
+  public void close() {
     if (closed.getCount() == 0) {
       return;
     }
+    // Outside the lock, to end the retries of a renewal that holds it.
     closed.countDown();
+    delete();
+  }
+
+  private synchronized void delete() {
     boolean wasInterrupted = Thread.interrupted();
     try {
-      store.delete(name);
+      Retries.briefly(() -> store.delete(name));
     } catch (IOException e) {
       LOG.warn("Cannot give up a lease, which lapses in five minutes: {}", e.getMessage());
     } finally {

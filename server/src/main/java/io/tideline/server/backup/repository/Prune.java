@@ -7,7 +7,9 @@ import io.tideline.server.backup.storage.ObjectStore.Stored;
 import io.tideline.server.backup.storage.TargetException;
 import io.tideline.server.backup.storage.TargetException.Kind;
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.job.TaskGroup;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -87,15 +89,21 @@ public final class Prune {
       ProgressListener progress)
       throws IOException {
     Prune prune = new Prune(repository, progress);
-    if (isDryRun) {
-      return prune.sweep(prune.plan(choice, ""), _ -> {});
-    }
-    try (Lease lease = Lease.announce(repository.store(), clock, Lease.Purpose.PRUNE)) {
-      return prune.runUnder(lease, choice);
+    try {
+      if (isDryRun) {
+        return prune.sweep(prune.plan(choice, ""), _ -> {});
+      }
+      try (Lease lease = Lease.announce(repository.store(), clock, Lease.Purpose.PRUNE)) {
+        return prune.runUnder(lease, choice);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException(
+          "interrupted while " + repository.location() + " was pruned");
     }
   }
 
-  private Result runUnder(Lease lease, Choice choice) throws IOException {
+  private Result runUnder(Lease lease, Choice choice) throws IOException, InterruptedException {
     Lease.Others others = lease.others();
     if (others.live().stream().anyMatch(other -> Lease.isFor(Lease.Purpose.PRUNE, other))) {
       throw new TargetException(
@@ -110,17 +118,7 @@ public final class Prune {
             others.live().isEmpty()
                 ? ""
                 : "a backup or restore is running, or was killed in the last five minutes");
-    for (String id : plan.deleted()) {
-      lease.requireHeld();
-      store.delete(Layout.backup(id));
-    }
-    Result result =
-        sweep(
-            plan,
-            name -> {
-              lease.requireHeld();
-              store.delete(name);
-            });
+    Result result = carryOut(plan, lease);
     for (Stored lapsed : others.lapsed()) {
       store.delete(lapsed.name());
     }
@@ -130,11 +128,27 @@ public final class Prune {
     return result;
   }
 
+  private Result carryOut(Plan plan, Lease lease) throws IOException, InterruptedException {
+    // Platform threads, because each deletion in a folder waits for the disk.
+    try (TaskGroup tasks =
+        new TaskGroup(
+            Thread.ofPlatform().daemon().name("backup-prune"), Transfers.SMALL_PARALLEL)) {
+      Deletion deletion = name -> tasks.start(() -> lease.whileHeld(() -> store.delete(name)));
+      for (String id : plan.deleted()) {
+        deletion.delete(Layout.backup(id));
+      }
+      tasks.join();
+      Result result = sweep(plan, deletion);
+      tasks.join();
+      return result;
+    }
+  }
+
   private record Plan(
       List<String> deleted, List<String> keptIds, List<BackupManifest> kept, String whyNotSwept) {}
 
   private interface Deletion {
-    void delete(String name) throws IOException;
+    void delete(String name) throws IOException, InterruptedException;
   }
 
   /**
@@ -195,17 +209,18 @@ public final class Prune {
     return kept;
   }
 
-  /** Lists one folder at a time: the tables, and then each partition's log. */
-  private Result sweep(Plan plan, Deletion deletion) throws IOException {
+  /** Lists a few folders at a time: the tables, and then each partition's log. */
+  private Result sweep(Plan plan, Deletion deletion) throws IOException, InterruptedException {
     if (plan.whyNotSwept().isEmpty()) {
       List<Long> partitions = repository.log().partitionIds();
       NeededLog needed = new NeededLog(plan.kept(), repository.log().lineages());
       sweep(needlessTables(plan.kept()), deletion, partitions.size());
-      int done = 0;
-      for (long partition : partitions) {
-        List<Stored> garbage = needed.needless(store.list(Layout.log(partition)));
-        done++;
-        sweep(garbage, deletion, (double) (partitions.size() - done) / (done + 1));
+      try (ReadAhead<Long, List<Stored>> logs =
+          new ReadAhead<>(partitions, id -> store.list(Layout.log(id)))) {
+        for (int done = 1; logs.hasNext(); done++) {
+          List<Stored> garbage = needed.needless(logs.next());
+          sweep(garbage, deletion, (double) (partitions.size() - done) / (done + 1));
+        }
       }
     }
     return new Result(plan.deleted(), plan.keptIds(), sweptObjects, sweptBytes, plan.whyNotSwept());
@@ -214,7 +229,8 @@ public final class Prune {
   /**
    * @param shareLeft the folders that follow, divided by those so far
    */
-  private void sweep(List<Stored> garbage, Deletion deletion, double shareLeft) throws IOException {
+  private void sweep(List<Stored> garbage, Deletion deletion, double shareLeft)
+      throws IOException, InterruptedException {
     long total = Math.round((sweptObjects + garbage.size()) * (1 + shareLeft));
     for (Stored object : garbage) {
       deletion.delete(object.name());

@@ -8,7 +8,10 @@ import java.util.concurrent.atomic.LongAdder;
 /** Moves several objects to or from a target at once, because each spends its time waiting. */
 public final class Transfers {
 
-  private static final int PARALLEL = 8;
+  static final int PARALLEL = 8;
+
+  /** For requests that move few bytes. At 30 ms each, they stay below S3's 3,500 a second. */
+  static final int SMALL_PARALLEL = 64;
 
   /** Moves one object, and returns its bytes. */
   public interface Transfer<T> {

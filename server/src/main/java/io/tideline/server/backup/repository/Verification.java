@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -119,9 +120,7 @@ public final class Verification {
       logBytes.put(partition, bytesOf(repository.log().chunks(partition)));
     }
     totalBytes += logBytes.values().stream().mapToLong(Long::longValue).sum();
-    for (Stored object : objects.values()) {
-      read(object.name(), object.size(), tables);
-    }
+    read(objects.values().stream().map(o -> new Reading(o.name(), o.size())).toList(), tables);
 
     List<Need> needs = new ArrayList<>();
     for (BackupManifest backup : backups) {
@@ -143,9 +142,8 @@ public final class Verification {
       List<ChunkInfo> chunks = repository.log().chunks(log.getKey());
       chunkCount += chunks.size();
       totalBytes += bytesOf(chunks) - log.getValue();
-      for (ChunkInfo chunk : chunks) {
-        read(Layout.chunk(chunk), chunk.storedBytes(), tables);
-      }
+      read(
+          chunks.stream().map(c -> new Reading(Layout.chunk(c), c.storedBytes())).toList(), tables);
       needs.forEach(need -> checkLog(need, log.getKey(), chunks));
     }
 
@@ -185,27 +183,24 @@ public final class Verification {
     return objects;
   }
 
-  private void read(String name, long size, Map<String, SnapshotFile> tables) throws IOException {
-    long before = doneBytes;
-    try {
-      SnapshotFile table = tables.get(name);
-      if (name.startsWith(Layout.LINEAGE + "/")) {
-        PartitionLineage lineage = repository.objects().get(name, PartitionLineage.parser());
-        lineages.put(lineage.getPartitionId(), lineage);
-      } else if (table == null) {
-        repository.objects().copy(name, new Counter());
-      } else {
-        repository.tables().copy(table, new Counter());
-      }
-    } catch (TargetException e) {
-      if (e.kind() == Kind.MISSING) {
-        // It counts only if a backup needs it: a prune may have swept it since the listing.
-        bad.put(name, missing(name));
-      } else {
-        bad.put(name, found(name, aboutContent(e)));
+  private void read(List<Reading> objects, Map<String, SnapshotFile> tables) throws IOException {
+    try (ReadAhead<Reading, Optional<PartitionLineage>> results =
+        new ReadAhead<>(objects, object -> object.size, object -> object.run(tables))) {
+      for (Reading object : objects) {
+        try {
+          results.next().ifPresent(lineage -> lineages.put(lineage.getPartitionId(), lineage));
+        } catch (TargetException e) {
+          // A missing one counts only if a backup needs it: a prune may have swept it meanwhile.
+          String name = object.name;
+          bad.put(name, e.kind() == Kind.MISSING ? missing(name) : found(name, aboutContent(e)));
+        }
+        advance(object.size - object.readBytes);
       }
     }
-    doneBytes = before + size;
+  }
+
+  private synchronized void advance(long bytes) {
+    doneBytes += bytes;
     progress.update(doneBytes, totalBytes);
   }
 
@@ -294,17 +289,39 @@ public final class Verification {
     return findings.computeIfAbsent(finding.message(), _ -> finding);
   }
 
-  /** Discards content, and tells how much it was. */
-  private final class Counter extends OutputStream {
+  /** Reads one object on a thread of its own, discards the content, and tells how much it was. */
+  private final class Reading extends OutputStream {
+    private final String name;
+    private final long size;
+    private long readBytes;
+
+    Reading(String name, long size) {
+      this.name = name;
+      this.size = size;
+    }
+
+    /** Returns the object if it is a lineage. */
+    Optional<PartitionLineage> run(Map<String, SnapshotFile> tables) throws IOException {
+      SnapshotFile table = tables.get(name);
+      if (name.startsWith(Layout.LINEAGE + "/")) {
+        return Optional.of(repository.objects().get(name, PartitionLineage.parser()));
+      } else if (table == null) {
+        repository.objects().copy(name, this);
+      } else {
+        repository.tables().copy(table, this);
+      }
+      return Optional.empty();
+    }
+
     @Override
     public void write(int oneByte) {
-      doneBytes++;
+      write(new byte[1], 0, 1);
     }
 
     @Override
     public void write(byte[] bytes, int offset, int length) {
-      doneBytes += length;
-      progress.update(doneBytes, totalBytes);
+      readBytes += length;
+      advance(length);
     }
   }
 }

@@ -65,7 +65,8 @@ public final class Restores {
   public RestorePlan run(RestoreOrder order, Job<?> job, Consumer<RestoreResponse> progress)
       throws IOException, InterruptedException {
     Path directory = node.directory().resolve(UUID.randomUUID().toString());
-    try (Repository repository = Repository.open(order.request().getTarget(), settings.get())) {
+    try (Repository repository =
+        Repository.open(order.request().getTarget(), settings.get().forJob())) {
       Optional<Lease> lease = lease(repository);
       try {
         node.resources().fileSystem().createDirectories(directory);

@@ -1,32 +1,45 @@
 package io.tideline.server.backup.storage;
 
-import com.google.common.base.Throwables;
+import com.google.common.base.Strings;
+import com.google.common.hash.Hashing;
 import io.tideline.server.backup.storage.TargetException.Kind;
+import io.tideline.server.clock.Scheduler;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.ResponseInputStream;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.CommonPrefix;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
+import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
+import software.amazon.awssdk.services.s3.model.Part;
 import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.services.s3.model.S3Object;
+import software.amazon.awssdk.services.s3.model.UploadPartRequest;
 
 /**
  * Objects below a prefix of an S3 bucket. A large object is uploaded in parts, of which one is in
- * memory. A download that breaks off continues where it was.
+ * memory. A download that breaks off continues where it was. Each part and each page of a listing
+ * is retried by itself.
  */
 final class S3Store implements ObjectStore {
   static final int PART_BYTES_MIN = 8 << 20;
@@ -36,33 +49,39 @@ final class S3Store implements ObjectStore {
 
   private static final int PAGE_KEYS_MAX = 1_000;
 
-  /** Of a download, without a byte in between. */
-  private static final int ATTEMPTS_MAX = 3;
-
-  private static final int FORBIDDEN = 403;
+  private static final int NOT_FOUND = 404;
   private static final int RANGE_NOT_SATISFIABLE = 416;
-  private static final int INSUFFICIENT_STORAGE = 507;
-  private static final Set<String> WRONG_REGION =
-      Set.of("AuthorizationHeaderMalformed", "PermanentRedirect", "TemporaryRedirect");
 
+  private final S3Credentials credentials;
   private final S3Client client;
+  private final Retries retries;
+  private final S3Requests requests;
   private final String bucket;
   private final String prefix;
   private final String location;
-  private final String endpoint;
   private final int pageKeys;
 
   S3Store(TargetName.Bucket target, TargetSettings settings) throws TargetException {
-    this(target, settings, PAGE_KEYS_MAX);
+    this(target, settings, PAGE_KEYS_MAX, Scheduler.REAL);
   }
 
-  S3Store(TargetName.Bucket target, TargetSettings settings, int pageKeys) throws TargetException {
+  S3Store(TargetName.Bucket target, TargetSettings settings, int pageKeys, Scheduler scheduler)
+      throws TargetException {
+    if (settings.endpoint().isEmpty()) {
+      throw new TargetException(
+          Kind.INVALID,
+          target
+              + " needs the setting backup.s3_endpoint, for example"
+              + " https://s3.eu-central-1.amazonaws.com");
+    }
     this.bucket = target.name();
     this.prefix = target.prefix();
     this.location = target.toString();
-    this.endpoint = settings.endpoint();
     this.pageKeys = pageKeys;
-    this.client = S3Clients.create(location, settings);
+    this.credentials = S3Credentials.of(location, settings);
+    this.client = S3Clients.s3(settings, credentials::current);
+    this.retries = new Retries(scheduler, settings.retryMillis());
+    this.requests = new S3Requests(target, settings.endpoint(), credentials, retries);
   }
 
   @Override
@@ -75,63 +94,78 @@ final class S3Store implements ObjectStore {
 
   @Override
   public Optional<String> anyName() throws IOException {
-    return call("list", "", () -> beginningWith("", pageKeys).map(Stored::name).findFirst());
+    return objects("list", "", "", pageKeys).stream().map(Stored::name).findFirst();
   }
 
   /** By a listing, whose refusal tells its reason; that of a HEAD request has no body. */
   @Override
   public Optional<Stored> find(String name) throws IOException {
-    return call("read", name, () -> beginningWith(name, 1).findFirst())
-        .filter(first -> first.name().equals(name));
+    return objects("read", name, name, 1).stream().filter(o -> o.name().equals(name)).findFirst();
   }
 
   @Override
   public List<Stored> list(String folder) throws IOException {
-    return call(
-        "list",
-        folder,
-        () ->
-            beginningWith(folder + "/", pageKeys)
-                .sorted(Comparator.comparing(Stored::name))
-                .toList());
+    return objects("list", folder, folder + "/", Integer.MAX_VALUE).stream()
+        .sorted(Comparator.comparing(Stored::name))
+        .toList();
   }
 
   @Override
   public List<String> folders(String folder) throws IOException {
-    return call(
-        "list",
-        folder,
-        () ->
-            client
-                .listObjectsV2Paginator(
-                    list ->
-                        list.bucket(bucket)
-                            .prefix(prefix + folder + "/")
-                            .delimiter("/")
-                            .maxKeys(pageKeys))
-                .commonPrefixes()
-                .stream()
-                .map(
-                    found -> found.prefix().substring(prefix.length(), found.prefix().length() - 1))
-                .distinct()
-                .sorted()
-                .toList());
+    Set<String> folders = new TreeSet<>();
+    Pages pages = new Pages("list", folder, listing(folder + "/", pageKeys).delimiter("/"));
+    while (pages.hasNext) {
+      for (CommonPrefix found : pages.next().commonPrefixes()) {
+        if (isOurs(found.prefix())) {
+          folders.add(found.prefix().substring(prefix.length(), found.prefix().length() - 1));
+        }
+      }
+    }
+    return List.copyOf(folders);
   }
 
-  /** Fetches pages as they are needed. Leaves out the empty objects that stand for folders. */
-  private Stream<Stored> beginningWith(String start, int keysPerPage) {
-    return client
-        .listObjectsV2Paginator(
-            list -> list.bucket(bucket).prefix(prefix + start).maxKeys(keysPerPage))
-        .contents()
-        .stream()
-        .filter(object -> !object.key().endsWith("/"))
-        .map(
-            object ->
-                new Stored(
-                    object.key().substring(prefix.length()),
-                    object.size(),
-                    object.lastModified().toEpochMilli()));
+  /** The first objects whose names begin so. Leaves out the empty ones that stand for folders. */
+  private List<Stored> objects(String verb, String name, String start, int count)
+      throws IOException {
+    List<Stored> objects = new ArrayList<>();
+    Pages pages = new Pages(verb, name, listing(start, Math.min(count, pageKeys)));
+    while (pages.hasNext && objects.size() < count) {
+      for (S3Object object : pages.next().contents()) {
+        if (isOurs(object.key()) && !object.key().endsWith("/")) {
+          describe(object).ifPresent(objects::add);
+        }
+      }
+    }
+    return objects;
+  }
+
+  private ListObjectsV2Request.Builder listing(String start, int keysPerPage) {
+    return ListObjectsV2Request.builder()
+        .bucket(bucket)
+        .prefix(prefix + start)
+        .maxKeys(keysPerPage);
+  }
+
+  private boolean isOurs(@Nullable String key) {
+    return key != null && !key.isEmpty() && key.startsWith(prefix);
+  }
+
+  /** Asks for what the listing has left out: a prune must not act on a guess. */
+  private Optional<Stored> describe(S3Object object) throws IOException {
+    String name = object.key().substring(prefix.length());
+    if (object.size() != null && object.lastModified() != null) {
+      return Optional.of(new Stored(name, object.size(), object.lastModified().toEpochMilli()));
+    }
+    Optional<HeadObjectResponse> head =
+        unless(
+            NOT_FOUND,
+            "read",
+            name,
+            () -> client.headObject(h -> h.bucket(bucket).key(object.key())));
+    if (head.filter(h -> h.contentLength() == null || h.lastModified() == null).isPresent()) {
+      throw lacking("read", name, "Content-Length or Last-Modified");
+    }
+    return head.map(h -> new Stored(name, h.contentLength(), h.lastModified().toEpochMilli()));
   }
 
   @Override
@@ -149,13 +183,19 @@ final class S3Store implements ObjectStore {
 
   @Override
   public void delete(String name) throws IOException {
-    call("delete", name, () -> client.deleteObject(d -> d.bucket(bucket).key(prefix + name)));
+    // Unlike AWS, some servers refuse to delete what is gone, as after a lost answer.
+    var _ =
+        unless(
+            NOT_FOUND,
+            "delete",
+            name,
+            () -> client.deleteObject(d -> d.bucket(bucket).key(prefix + name)));
   }
 
   @Override
   public int discardUploads(long beforeMillis) throws IOException {
-    List<MultipartUpload> abandoned =
-        call(
+    List<MultipartUpload> uploads =
+        requests.call(
             "list the uploads of",
             "",
             () ->
@@ -163,68 +203,104 @@ final class S3Store implements ObjectStore {
                     .listMultipartUploadsPaginator(l -> l.bucket(bucket).prefix(prefix))
                     .uploads()
                     .stream()
-                    .filter(upload -> upload.initiated().toEpochMilli() < beforeMillis)
+                    .filter(upload -> isOurs(upload.key()) && upload.uploadId() != null)
                     .toList());
-    for (MultipartUpload upload : abandoned) {
-      abort(upload.key().substring(prefix.length()), upload.uploadId());
+    int discarded = 0;
+    for (MultipartUpload upload : uploads) {
+      String name = upload.key().substring(prefix.length());
+      if (timeOf(name, upload).filter(time -> time.toEpochMilli() < beforeMillis).isPresent()) {
+        abort(name, upload.uploadId());
+        discarded++;
+      }
     }
-    return abandoned.size();
+    return discarded;
   }
 
-  private void abort(String name, String uploadId) throws TargetException {
-    call(
-        "abort the upload of",
-        name,
+  /** Its start, or else the time of its last part. An upload without either may be running. */
+  private Optional<Instant> timeOf(String name, MultipartUpload upload) throws IOException {
+    if (upload.initiated() != null) {
+      return Optional.of(upload.initiated());
+    }
+    Supplier<List<Part>> parts =
         () ->
-            client.abortMultipartUpload(
-                a -> a.bucket(bucket).key(prefix + name).uploadId(uploadId)));
+            client
+                .listPartsPaginator(
+                    l -> l.bucket(bucket).key(upload.key()).uploadId(upload.uploadId()))
+                .parts()
+                .stream()
+                .toList();
+    return unless(NOT_FOUND, "list the parts of", name, parts).orElse(List.of()).stream()
+        .map(Part::lastModified)
+        .filter(Objects::nonNull)
+        .max(Comparator.naturalOrder());
+  }
+
+  private void abort(String name, String uploadId) throws IOException {
+    var _ =
+        unless(
+            NOT_FOUND,
+            "abort the upload of",
+            name,
+            () ->
+                client.abortMultipartUpload(
+                    a -> a.bucket(bucket).key(prefix + name).uploadId(uploadId)));
   }
 
   @Override
   public void close() {
     client.close();
+    credentials.close();
   }
 
-  private <T> T call(String verb, String name, Supplier<T> request) throws TargetException {
-    try {
-      return request.get();
-    } catch (SdkException | UncheckedIOException e) {
-      throw failure(verb, name, e);
-    }
+  /** The answer to a request; empty if it is refused with this status. */
+  private <T> Optional<T> unless(int status, String verb, String name, Supplier<T> request)
+      throws IOException {
+    return requests.call(
+        verb,
+        name,
+        () -> {
+          try {
+            return Optional.of(request.get());
+          } catch (S3Exception refusal) {
+            if (refusal.statusCode() != status
+                || S3Requests.codeOf(refusal).equals("NoSuchBucket")) {
+              throw refusal;
+            }
+            return Optional.empty();
+          }
+        });
   }
 
-  private TargetException failure(String verb, String name, Exception cause) {
-    String object = name.isEmpty() ? location : location + "/" + name;
-    String attempt = "cannot " + verb + " " + object + ": " + endpoint;
-    if (!(cause instanceof S3Exception refusal)) {
-      return new TargetException(
-          Kind.UNAVAILABLE,
-          attempt + " fails with " + Throwables.getRootCause(cause) + "; check backup.s3_endpoint",
-          cause);
+  private TargetException lacking(String verb, String name, String field) {
+    return requests.failure(verb, name, new IOException("an answer without " + field));
+  }
+
+  /** The pages of one listing. */
+  private final class Pages {
+    private final String verb;
+    private final String name;
+    private final ListObjectsV2Request.Builder request;
+    private boolean hasNext = true;
+    private boolean lacksToken;
+
+    Pages(String verb, String name, ListObjectsV2Request.Builder request) {
+      this.verb = verb;
+      this.name = name;
+      this.request = request;
     }
-    // Only the code: the text of a refusal may quote the request, with its token.
-    String code =
-        refusal.awsErrorDetails() == null || refusal.awsErrorDetails().errorCode() == null
-            ? "HTTP " + refusal.statusCode()
-            : refusal.awsErrorDetails().errorCode();
-    String answer = attempt + " answers " + code;
-    if (code.equals("NoSuchKey")) {
-      return new TargetException(Kind.MISSING, object + " is missing");
-    } else if (code.equals("NoSuchBucket")) {
-      return new TargetException(
-          Kind.MISSING, endpoint + " has no bucket " + bucket + "; create it, or check the name");
-    } else if (WRONG_REGION.contains(code)) {
-      return new TargetException(
-          Kind.INVALID,
-          answer + "; set backup.s3_region and backup.s3_endpoint to the bucket's region");
-    } else if (refusal.statusCode() == INSUFFICIENT_STORAGE || code.contains("Quota")) {
-      return new TargetException(
-          Kind.FULL, answer + ", so it is full; raise its quota, or run `tideline backup prune`");
-    } else if (refusal.statusCode() == FORBIDDEN || code.contains("Token")) {
-      return new TargetException(
-          Kind.DENIED, answer + "; check the credentials, their rights and this machine's clock");
+
+    ListObjectsV2Response next() throws IOException {
+      if (lacksToken) {
+        // A prune that took a part of the backups for all would sweep the tables of the others.
+        throw lacking(verb, name, "NextContinuationToken");
+      }
+      ListObjectsV2Response page =
+          requests.call(verb, name, () -> client.listObjectsV2(request.build()));
+      lacksToken = Strings.isNullOrEmpty(page.nextContinuationToken());
+      hasNext = !lacksToken || Boolean.TRUE.equals(page.isTruncated());
+      request.continuationToken(page.nextContinuationToken());
+      return page;
     }
-    return new TargetException(Kind.UNAVAILABLE, answer);
   }
 
   private final class PartUpload implements Upload {
@@ -245,7 +321,7 @@ final class S3Store implements ObjectStore {
     public void write(byte[] bytes, int offset, int length) throws IOException {
       for (int done = 0; done < length; ) {
         if (filled == buffer.length) {
-          call("write", name, this::sendPart);
+          sendPart();
         }
         int count = Math.min(length - done, buffer.length - filled);
         System.arraycopy(bytes, offset + done, buffer, filled, count);
@@ -258,37 +334,69 @@ final class S3Store implements ObjectStore {
     public void commit() throws IOException {
       String key = prefix + name;
       if (uploadId == null) {
-        call("write", name, () -> client.putObject(put -> put.bucket(bucket).key(key), body()));
+        String md5 = md5();
+        requests.call(
+            "write",
+            name,
+            () -> client.putObject(put -> put.bucket(bucket).key(key).contentMD5(md5), body()));
         return;
       }
-      call("write", name, this::sendPart);
-      call(
-          "write",
-          name,
-          () ->
-              client.completeMultipartUpload(
-                  end ->
-                      end.bucket(bucket)
-                          .key(key)
-                          .uploadId(uploadId)
-                          .multipartUpload(whole -> whole.parts(parts))));
+      long size = (long) parts.size() * buffer.length + filled;
+      sendPart();
+      AtomicInteger attempts = new AtomicInteger();
+      Supplier<?> complete =
+          () -> {
+            attempts.incrementAndGet();
+            return client.completeMultipartUpload(
+                end ->
+                    end.bucket(bucket)
+                        .key(key)
+                        .uploadId(uploadId)
+                        .multipartUpload(whole -> whole.parts(parts)));
+          };
+      // The upload is also unknown if an attempt has completed it, and its answer was lost.
+      if (unless(NOT_FOUND, "write", name, complete).isEmpty()
+          && (attempts.get() == 1 || find(name).filter(made -> made.size() == size).isEmpty())) {
+        throw new TargetException(
+            Kind.UNAVAILABLE,
+            "the server has dropped the upload of " + location + "/" + name + "; try again");
+      }
       uploadId = null;
     }
 
-    private CompletedPart sendPart() {
+    private void sendPart() throws IOException {
       String key = prefix + name;
       if (uploadId == null) {
-        uploadId = client.createMultipartUpload(begin -> begin.bucket(bucket).key(key)).uploadId();
+        uploadId =
+            requests
+                .call(
+                    "write",
+                    name,
+                    () -> client.createMultipartUpload(c -> c.bucket(bucket).key(key)))
+                .uploadId();
+        if (uploadId == null) {
+          throw lacking("write", name, "UploadId");
+        }
       }
       int number = parts.size() + 1;
-      String tag =
-          client
-              .uploadPart(
-                  p -> p.bucket(bucket).key(key).uploadId(uploadId).partNumber(number), body())
-              .eTag();
+      UploadPartRequest part =
+          UploadPartRequest.builder()
+              .bucket(bucket)
+              .key(key)
+              .uploadId(uploadId)
+              .partNumber(number)
+              .contentMD5(md5())
+              .build();
+      String tag = requests.call("write", name, () -> client.uploadPart(part, body())).eTag();
       parts.add(CompletedPart.builder().partNumber(number).eTag(tag).build());
       filled = 0;
-      return parts.getLast();
+    }
+
+    /** A bucket with Object Lock requires a checksum, and this is the one that all servers know. */
+    @SuppressWarnings("deprecation") // Guava warns of MD5 as a secure hash.
+    private String md5() {
+      return Base64.getEncoder()
+          .encodeToString(Hashing.md5().hashBytes(buffer, 0, filled).asBytes());
     }
 
     /** Without a copy; the SDK reads it again for its signature and for each attempt. */
@@ -303,7 +411,7 @@ final class S3Store implements ObjectStore {
       String open = uploadId;
       uploadId = null;
       if (open != null) {
-        abort(name, open);
+        Retries.briefly(() -> abort(name, open));
       }
     }
   }
@@ -324,30 +432,33 @@ final class S3Store implements ObjectStore {
       this.remaining = length;
     }
 
-    void connect() throws TargetException {
+    void connect() throws IOException {
       boolean toEnd = remaining == Long.MAX_VALUE;
       String range =
           toEnd && position == 0
               ? null
               : "bytes=" + position + "-" + (toEnd ? "" : position + remaining - 1);
-      try {
-        ResponseInputStream<GetObjectResponse> answer =
-            client.getObject(
-                get -> get.bucket(bucket).key(prefix + name).range(range).ifMatch(tag));
-        body = answer;
-        tag = answer.response().eTag();
-        Long announced = answer.response().contentLength();
-        if (announced == null) {
-          answer.abort();
-          throw failure("read", name, new IOException("an answer without Content-Length"));
-        }
-        remaining = announced;
-      } catch (SdkException | UncheckedIOException e) {
-        if (!(e instanceof S3Exception refusal) || refusal.statusCode() != RANGE_NOT_SATISFIABLE) {
-          throw failure("read", name, e);
-        }
+      ResponseInputStream<GetObjectResponse> answer =
+          unless(
+                  RANGE_NOT_SATISFIABLE,
+                  "read",
+                  name,
+                  () ->
+                      client.getObject(
+                          get -> get.bucket(bucket).key(prefix + name).range(range).ifMatch(tag)))
+              .orElse(null);
+      if (answer == null) {
         remaining = 0;
+        return;
       }
+      body = answer;
+      tag = answer.response().eTag();
+      Long announced = answer.response().contentLength();
+      if (announced == null) {
+        answer.abort();
+        throw lacking("read", name, "Content-Length");
+      }
+      remaining = announced;
     }
 
     @Override
@@ -358,7 +469,8 @@ final class S3Store implements ObjectStore {
 
     @Override
     public int read(byte[] bytes, int offset, int length) throws IOException {
-      for (int attempt = 1; remaining > 0; attempt++) {
+      Retries.Attempts attempts = retries.begin();
+      while (remaining > 0) {
         try {
           int count = body.read(bytes, offset, (int) Math.min(length, remaining));
           if (count < 0) {
@@ -368,9 +480,7 @@ final class S3Store implements ObjectStore {
           remaining -= count;
           return count;
         } catch (IOException | SdkException e) {
-          if (attempt == ATTEMPTS_MAX || Thread.currentThread().isInterrupted()) {
-            throw failure("read", name, e);
-          }
+          attempts.awaitNext(requests.failure("read", name, e));
           close();
           connect();
         }
@@ -383,7 +493,7 @@ final class S3Store implements ObjectStore {
       try {
         body.close();
       } catch (IOException | SdkException e) {
-        throw failure("read", name, e);
+        throw requests.failure("read", name, e);
       }
     }
   }

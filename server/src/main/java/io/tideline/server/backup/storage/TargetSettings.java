@@ -9,34 +9,72 @@ import org.jspecify.annotations.Nullable;
  *
  * @param keyFile holds the key that encrypts the repository; null for none
  * @param endpoint URL of the S3 server; empty if there is none
- * @param credentialsFile in the format of AWS; null to take credentials from the environment
- * @param usesInstanceRole whether the machine's metadata service may be asked for credentials
- * @param environment may hold secrets
+ * @param isVirtualHosted whether the bucket is a part of the host's name, and not of the path
+ * @param retryMillis for how long a request to a failing server is {@linkplain Retries repeated}
  */
 public record TargetSettings(
     @Nullable Path keyFile,
     String endpoint,
     String region,
-    @Nullable Path credentialsFile,
-    boolean usesInstanceRole,
-    Map<String, String> environment) {
+    boolean isVirtualHosted,
+    Credentials credentials,
+    long retryMillis) {
+
+  private static final long JOB_RETRY_MILLIS = 5 * 60_000;
 
   /** Enough for a folder without encryption. */
   public static final TargetSettings DEFAULTS =
-      new TargetSettings(null, "", "us-east-1", null, false, Map.of());
+      new TargetSettings(
+          null,
+          "",
+          "us-east-1",
+          false,
+          new Credentials(Provider.KEYS, null, false, "", Map.of()),
+          0);
 
-  public TargetSettings {
-    environment = Map.copyOf(environment);
+  /** The values of backup.s3_credentials_provider. */
+  public enum Provider {
+    KEYS,
+    WEB_IDENTITY,
+    CONTAINER
+  }
+
+  /**
+   * Where the credentials for S3 come from.
+   *
+   * @param file has keys in the format of AWS; null to take them from the environment
+   * @param usesInstanceRole whether the machine's metadata service is asked if there are no keys
+   * @param stsEndpoint URL of the service that takes a web identity; empty if there is none
+   * @param environment may hold secrets
+   */
+  public record Credentials(
+      Provider provider,
+      @Nullable Path file,
+      boolean usesInstanceRole,
+      String stsEndpoint,
+      Map<String, String> environment) {
+
+    public Credentials {
+      environment = Map.copyOf(environment);
+    }
+
+    /** Without the environment. */
+    @Override
+    public String toString() {
+      return "Credentials[provider=" + provider + ", file=" + file + "]";
+    }
   }
 
   public TargetSettings withKeyFile(@Nullable Path file) {
-    return new TargetSettings(
-        file, endpoint, region, credentialsFile, usesInstanceRole, environment);
+    return new TargetSettings(file, endpoint, region, isVirtualHosted, credentials, retryMillis);
   }
 
-  /** Without the environment. */
-  @Override
-  public String toString() {
-    return "TargetSettings[keyFile=" + keyFile + ", endpoint=" + endpoint + "]";
+  /**
+   * For work that a failure would waste, and that therefore waits for a failing server. Work that
+   * repeats by itself, such as the archive, should report the failure instead.
+   */
+  public TargetSettings forJob() {
+    return new TargetSettings(
+        keyFile, endpoint, region, isVirtualHosted, credentials, JOB_RETRY_MILLIS);
   }
 }

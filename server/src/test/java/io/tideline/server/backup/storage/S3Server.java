@@ -90,9 +90,15 @@ public final class S3Server implements AutoCloseable {
 
   /** With the credentials in the environment. */
   public TargetSettings settings() {
+    return settings(endpoint(), SECRET);
+  }
+
+  static TargetSettings settings(String endpoint, String secret) {
     Map<String, String> environment =
-        Map.of("AWS_ACCESS_KEY_ID", KEY_ID, "AWS_SECRET_ACCESS_KEY", SECRET);
-    return new TargetSettings(null, endpoint(), "us-east-1", null, false, environment);
+        Map.of("AWS_ACCESS_KEY_ID", KEY_ID, "AWS_SECRET_ACCESS_KEY", secret);
+    TargetSettings.Credentials keys =
+        new TargetSettings.Credentials(TargetSettings.Provider.KEYS, null, false, "", environment);
+    return new TargetSettings(null, endpoint, "us-east-1", false, keys, 0);
   }
 
   /** For a node's configuration, with the credentials in a file. */

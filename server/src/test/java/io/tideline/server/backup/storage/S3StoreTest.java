@@ -14,6 +14,7 @@ import io.tideline.server.backup.repository.SampleBackups;
 import io.tideline.server.backup.repository.Verification;
 import io.tideline.server.backup.storage.TargetException.Kind;
 import io.tideline.server.clock.MonotonicClock;
+import io.tideline.server.clock.Scheduler;
 import io.tideline.server.config.NodeConfig;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -77,7 +78,7 @@ final class S3StoreTest extends ObjectStoreContract {
         });
     target =
         "s3://" + S3Server.BUCKET + "/" + test.getTestMethod().orElseThrow().getName() + "/a b+c";
-    store = new S3Store(TargetName.bucket(target), server.settings(), 4);
+    store = new S3Store(TargetName.bucket(target), server.settings(), 4, Scheduler.REAL);
   }
 
   @AfterEach
@@ -140,10 +141,7 @@ final class S3StoreTest extends ObjectStoreContract {
 
   @Test
   void aWrongSecretAndAMissingBucketAreNamed() {
-    Map<String, String> wrong =
-        Map.of("AWS_ACCESS_KEY_ID", S3Server.KEY_ID, "AWS_SECRET_ACCESS_KEY", "hidden-secret");
-    TargetSettings settings =
-        new TargetSettings(null, server.endpoint(), "us-east-1", null, false, wrong);
+    TargetSettings settings = S3Server.settings(server.endpoint(), "hidden-secret");
 
     assertFails(Kind.DENIED, () -> Repository.open(target, settings))
         .hasMessageContainingAll("SignatureDoesNotMatch", "check the credentials")
@@ -203,9 +201,6 @@ final class S3StoreTest extends ObjectStoreContract {
     faulty = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0, "/", handler);
     faulty.start();
     String endpoint = "http://127.0.0.1:" + faulty.getAddress().getPort();
-    return ObjectStore.of(
-        target,
-        new TargetSettings(
-            null, endpoint, "us-east-1", null, false, server.settings().environment()));
+    return ObjectStore.of(target, S3Server.settings(endpoint, S3Server.SECRET));
   }
 }

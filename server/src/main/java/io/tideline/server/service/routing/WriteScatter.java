@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
@@ -169,19 +170,18 @@ public final class WriteScatter<T> {
   }
 
   /**
-   * Writes for a call that has no results by item, and is repeated as a whole. Each partition has
-   * all of the call's time.
+   * One attempt of a {@link CompleteWrite}. Each partition has all of the call's time.
    *
-   * @throws FailureException unless all was written; other partitions may have their items then
+   * @param applied gets each entry that was written, also if this then fails
+   * @throws FailureException unless all was written
    */
-  public <R> List<Written<T, R>> writeAll(Writer<T, R> writer)
+  <R> void writeAll(Writer<T, R> writer, Consumer<Written<T, R>> applied)
       throws InterruptedException, ExecutionException {
     List<Routed<T>> usable = route((_, _) -> {});
     throwIfAny(firstRefusal);
-    List<Written<T, R>> written = await(propose(usable, writer), (_, _) -> {});
+    await(propose(usable, writer), (_, _) -> {}).forEach(applied);
     throwIfAny(unknownOutcome);
     throwIfAny(firstRefusal);
-    return written;
   }
 
   /** The token of a session that has seen all these entries. */

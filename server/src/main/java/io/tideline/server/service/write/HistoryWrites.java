@@ -22,6 +22,7 @@ import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.read.StoredEntry;
+import io.tideline.server.service.routing.CompleteWrite;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.routing.WriteScatter;
@@ -60,12 +61,17 @@ public final class HistoryWrites {
     versions.require(ClusterVersion.V0_3, "loading timelines");
     List<byte[]> keys = validate(request, store);
     context.reserve(request.getSerializedSize());
-    WriteScatter<LoadedPiece> scatter = new WriteScatter<>(stores, context);
+    List<LoadedPiece> pieces = new ArrayList<>(keys.size());
     for (int i = 0; i < keys.size(); i++) {
-      scatter.add(store, keys.get(i), piece(keys.get(i), request.getPieces(i)));
+      pieces.add(piece(keys.get(i), request.getPieces(i)));
     }
-    return Reply.of(
-        answer(scatter.writeAll((partition, pieces) -> partition.load(new Command.Load(pieces)))));
+    CompleteWrite<LoadedPiece, LoadResult> load =
+        new CompleteWrite<>(
+            stores,
+            LoadedPiece::timeline,
+            (partition, some) -> partition.load(new Command.Load(some)),
+            context);
+    return Reply.of(answer(load.write(store, pieces, request.getSerializedSize())));
   }
 
   /** Returns the encoded identifier of each piece. */

@@ -8,6 +8,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.grpc.Context;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.PartitionRecord;
@@ -94,13 +95,60 @@ final class WriteScatterTest {
 
   @Test
   void aWriteOfAllFailsWithAnyPartition() {
-    assertThat(failure(() -> scatter("a", "c").writeAll(this::write)).reason())
+    assertThat(failure(() -> scatter("a", "c").writeAll(this::write, _ -> {})).reason())
         .isEqualTo(ERROR_REASON_REPLICA_FAILED);
     assertThat(proposed).isEmpty();
-    assertThat(failure(() -> scatter("a", "b full").writeAll(this::write)).reason())
+    assertThat(failure(() -> scatter("a", "b full").writeAll(this::write, _ -> {})).reason())
         .isEqualTo(ERROR_REASON_DISK_FULL);
-    assertThat(failure(() -> scatter("a full", "b lost").writeAll(this::write)).reason())
+    assertThat(failure(() -> scatter("a full", "b lost").writeAll(this::write, _ -> {})).reason())
         .isEqualTo(ERROR_REASON_OUTCOME_UNKNOWN);
+  }
+
+  @Test
+  void aCompleteWriteRepeatsOnlyWhatWasRefused() throws Exception {
+    assertThat(completeWhileBSplits(false)).containsExactly("a", "b");
+    assertThat(proposed).containsExactly(List.of("a"), List.of("b"), List.of("b"));
+  }
+
+  @Test
+  void aCompleteWriteThatRunsOutOfTimeSaysWhatWasWritten() {
+    Failure failure = failure(() -> completeWhileBSplits(true));
+
+    assertThat(failure.reason()).isEqualTo(ERROR_REASON_OUTCOME_UNKNOWN);
+    assertThat(failure.message()).contains("1 of 2").doesNotContain("nothing was done");
+  }
+
+  /** Returns the results. The first write of "b" is refused. */
+  private List<String> completeWhileBSplits(boolean callerGoes) throws Exception {
+    try (Context.CancellableContext caller = Context.ROOT.withCancellation()) {
+      FakeStores node =
+          FakeStores.of(
+              STORE,
+              _ -> {
+                if (callerGoes && !proposed.isEmpty()) {
+                  caller.cancel(null);
+                }
+              },
+              (_, method, _) -> {
+                throw new UnsupportedOperationException(method);
+              });
+      CallMemory memory = new CallMemory(1 << 20, MonotonicClock.SYSTEM);
+      CallContext context = caller.call(() -> new CallContext(null, 60_000, memory));
+      context.mayTakeLong();
+      WriteScatter.Writer<String, String> writer =
+          (_, items) -> {
+            proposed.add(items);
+            return CompletableFuture.completedFuture(
+                proposed.size() == 2
+                    ? new WriteOutcome.Refused<>(
+                        new Refusal(Refusal.Reason.SPLIT, "split", 0, 0, 1))
+                    : new WriteOutcome.Applied<>(items.getFirst(), 1));
+          };
+      var write = new CompleteWrite<>(node.stores(), item -> item.getBytes(UTF_8), writer, context);
+      return write.write(STORE, List.of("a", "b"), 0).stream()
+          .map(WriteScatter.Written::result)
+          .toList();
+    }
   }
 
   private static WriteScatter<String> scatter(String... items) {

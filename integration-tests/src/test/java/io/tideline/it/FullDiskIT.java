@@ -1,6 +1,7 @@
 package io.tideline.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,6 +9,11 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.tideline.client.ErasureSpec;
+import io.tideline.client.Message;
+import io.tideline.client.RetryPolicy;
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TimelineKey;
 import io.tideline.it.harness.NodeConfig;
 import io.tideline.it.harness.Nodes;
 import io.tideline.it.harness.Refusal;
@@ -17,6 +23,8 @@ import io.tideline.it.harness.Wire;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TimelineId;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -96,6 +104,39 @@ class FullDiskIT {
     node.stop();
     node.restart();
     assertThat(readAll()).as("after a stop on a full disk").isEqualTo(acknowledged);
+  }
+
+  /** The table that is trimmed is larger than the reserve, and holds other timelines too. */
+  @Test
+  void removalsAreTakenAtTheReserveAndFreeTheirSpace() throws IOException {
+    try (TidelineClient client =
+        TidelineClient.builder().addresses(node.endpoint()).deadline(PATIENCE).build()) {
+      TimelineKey small = TimelineKey.of(STORE, "small");
+      client.append(small, Message.of("text", "recalled"));
+      client.append(small, Message.of("text", "deleted"));
+      awaitAppendsAccepted(200);
+      client.admin().compact(STORE); // Now the log has nothing to give back.
+      long free = Files.getFileStore(disk.directory()).getUsableSpace();
+      disk.occupy("more", free - disk.reserveBytes() + (1 << 20));
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(
+                          () -> node.wire().append(STORE, Wire.id("small"), Wire.text("x")))
+                      .hasMessageContaining("trim or delete"));
+
+      TidelineClient once = client.withRetryPolicy(RetryPolicy.never());
+      once.recall(small, 1, true);
+      once.delete(small, 2, true);
+      once.meta().delete(small);
+      once.deleteTimeline(small);
+      once.stores().erase(ErasureSpec.of(STORE).withTimeline("small"));
+      once.trim(TimelineKey.of(STORE, "room"), 199);
+
+      awaitAppendsAccepted(100);
+      assertThat(readAll()).isEqualTo(acknowledged.subList(199, acknowledged.size()));
+    }
   }
 
   /** Not only what is checked before a write: the write itself runs into the end of the disk. */

@@ -17,6 +17,7 @@ import io.tideline.lsm.row.GroupSource;
 import io.tideline.lsm.row.KeyHash;
 import io.tideline.lsm.row.KeyRanges;
 import io.tideline.lsm.row.MergedGroups;
+import io.tideline.lsm.row.RowSource;
 import io.tideline.lsm.seeded.SeededBug;
 import io.tideline.lsm.table.TableMeta;
 import io.tideline.lsm.table.TableProperties;
@@ -347,7 +348,11 @@ final class Compactor {
       }
       long inputBytes = tables().mapToLong(TableMeta::liveBytes).sum();
       if (plan.work() != Work.DROP_ROWS) {
-        output.requireSpace(bytesToWrite(plan, runs, tables(), state));
+        long bytes = bytesToWrite(plan, runs, tables(), state);
+        if (plan.urgency() == Urgency.SPACE && bytes > output.room()) {
+          bytes = Math.min(bytes, countKeptBytes(leavingOut, output.room()));
+        }
+        output.requireSpace(bytes);
       }
       RunWriter writer =
           new RunWriter(
@@ -363,6 +368,26 @@ final class Compactor {
       jobs.incrementAndGet();
       bytesRead.addAndGet(inputBytes);
       count(writer);
+    }
+
+    /**
+     * What stays of the inputs, uncompressed, so that a table which is mostly removed can leave a
+     * disk that has no room for a copy of it.
+     *
+     * @return {@link Long#MAX_VALUE} as soon as it is more than {@code bytesMax}
+     */
+    private long countKeptBytes(UnaryOperator<GroupSource> leavingOut, long bytesMax)
+        throws IOException {
+      long bytes = 0;
+      try (GroupSource groups = leavingOut.apply(groups())) {
+        for (boolean more = groups.seek(null); more && bytes <= bytesMax; more = groups.next()) {
+          bytes += groups.keyLength() + GroupSource.PLAIN_ROW_BYTES;
+          for (RowSource rows = groups.rows(); rows.isValid() && bytes <= bytesMax; rows.next()) {
+            bytes += rows.valueSize() + GroupSource.PLAIN_ROW_BYTES;
+          }
+        }
+      }
+      return bytes <= bytesMax ? bytes : Long.MAX_VALUE;
     }
 
     private void count(RunWriter writer) {

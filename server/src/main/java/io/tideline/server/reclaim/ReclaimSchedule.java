@@ -23,7 +23,8 @@ import org.slf4j.LoggerFactory;
  * expires in an idle partition may wait another eighth for its leader to move the time on. That
  * leaves three eighths for the round itself.
  *
- * <p>The log entries of a purged store do not wait for a round.
+ * <p>The log entries of a purged store do not wait for a round, nor does what is removed from a
+ * full disk.
  *
  * <p>Threading: {@link #look} by one thread; the rest by any.
  */
@@ -52,6 +53,7 @@ public final class ReclaimSchedule {
   private final Reclaimer reclaimer;
   private final NodeFiles node;
   private final ReclaimNote note;
+  private final FullDiskReclaims fullDisks;
   private final InstantSource passed;
   private final MonotonicClock monotonic;
   private volatile LongSupplier limitMillis = () -> 0;
@@ -86,6 +88,7 @@ public final class ReclaimSchedule {
     this.reclaimer = reclaimer;
     this.node = node;
     this.note = new ReclaimNote(node.fileSystem(), dataDirectory);
+    this.fullDisks = new FullDiskReclaims(reclaimer, node, monotonic);
     this.passed = passed;
     this.monotonic = monotonic;
     endedBefore = endedStores();
@@ -113,6 +116,7 @@ public final class ReclaimSchedule {
     long now = monotonic.millis();
     noteEndedRounds();
     reclaimPurged();
+    fullDisks.poll();
     if (limit == 0) {
       return;
     }

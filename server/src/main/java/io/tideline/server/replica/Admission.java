@@ -42,6 +42,12 @@ public final class Admission {
    */
   private static final int UNSTORED_PART = 2;
 
+  /** Removals stop at this part of the reserve: what they free must be rewritten first. */
+  private static final int REMOVAL_FLOOR_PART = 4;
+
+  /** That takes no more room than this, however large the reserve is. */
+  private static final long REMOVAL_FLOOR_BYTES_MAX = 64L << 20;
+
   private final long inFlightBytesMax;
   private final long diskReserveBytes;
   private final long logBacklogBytesMax;
@@ -52,6 +58,9 @@ public final class Admission {
 
   private volatile long usableBytes = Long.MAX_VALUE;
   private volatile @Nullable Refusal nodeRefusal;
+
+  /** Whether the log was too long, or could not grow, at the last sample. */
+  private volatile boolean isLogFull;
 
   /** Samples in a row of a log that is too long; the host's. */
   private int longLogSamples;
@@ -95,6 +104,7 @@ public final class Admission {
     this.usableBytes = usableBytes;
     bytesSinceSample.set(0);
     boolean isLogLong = logBytes > logBacklogBytesMax;
+    isLogFull = isLogLong || logSpaceLow;
     longLogSamples = isLogLong ? longLogSamples + 1 : 0;
     if (usableBytes < diskReserveBytes || logSpaceLow) {
       nodeRefusal = diskFull(usableBytes);
@@ -158,7 +168,28 @@ public final class Admission {
    * @return null if admitted: the caller owes a {@link #release} of the same bytes; else why not
    */
   @Nullable Refusal tryAcquire(long bytes) {
-    Refusal refusal = nodeRefusal();
+    return acquireUnless(nodeRefusal(), bytes, diskReserveBytes);
+  }
+
+  /** As {@link #tryAcquire}, for a write that only removes data. It may use most of the reserve. */
+  @Nullable Refusal tryAcquireForRemoval(long bytes) {
+    return acquireUnless(logRefusal(), bytes, removalFloorBytes());
+  }
+
+  /** Why a removal that writes so many bytes would be refused; null if there is room. */
+  @Nullable Refusal removalRefusal(long bytes) {
+    return usableBytes - bytes < removalFloorBytes() ? diskFull() : logRefusal();
+  }
+
+  private @Nullable Refusal logRefusal() {
+    return isLogFull ? nodeRefusal() : hungLog;
+  }
+
+  private long removalFloorBytes() {
+    return Math.min(diskReserveBytes / REMOVAL_FLOOR_PART, REMOVAL_FLOOR_BYTES_MAX);
+  }
+
+  private @Nullable Refusal acquireUnless(@Nullable Refusal refusal, long bytes, long floorBytes) {
     if (refusal != null) {
       return refusal;
     }
@@ -166,7 +197,7 @@ public final class Admission {
       return tooManyUnstored();
     }
     long usable = usableBytes - DISK_BYTES_PER_BYTE * (bytesSinceSample.get() + bytes);
-    if (usable < diskReserveBytes) {
+    if (usable < floorBytes) {
       // An estimate: what is on its way may be more than there was room for.
       return diskFull(Math.max(0, usable));
     }
@@ -217,7 +248,9 @@ public final class Admission {
         "the disk has "
             + usable
             + why
-            + ": free space on it. A dropped store keeps its space until `tideline store purge`",
+            + ": free space on it"
+            + (usable < removalFloorBytes() || isLogFull ? "" : ", or trim or delete timelines")
+            + ". A dropped store keeps its space until `tideline store purge`",
         usable,
         diskReserveBytes,
         DISK_RETRY_AFTER_MILLIS);

@@ -286,13 +286,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
       context.admission().acquireInternal(write.bytes());
     } else {
       // First who leads: what this node has no room for, another one may take.
-      Refusal refusal = !leads() && group.isShared() ? Proposer.notLeading() : pressure.refusal();
-      if (refusal == null) {
-        refusal = damagedWrites.refusal(commands, group);
-      }
-      if (refusal == null) {
-        refusal = context.admission().tryAcquire(write.bytes());
-      }
+      Refusal refusal = !leads() && group.isShared() ? Proposer.notLeading() : admit(write);
       if (refusal != null) {
         write.refused(followersMayHaveRoom(refusal));
         return write.future();
@@ -305,6 +299,25 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     return write.future();
   }
 
+  /** Null if a client's write is admitted; else why not. */
+  private @Nullable Refusal admit(PendingWrite<?> write) {
+    Refusal refusal = write.isRemoval() ? pressure.removalRefusal() : pressure.refusal();
+    if (refusal == null) {
+      refusal = damagedWrites.refusal(write.commands(), group);
+    }
+    if (refusal != null) {
+      return refusal;
+    }
+    return write.isRemoval()
+        ? context.admission().tryAcquireForRemoval(write.bytes())
+        : context.admission().tryAcquire(write.bytes());
+  }
+
+  /** The index of the last entry that may have removed data; 0 for none since it was opened. */
+  public long lastRemovalIndex() {
+    return state.lastRemovalIndex();
+  }
+
   /**
    * A split and an erasure are flushed before anything else is applied, or read, and a merge makes
    * files: not where there is no room.
@@ -312,7 +325,7 @@ public final class PartitionReplica implements Replica, AutoCloseable {
   private Optional<Refusal> unfitFor(Command command) {
     return switch (command) {
       case Command.Split _, Command.Seal _ -> lacksRoom();
-      case Command.Erase _ -> damagedWrites.ofErasure(group).or(this::lacksRoom);
+      case Command.Erase _ -> damagedWrites.ofErasure(group).or(pressure::lacksRoomToErase);
       default -> Optional.empty();
     };
   }

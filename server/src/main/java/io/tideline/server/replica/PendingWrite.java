@@ -3,6 +3,7 @@ package io.tideline.server.replica;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandFormat;
 import io.tideline.server.command.CommandResult;
+import io.tideline.server.command.Removals;
 import io.tideline.server.slowlog.CallWatch;
 import io.tideline.server.slowlog.Phase;
 import java.util.List;
@@ -63,6 +64,16 @@ final class PendingWrite<R> {
 
   List<Command> commands() {
     return commands;
+  }
+
+  /** Whether it does nothing but remove data. */
+  boolean isRemoval() {
+    for (Command command : commands) {
+      if (!Removals.isRemoval(command)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Upper bound of the bytes it adds to a log entry. */

@@ -53,10 +53,26 @@ final class ReplicaPressure {
   /** Why the disk or the engine takes no writes of clients now; null if both do. */
   @Nullable Refusal refusal() {
     DiskRoom room = home.room();
-    Refusal full = room == null ? null : room.refusal();
-    if (full != null) {
-      return full;
-    }
+    return room != null && room.isFull() ? room.full() : engineRefusal(room);
+  }
+
+  /** As {@link #refusal}, of writes that only remove data. */
+  @Nullable Refusal removalRefusal() {
+    DiskRoom room = home.room();
+    return room != null && !room.takesEntries() ? room.full() : engineRefusal(room);
+  }
+
+  /** As {@link #lacksRoom}, for an erasure. It may use the reserve if its flush fits. */
+  Optional<Refusal> lacksRoomToErase() {
+    return lacksRoom()
+        .filter(
+            why ->
+                why.reason() != Refusal.Reason.DISK_FULL
+                    || removalRefusal() != null
+                    || admission.removalRefusal(engine.get().stats().memtableBytes()) != null);
+  }
+
+  private @Nullable Refusal engineRefusal(@Nullable DiskRoom room) {
     Pressure pressure = engine.get().pressure();
     if (pressure.level() != Pressure.Level.REFUSE) {
       return null;

@@ -10,6 +10,7 @@ import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandBatch;
 import io.tideline.server.command.CommandFormat;
 import io.tideline.server.command.CommandResult;
+import io.tideline.server.command.Removals;
 import io.tideline.server.command.StateMachine;
 import io.tideline.server.failpoint.Failpoint;
 import io.tideline.server.transfer.ArrivedSnapshot;
@@ -69,6 +70,9 @@ final class ReplicaStateMachine implements ReplicatedState {
 
   /** Whether a {@link Command.Flush} asked for a flush that has not begun. The apply thread's. */
   private boolean flushAsked;
+
+  /** Written by the apply thread. */
+  private volatile long lastRemovalIndex;
 
   /** Membership that came with entries which were passed over; null if none did. */
   private byte @Nullable [] passedConfiguration;
@@ -203,6 +207,9 @@ final class ReplicaStateMachine implements ReplicatedState {
     }
     waiters.applied(position.index(), context.answers());
     context.changes().applied(partitionId, batch.commands());
+    if (Removals.mayFreeSpace(batch.commands())) {
+      lastRemovalIndex = position.index();
+    }
     if (proposal != null) {
       load.wrote(batch.commands());
       context.written().add(results);
@@ -380,5 +387,9 @@ final class ReplicaStateMachine implements ReplicatedState {
   @Override
   public void failed(Throwable cause) {
     lifecycle.fail(cause);
+  }
+
+  long lastRemovalIndex() {
+    return lastRemovalIndex;
   }
 }

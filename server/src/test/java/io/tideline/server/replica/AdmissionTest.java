@@ -160,4 +160,18 @@ final class AdmissionTest {
     admission.sampled(NO_LIMIT, 999, false);
     assertThat(admission.tryAcquire(1)).isNull();
   }
+
+  @Test
+  void removalsMayUseThreeQuartersOfTheReserveWhileTheLogHasRoom() {
+    Admission admission = new Admission(NO_LIMIT, 4_000, NO_LIMIT);
+    admission.sampled(1_200, 0, false);
+    assertThat(admission.tryAcquire(1).detail()).contains("trim or delete");
+    assertThat(admission.tryAcquireForRemoval(100)).isNull();
+    assertThat(admission.tryAcquireForRemoval(1).detail())
+        .contains("free space")
+        .doesNotContain("trim");
+
+    admission.sampled(3_000, 0, true);
+    assertThat(admission.tryAcquireForRemoval(1).reason()).isEqualTo(Refusal.Reason.DISK_FULL);
+  }
 }

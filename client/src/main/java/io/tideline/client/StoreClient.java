@@ -354,6 +354,11 @@ public final class StoreClient {
    * @param progress told on this thread, every few seconds, what the erasure waits for
    */
   public ErasureResult erase(ErasureSpec spec, Consumer<String> progress) {
+    return eraseAndReport(spec, progress).result();
+  }
+
+  /** As {@link #erase(ErasureSpec, Consumer)}, and names the backup targets that it has missed. */
+  public ErasureReport eraseAndReport(ErasureSpec spec, Consumer<String> progress) {
     EraseRequest.Builder builder =
         EraseRequest.newBuilder().setStore(spec.store()).setRequestId(requestIds.next());
     spec.timelines().forEach(timeline -> builder.addTimelines(WireValues.toWire(timeline)));
@@ -370,7 +375,12 @@ public final class StoreClient {
                     spec.store(),
                     settings),
                 true);
-        return new ErasureResult(done.getBackupTargetsList(), done.getRelatedStoresList());
+        return new ErasureReport(
+            new ErasureResult(done.getBackupTargetsList(), done.getRelatedStoresList()),
+            done.getMissedBackupTargetsMap(),
+            Optional.of(done.getUnlistedBackupsUntilMs())
+                .filter(millis -> millis != 0)
+                .map(Instant::ofEpochMilli));
       } catch (TidelineException e) {
         if (e.code() != ErrorCode.ERASURE_RUNNING) {
           throw e;

@@ -10,6 +10,7 @@ import io.tideline.proto.internal.v1.ErasureChange;
 import io.tideline.proto.internal.v1.ErasureSettings;
 import io.tideline.proto.internal.v1.OpenErasure;
 import io.tideline.proto.internal.v1.StoreState;
+import io.tideline.proto.internal.v1.UsedTarget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -20,6 +21,9 @@ final class ErasureChanges {
 
   /** Completed erasures whose request ids are remembered: callers ask again within seconds. */
   private static final int ENDED_MAX = 256;
+
+  /** Years of a new folder each day. They share one record. */
+  static final int TARGETS_MAX = 1_000;
 
   private final CatalogEdit edit;
   private final ErasureImage erasures;
@@ -34,6 +38,7 @@ final class ErasureChanges {
       case BEGIN -> begin(change.getBegin(), timeMillis);
       case APPLIED -> applied(change.getApplied());
       case END -> end(change.getEnd());
+      case USE_TARGET -> useTarget(change.getUseTarget(), timeMillis);
       case INHERIT -> {
         List<Erasure> inherited = change.getInherit().getErasuresList();
         edit.changeErasures(new ErasureDelta(inherited, List.of(), List.of(), null));
@@ -120,12 +125,33 @@ final class ErasureChanges {
           erasures.settings().toBuilder()
               .clearEnded()
               .addAllEnded(ended.subList(Math.max(0, ended.size() - ENDED_MAX), ended.size()))
+              .clearMissedTargets()
+              .putAllMissedTargets(end.getMissedTargetsMap())
               .clearBackupTargets()
               .addAllBackupTargets(end.getBackupTargetsList())
               .build();
       List<Long> ids = open.stream().map(ErasureImage::idOf).toList();
       edit.changeErasures(new ErasureDelta(List.of(), List.of(), ids, settings));
     }
+    return done(0);
+  }
+
+  private CatalogOutcome useTarget(UsedTarget target, long timeMillis) {
+    List<UsedTarget> used = new ArrayList<>(erasures.settings().getUsedTargetsList());
+    long unlistedUntilMillis = erasures.unlistedUntilMillis(edit.nodes());
+    used.remove(target);
+    used.add(target);
+    if (used.size() > TARGETS_MAX) {
+      used.removeFirst();
+      unlistedUntilMillis = timeMillis;
+    }
+    ErasureSettings settings =
+        erasures.settings().toBuilder()
+            .clearUsedTargets()
+            .addAllUsedTargets(used)
+            .setUnlistedUntilMs(unlistedUntilMillis)
+            .build();
+    edit.changeErasures(new ErasureDelta(List.of(), List.of(), List.of(), settings));
     return done(0);
   }
 

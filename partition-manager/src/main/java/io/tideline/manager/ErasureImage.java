@@ -1,5 +1,6 @@
 package io.tideline.manager;
 
+import io.tideline.proto.internal.v1.ClusterNodes;
 import io.tideline.proto.internal.v1.EndedErasure;
 import io.tideline.proto.internal.v1.ErasureSettings;
 import io.tideline.proto.internal.v1.OpenErasure;
@@ -36,6 +37,13 @@ public final class ErasureImage {
 
   public ErasureSettings settings() {
     return settings;
+  }
+
+  /** Backups until this time may be in targets that the settings do not list; 0 if none are. */
+  public long unlistedUntilMillis(ClusterNodes nodes) {
+    return settings.getUsedTargetsCount() == 0
+        ? nodes.getLastBackupMs()
+        : settings.getUnlistedUntilMs();
   }
 
   /** Oldest first. */

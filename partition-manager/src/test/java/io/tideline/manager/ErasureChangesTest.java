@@ -12,6 +12,7 @@ import io.tideline.proto.internal.v1.ErasureChange;
 import io.tideline.proto.internal.v1.RestoreRecord;
 import io.tideline.proto.internal.v1.StoreRecord;
 import io.tideline.proto.internal.v1.StoreState;
+import io.tideline.proto.internal.v1.UsedTarget;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
@@ -103,5 +104,41 @@ class ErasureChangesTest {
     assertThat(HexFormat.of().formatHex(listed(begin(1, "", "salt")).toByteArray()))
         .isEqualTo(
             "0864" + "12046d61696c" + "1a0473616c74" + "2210" + "85394cb5a36f3533e26a76216997ea1f");
+  }
+
+  @Test
+  void theTargetsUsedLastAreListedOnceAndForgettingOneIsNoted() {
+    for (int i = 0; i < ErasureChanges.TARGETS_MAX; i++) {
+      use("/" + i);
+    }
+    use("/0");
+    assertThat(image.erasures().unlistedUntilMillis(image.nodes())).isZero();
+
+    use("/new");
+
+    assertThat(image.erasures().settings().getUsedTargetsList())
+        .extracting(UsedTarget::getLocation)
+        .startsWith("/2")
+        .endsWith("/0", "/new");
+    assertThat(image.erasures().unlistedUntilMillis(image.nodes())).isPositive();
+  }
+
+  @Test
+  void backupsFromBeforeTheListAreUnlisted() {
+    ClusterNodes nodes = ClusterNodes.newBuilder().setLastBackupMs(7).build();
+    image = CatalogImage.of(List.of(), 1, 1, Set.of(), nodes);
+    assertThat(image.erasures().unlistedUntilMillis(nodes)).isEqualTo(7);
+
+    use("/b");
+
+    // Catalogs have these bytes.
+    assertThat(HexFormat.of().formatHex(image.erasures().settings().toByteArray()))
+        .isEqualTo("2a07" + "0a022f62" + "12016e" + "3007");
+  }
+
+  private void use(String location) {
+    apply(
+        ErasureChange.newBuilder()
+            .setUseTarget(UsedTarget.newBuilder().setLocation(location).setNodeId("n")));
   }
 }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tideline.client.AppendItem;
+import io.tideline.client.ErasureReport;
 import io.tideline.client.ErasureSpec;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.Identifier;
@@ -32,6 +33,7 @@ import io.tideline.client.TimelineKey;
 import io.tideline.it.harness.Seed;
 import io.tideline.it.restore.Content.Fact;
 import io.tideline.server.node.TestNode;
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -227,6 +229,38 @@ final class RestoreTest {
   }
 
   @Test
+  void anErasureReachesATargetThatWasUsedOnceAndNamesThatOfAnotherCluster() throws Exception {
+    chats("once");
+    List<Fact> neighbours = Content.of(client, "once");
+    var _ = client.append(TimelineKey.of("once", "erased-user"), Message.of("text", "secret"));
+    RestoreSpec old = backUp().withStore("once");
+    ErasureSpec user = ErasureSpec.of("once").withTimeline("erased-user");
+
+    assertThat(client.stores().erase(user).backupTargets()).contains(target());
+
+    withOtherNode(
+        InstantSource.system(),
+        other -> {
+          var _ = other.restores().restore(old);
+          assertThat(Content.of(other, "once")).isEqualTo(neighbours);
+          assertThat(other.stores().eraseAndReport(user, _ -> {}).missedBackupTargets())
+              .containsOnlyKeys(target());
+        });
+  }
+
+  /** Erases while a target is away, as an unplugged disk is. */
+  private void eraseWithout(String target, TidelineClient through, String store)
+      throws IOException {
+    Path away = Files.move(Path.of(target), own.resolve("away"));
+    ErasureReport report =
+        through.stores().eraseAndReport(ErasureSpec.of(store).withTimeline("erased-user"), _ -> {});
+    assertThat(report.missedBackupTargets()).containsKey(target);
+    assertThat(report.result().backupTargets()).doesNotContain(target);
+    assertThat(Path.of(target)).doesNotExist();
+    Files.move(away, Path.of(target));
+  }
+
+  @Test
   void anErasedTimelineStaysErasedWhetherTheClusterOrTheTargetKnowsOfIt() throws Exception {
     chats("people");
     List<Fact> neighbours = Content.of(client, "people");
@@ -236,7 +270,7 @@ final class RestoreTest {
         RestoreSpec.from(target())
             .withStore("people")
             .withTime(client.backups().create(target()).time());
-    var _ = client.stores().erase(ErasureSpec.of("people").withTimeline("erased-user"));
+    eraseWithout(target(), client, "people");
 
     var _ = client.restores().restore(old.withNewName("people_before"));
     assertThat(Content.of(client, "people_before")).isEqualTo(neighbours);
@@ -279,7 +313,7 @@ final class RestoreTest {
           here.append(TimelineKey.of("mail", "erased-user"), Message.of("text", "secret-words"));
       var _ = here.backups().create(offsite);
       old = RestoreSpec.from(target()).withTime(here.backups().create(target()).time());
-      var _ = here.stores().erase(ErasureSpec.of("mail").withTimeline("erased-user"));
+      eraseWithout(offsite, here, "mail");
       var _ = here.stores().drop("mail");
       here.stores().purge("mail");
 

@@ -302,7 +302,6 @@ public final class ErasureRounds {
       throws InterruptedException {
     Set<Long> ids = new TreeSet<>();
     ready.forEach(open -> ids.add(ErasureImage.idOf(open)));
-    Set<String> targets = new TreeSet<>();
     answers.forEach(
         (node, now) -> {
           ClearFilesResponse earlier =
@@ -312,14 +311,17 @@ public final class ErasureRounds {
               now.getState().equals(earlier.getState())
                   ? Set.copyOf(earlier.getErasureIdsList())
                   : Set.of());
-          if (!now.getBackupTarget().isEmpty()) {
-            targets.add(now.getBackupTarget());
-          }
         });
     if (!ids.isEmpty()) {
       Failpoint.ERASURE_CLEARED.pass();
+      UsedTargets.Outcome targets =
+          UsedTargets.ofCluster(
+              cluster.catalog.image().erasures().settings().getUsedTargetsList(), answers.values());
       EndErasures.Builder end =
-          EndErasures.newBuilder().addAllErasureIds(ids).addAllBackupTargets(targets);
+          EndErasures.newBuilder()
+              .addAllErasureIds(ids)
+              .addAllBackupTargets(targets.updated())
+              .putAllMissedTargets(targets.missed());
       if (change(ErasureChange.newBuilder().setEnd(end), waits)) {
         LOG.info("{} erasures in store {} are complete", ids.size(), storeId);
       }

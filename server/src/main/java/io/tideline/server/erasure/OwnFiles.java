@@ -1,5 +1,6 @@
 package io.tideline.server.erasure;
 
+import com.google.common.collect.Sets;
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.ReclaimScope;
@@ -48,7 +49,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's part of erasures: clears its files, and copies the hashes to its backup target.
+ * This node's part of erasures: clears its files, and copies the hashes to its backup targets.
  *
  * <p>It flushes and clears the partitions that have applied an erasure. The store's others give up
  * only the tables and segments of indexes that they share after splits. It clears the catalog,
@@ -86,6 +87,11 @@ public final class OwnFiles {
     volatile Set<Long> cleared = Set.of();
     volatile Set<Long> copied = Set.of();
     volatile String target = "";
+    volatile UsedTargets.Outcome usedTargets = UsedTargets.Outcome.NONE;
+
+    /** Those that are cleared and copied, and were offered to the used targets. */
+    volatile Set<Long> done = Set.of();
+
     volatile String waitsFor = "";
     volatile String failure = "";
     volatile boolean isRewriting;
@@ -113,6 +119,7 @@ public final class OwnFiles {
   private final AuditRedaction audit;
   private final SlowLog slowLog;
   private final Target target;
+  private final UsedTargets usedTargets;
   private final String self;
   private final ExecutorService threads =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("erasure-files-", 0).factory());
@@ -131,6 +138,7 @@ public final class OwnFiles {
       AuditRedaction audit,
       SlowLog slowLog,
       Target target,
+      UsedTargets usedTargets,
       String self) {
     this.catalog = catalog;
     this.router = router;
@@ -139,6 +147,7 @@ public final class OwnFiles {
     this.audit = audit;
     this.slowLog = slowLog;
     this.target = target;
+    this.usedTargets = usedTargets;
     this.self = self;
   }
 
@@ -149,7 +158,9 @@ public final class OwnFiles {
       return ClearFilesResponse.newBuilder().setWaitsFor("looks at its partitions").build();
     }
     return ClearFilesResponse.newBuilder()
-        .addAllErasureIds(clearing.cleared.stream().filter(clearing.copied::contains).toList())
+        .addAllErasureIds(clearing.done)
+        .addAllUpdatedTargets(clearing.usedTargets.updated())
+        .putAllMissedTargets(clearing.usedTargets.missed())
         .setState(clearing.name)
         .setWaitsFor(clearing.hindrance().map("waits: "::concat).orElse(clearing.waitsFor))
         .setFailure(clearing.failure)
@@ -256,6 +267,7 @@ public final class OwnFiles {
       if (!clearing.cleared.containsAll(ids(applied))) {
         clearing.waitsFor = clearFiles(clearing, storeId, image.find(storeId), applied);
       }
+      offerToUsedTargets(clearing);
       List<Path> setAside = reclaimer.setAside();
       if (!setAside.isEmpty()) {
         failure = "what a recovery has set aside may hold the timelines; delete " + setAside;
@@ -267,6 +279,15 @@ public final class OwnFiles {
       clearing.isRewriting = false;
     }
     clearing.failure = failure;
+  }
+
+  /** Last, because a target that hangs must not delay the clearing. */
+  private void offerToUsedTargets(Clearing clearing) throws IOException, InterruptedException {
+    Set<Long> ready = Set.copyOf(Sets.intersection(clearing.cleared, clearing.copied));
+    if (!clearing.done.containsAll(ready)) {
+      clearing.usedTargets = usedTargets.updateAllBut(clearing.target);
+      clearing.done = ready;
+    }
   }
 
   /** Returns why the target does not have them; empty if it does. */

@@ -13,6 +13,7 @@ import io.tideline.server.config.NodeConfig;
 import io.tideline.server.erasure.Eraser;
 import io.tideline.server.erasure.ErasureRounds;
 import io.tideline.server.erasure.OwnFiles;
+import io.tideline.server.erasure.UsedTargets;
 import io.tideline.server.host.ReplicaHost;
 import io.tideline.server.partition.PartitionHost;
 import io.tideline.server.replica.PartitionStatus;
@@ -38,6 +39,11 @@ final class ErasureSetup {
             new AuditRedaction(live.current().dataDirectory().resolve(AuditLog.DIRECTORY), door),
             slowLog,
             erasures -> keep(erasures, live.current(), host.members().clusterId()),
+            new UsedTargets(
+                host.catalog(),
+                (target, erasures) ->
+                    update(target, erasures, live.current(), host.members().clusterId()),
+                host.members().self().nodeId()),
             host.members().self().nodeId());
     return new Eraser(
         new ErasureRounds.Cluster(
@@ -61,5 +67,15 @@ final class ErasureSetup {
       }
     }
     return target;
+  }
+
+  /** An empty folder may be where a disk is not mounted, so no repository is created. */
+  private static void update(
+      String target, List<Erasure> erasures, NodeConfig config, String clusterId)
+      throws IOException {
+    try (Repository repository = Repository.open(target, config.targetSettings())) {
+      repository.requireOf(clusterId);
+      ErasureCopies.copy(erasures, repository);
+    }
   }
 }

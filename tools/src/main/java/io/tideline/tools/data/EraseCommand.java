@@ -1,6 +1,8 @@
 package io.tideline.tools.data;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tideline.client.ErasureReport;
 import io.tideline.client.ErasureResult;
 import io.tideline.client.ErasureSpec;
 import io.tideline.client.ErrorCode;
@@ -30,6 +32,7 @@ import picocli.CommandLine.Parameters;
       "",
       "It returns when all nodes are done, and fails if one is away. Once it has begun, the cluster",
       "completes it even without this command. It may be repeated.",
+      "It updates every backup target that the cluster has used, and warns of those it cannot reach.",
       "",
       "Examples:",
       "  tideline erase inbox ana ben --yes",
@@ -72,10 +75,10 @@ public final class EraseCommand implements Callable<Integer> {
     Output output = target.output(context);
     try (TidelineClient client = target.connect()) {
       Set<String> told = new HashSet<>();
-      ErasureResult result =
+      ErasureReport result =
           client
               .stores()
-              .erase(
+              .eraseAndReport(
                   spec(arguments(client, output)),
                   waitsFor -> {
                     if (told.add(waitsFor)) {
@@ -117,7 +120,8 @@ public final class EraseCommand implements Callable<Integer> {
         target.store(), timelines.stream().map(arguments::identifier).toList(), leading);
   }
 
-  private void report(ErasureResult result, Output output) {
+  private void report(ErasureReport report, Output output) {
+    ErasureResult result = report.result();
     ObjectNode json =
         Json.object()
             .put("store", target.store())
@@ -125,6 +129,13 @@ public final class EraseCommand implements Callable<Integer> {
             .put("prefixes", prefixes.size());
     result.backupTargets().forEach(json.putArray("backup_targets")::add);
     result.relatedStores().forEach(json.putArray("related_stores")::add);
+    ArrayNode missed = json.putArray("missed_backup_targets");
+    report
+        .missedBackupTargets()
+        .forEach((name, why) -> missed.addObject().put("target", name).put("reason", why));
+    report
+        .unlistedBackupsUntil()
+        .ifPresent(time -> json.put("unlisted_backups_until_ms", time.toEpochMilli()));
     output.done(
         List.of(
             "Erased " + what() + " from store " + target.store() + " on all nodes.",
@@ -134,6 +145,21 @@ public final class EraseCommand implements Callable<Integer> {
                     + String.join(" and ", result.backupTargets())
                     + " obey this erasure. Any other target learns of it with the next backup to it."),
         json);
+    report
+        .missedBackupTargets()
+        .forEach(
+            (name, why) ->
+                output.warn(
+                    "backup target %s was not updated (%s). A restore from it into another cluster brings the timelines back; make it reachable and erase again, or delete it"
+                        .formatted(name, why)));
+    report
+        .unlistedBackupsUntil()
+        .ifPresent(
+            time ->
+                output.warn(
+                    "backups until "
+                        + time
+                        + " may be in targets that the cluster does not remember; back up once more to any that is not named here"));
     for (String related : result.relatedStores()) {
       output.warn(
           "store "

@@ -4,6 +4,7 @@ import io.tideline.manager.CatalogImage;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.BackupManifest;
+import io.tideline.proto.internal.v1.ErasureChange;
 import io.tideline.proto.internal.v1.PartitionBackup;
 import io.tideline.proto.internal.v1.PartitionLineage;
 import io.tideline.proto.internal.v1.SnapshotFile;
@@ -16,8 +17,10 @@ import io.tideline.server.backup.storage.TargetException;
 import io.tideline.server.clock.Backoff;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.Member;
+import io.tideline.server.erasure.UsedTargets;
 import io.tideline.server.job.Job;
 import io.tideline.server.job.TaskGroup;
+import io.tideline.server.replica.WriteOutcome;
 import io.tideline.server.transfer.OfferedSnapshot;
 import io.tideline.server.transfer.RateLimit;
 import java.io.IOException;
@@ -114,6 +117,7 @@ final class BackupJob {
     try (Lease lease = repository.lease(Lease.Purpose.BACKUP, cluster.monotonic())) {
       long startedMillis = cluster.clock().millis();
       requireCurrentCatalog(cluster, patienceMillis);
+      listTarget(cluster, repository.location(), patienceMillis);
       ReplicaChoice choice =
           new ReplicaChoice(
               cluster.members().self(),
@@ -132,6 +136,28 @@ final class BackupJob {
       job.beginCommit("the backup is copied, and is being made visible");
       repository.putBackup(manifest, lease);
       return manifest;
+    }
+  }
+
+  /** Before any data is sent, so that every later erasure knows of the target. */
+  private static void listTarget(Cluster cluster, String location, long patienceMillis)
+      throws BackupException, InterruptedException {
+    Optional<ErasureChange.Builder> use =
+        UsedTargets.use(cluster.catalog().image(), location, cluster.members().self().nodeId());
+    Timeout timeout = cluster.monotonic().after(patienceMillis, TimeUnit.MILLISECONDS);
+    try {
+      if (use.isPresent()
+          && !Backoff.fixed(cluster.monotonic(), RETRY_MILLIS)
+              .until(
+                  timeout,
+                  () ->
+                      cluster.controller().changeErasures(use.get()).get()
+                          instanceof WriteOutcome.Applied)) {
+        throw new BackupException(
+            "the catalog cannot record the target for later erasures; see `tideline cluster health`");
+      }
+    } catch (ExecutionException e) {
+      throw new IllegalStateException("a defect while changing the catalog", e.getCause());
     }
   }
 

@@ -5,6 +5,7 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_ERASURE_RUNNING;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 
+import io.tideline.manager.CatalogImage;
 import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.ErasureImage;
 import io.tideline.manager.StoreDescriptor;
@@ -75,9 +76,12 @@ public final class ErasureCalls {
     if (open.isPresent()) {
       throw incomplete(open.get()).withStore(store.name()).toException();
     }
+    CatalogImage image = catalog.image();
     return Reply.of(
         EraseResponse.newBuilder()
-            .addAllBackupTargets(catalog.image().erasures().settings().getBackupTargetsList())
+            .addAllBackupTargets(image.erasures().settings().getBackupTargetsList())
+            .putAllMissedBackupTargets(image.erasures().settings().getMissedTargetsMap())
+            .setUnlistedBackupsUntilMs(image.erasures().unlistedUntilMillis(image.nodes()))
             .addAllRelatedStores(related(store, context))
             .build());
   }

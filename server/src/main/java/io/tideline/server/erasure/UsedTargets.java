@@ -1,0 +1,147 @@
+package io.tideline.server.erasure;
+
+import io.tideline.manager.CatalogImage;
+import io.tideline.manager.ClusterVersion;
+import io.tideline.proto.internal.v1.ClearFilesResponse;
+import io.tideline.proto.internal.v1.Erasure;
+import io.tideline.proto.internal.v1.ErasureChange;
+import io.tideline.proto.internal.v1.UsedTarget;
+import io.tideline.server.catalog.Catalog;
+import io.tideline.server.text.Graphemes;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The targets of earlier backups and restores. An erasure tries each once, and names those that it
+ * could not update. It does not wait for them, since they may be gone for good.
+ */
+public final class UsedTargets {
+
+  /** For all targets of a node together. */
+  private static final long TIMEOUT_SECONDS = 30;
+
+  private static final int TARGETS_AT_ONCE = 16;
+
+  /** The catalog keeps the reasons. */
+  private static final int REASON_CHARS_MAX = 200;
+
+  /** Adds erasures to the repository at a location; it creates none. */
+  public interface Writer {
+    void update(String location, List<Erasure> erasures) throws IOException;
+  }
+
+  /**
+   * @param missed by location, the reason
+   */
+  record Outcome(List<String> updated, Map<String, String> missed) {
+    static final Outcome NONE = new Outcome(List.of(), Map.of());
+  }
+
+  private final Catalog catalog;
+  private final Writer writer;
+  private final String self;
+
+  /**
+   * @param self this node's id
+   */
+  public UsedTargets(Catalog catalog, Writer writer, String self) {
+    this.catalog = catalog;
+    this.writer = writer;
+    this.self = self;
+  }
+
+  /** The change that lists a target; empty before cluster version 0.5. */
+  public static Optional<ErasureChange.Builder> use(
+      CatalogImage image, String location, String nodeId) {
+    UsedTarget.Builder target = UsedTarget.newBuilder().setLocation(location).setNodeId(nodeId);
+    return image.activeVersion().isAtLeast(ClusterVersion.V0_5)
+        ? Optional.of(ErasureChange.newBuilder().setUseTarget(target))
+        : Optional.empty();
+  }
+
+  /** Copies all erasures, so that a target which has missed one catches up. */
+  Outcome updateAllBut(String configured) throws IOException, InterruptedException {
+    List<String> locations =
+        catalog.image().erasures().settings().getUsedTargetsList().reversed().stream()
+            .filter(used -> used.getNodeId().equals(self) && !used.getLocation().equals(configured))
+            .map(UsedTarget::getLocation)
+            .toList();
+    if (locations.isEmpty()) {
+      return Outcome.NONE;
+    }
+    List<Future<String>> ended = tryAll(locations, catalog.erasures());
+    List<String> updated = new ArrayList<>();
+    Map<String, String> missed = new TreeMap<>();
+    for (int i = 0; i < locations.size(); i++) {
+      Future<String> update = ended.get(i);
+      if (update.state() == Future.State.SUCCESS) {
+        updated.add(update.resultNow());
+      } else {
+        String why =
+            update.isCancelled()
+                ? "no answer within " + TIMEOUT_SECONDS + " s"
+                : String.valueOf(update.exceptionNow().getMessage());
+        missed.put(
+            locations.get(i), self + ": " + Graphemes.truncate(why, REASON_CHARS_MAX, "..."));
+      }
+    }
+    return new Outcome(updated, missed);
+  }
+
+  private List<Future<String>> tryAll(List<String> locations, List<Erasure> erasures)
+      throws InterruptedException {
+    List<Callable<String>> updates = new ArrayList<>();
+    for (String location : locations) {
+      updates.add(
+          () -> {
+            writer.update(location, erasures);
+            return location;
+          });
+    }
+    // Not awaited, and not virtual: a folder on a dead file server holds its thread for good.
+    ExecutorService threads =
+        Executors.newFixedThreadPool(
+            TARGETS_AT_ONCE, Thread.ofPlatform().daemon().name("erasure-target-", 0).factory());
+    try {
+      return threads.invokeAll(updates, TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    } finally {
+      threads.shutdownNow();
+    }
+  }
+
+  /**
+   * Joins the answers of all nodes. One name may be another folder on each, so any failure counts.
+   */
+  static Outcome ofCluster(List<UsedTarget> used, Collection<ClearFilesResponse> answers) {
+    Set<String> updated = new TreeSet<>();
+    Map<String, String> missed = new TreeMap<>();
+    for (ClearFilesResponse answer : answers) {
+      if (!answer.getBackupTarget().isEmpty()) {
+        updated.add(answer.getBackupTarget());
+      }
+      updated.addAll(answer.getUpdatedTargetsList());
+      missed.putAll(answer.getMissedTargetsMap());
+    }
+    for (UsedTarget target : used) {
+      if (!updated.contains(target.getLocation())) {
+        missed.putIfAbsent(
+            target.getLocation(),
+            target.getNodeId() + " has left the cluster, or first used it during the erasure");
+      }
+    }
+    updated.removeAll(missed.keySet());
+    return new Outcome(List.copyOf(updated), missed);
+  }
+}

@@ -210,7 +210,7 @@ public final class Backups {
 
   Repository open(String target) throws IOException {
     requireOutsideData(target);
-    return Repository.openOwn(target, settings.get().access(), cluster.owner());
+    return Repository.openOwn(target, settings.get().access().forJob(), cluster.owner());
   }
 
   /** The backup is good even if the catalog does not hear of it. */

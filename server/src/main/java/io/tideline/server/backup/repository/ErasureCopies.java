@@ -4,7 +4,6 @@ import com.google.common.hash.Hashing;
 import io.tideline.proto.internal.v1.Erasure;
 import io.tideline.server.command.ProtoFormat;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
@@ -33,13 +32,9 @@ public final class ErasureCopies {
    */
   public static List<Erasure> read(Repository repository, List<Erasure> known) throws IOException {
     Set<String> knownNames = Set.copyOf(known.stream().map(ErasureCopies::name).toList());
-    List<Erasure> more = new ArrayList<>();
-    for (String name : repository.erasureNames()) {
-      if (!knownNames.contains(name)) {
-        more.add(ProtoFormat.parse(Erasure.parser(), repository.erasure(name), "erasure " + name));
-      }
-    }
-    return more;
+    return ReadAhead.all(
+        repository.erasureNames().stream().filter(name -> !knownNames.contains(name)).toList(),
+        name -> ProtoFormat.parse(Erasure.parser(), repository.erasure(name), "erasure " + name));
   }
 
   private static String name(Erasure erasure) {

@@ -183,8 +183,7 @@ public final class Repository implements Closeable {
         }
       }
     }
-    lease.requireHeld();
-    objects.put(Layout.backup(backup.getId()), backup.toByteArray());
+    lease.whileHeld(() -> objects.put(Layout.backup(backup.getId()), backup.toByteArray()));
   }
 
   /** Oldest first. Reads no manifest. */
@@ -214,14 +213,17 @@ public final class Repository implements Closeable {
   public List<BackupManifest> backups(BiConsumer<String, TargetException> unreadable)
       throws IOException {
     List<BackupManifest> backups = new ArrayList<>();
-    for (String id : backupIds()) {
-      try {
-        backups.add(backup(id));
-      } catch (TargetException e) {
-        if (e.kind() == Kind.DAMAGED || e.kind() == Kind.TOO_NEW) {
-          unreadable.accept(id, e);
-        } else if (e.kind() != Kind.MISSING || backupIds().contains(id)) {
-          throw e;
+    List<String> ids = backupIds();
+    try (ReadAhead<String, BackupManifest> manifests = new ReadAhead<>(ids, this::backup)) {
+      for (String id : ids) {
+        try {
+          backups.add(manifests.next());
+        } catch (TargetException e) {
+          if (e.kind() == Kind.DAMAGED || e.kind() == Kind.TOO_NEW) {
+            unreadable.accept(id, e);
+          } else if (e.kind() != Kind.MISSING || backupIds().contains(id)) {
+            throw e;
+          }
         }
       }
     }

@@ -139,6 +139,7 @@ def test_edits_and_deletions(store, test, room):
     assert store.update(room, 1, {"draft": Remove()}, expected_revision=0).change_id is None
     assert store.delete(room, 2, announce=True) == 3
     kept, change = store.scan(room)
+    assert list(store.scan(room, backward=True, limit=1, messages_only=True)) == [kept]
     assert (kept.message, change.change, change.target_id) == ({"text": "a"}, "deleted", 2)
 
     store.meta.put(room, {"a": 1, "b": 2})

@@ -144,6 +144,15 @@ test("the result of a sync is the position of the next", async () => {
   );
 });
 
+test("a page of messages has no changes", async () => {
+  await fill("history", 3);
+  await rooms.delete("history", 2, { announce: true });
+
+  const { items } = await rooms.scan("history", { backward: true, messagesOnly: true, pageSize: 2 }).page();
+
+  assert.deepEqual(ids(items), [3, 1]);
+});
+
 test("a tail tells of gaps, changes and the end of its backlog, and a signal ends it", async () => {
   await fill("tail", 3);
   await rooms.trim("tail", 1);

@@ -4,6 +4,7 @@ import { encodeOptionalInt64, encodeTime, type Int64 } from "../data/scalars.js"
 import { decodeTimeline, encodeTimeline, type Timeline } from "../data/timelines.js";
 import { encodeProjection, type Projection } from "../data/values.js";
 import { ScanDirection, TimelineService } from "../gen/tideline/v1/timeline_pb.js";
+import { EntryKind } from "../gen/tideline/v1/types_pb.js";
 import { invalidPageToken, type Page, type PageOptions, Pages } from "../pages.js";
 import type { Target } from "./target.js";
 
@@ -14,6 +15,8 @@ export interface ScanOptions extends PageOptions, Projection {
   to?: Int64;
   /** Newest first. */
   backward?: boolean;
+  /** Leaves out the entries that announce edits. Recalled messages are returned. */
+  messagesOnly?: boolean;
   where?: Filter;
   /** Hears of entries after `from` that are gone. */
   onGap?: (gap: Gap) => void;
@@ -25,7 +28,7 @@ export interface EntryPage<M> extends Page<Entry<M>> {
 
 /** A page's token is the bound of the range that has moved: `from` going forward, and `to` going backward. */
 export function scan<M>({ caller, store }: Target, timeline: Timeline, options: ScanOptions) {
-  const { backward, where: filter, pageSize: limit, onGap } = options;
+  const { backward, messagesOnly, where: filter, pageSize: limit, onGap } = options;
   const id = encodeTimeline(timeline);
   const name = decodeTimeline(id);
   const direction = backward ? ScanDirection.BACKWARD : ScanDirection.FORWARD;
@@ -48,7 +51,7 @@ export function scan<M>({ caller, store }: Target, timeline: Timeline, options: 
       range.fromTimeMs = undefined;
     }
     const projection = encodeProjection(options.fields);
-    const request = { store, timeline: id, direction, filter, limit, projection, ...range };
+    const request = { store, timeline: id, direction, filter, limit, projection, messagesOnly, ...range };
     const reply = await caller.call("read", TimelineService.method.scan, request, options);
 
     const coverage = decodeCoverage(reply.coverage);
@@ -63,7 +66,9 @@ export function scan<M>({ caller, store }: Target, timeline: Timeline, options: 
     const entries = reply.entries.filter(
       ({ appendTimeMs }) => !(from instanceof Date) || appendTimeMs >= from.getTime(),
     );
-    const items = entries.map((entry) => decodeEntry<M>(name, entry));
+    // A node older than 0.5 sends all kinds.
+    const wanted = entries.filter(({ kind }) => !messagesOnly || kind === EntryKind.MESSAGE);
+    const items = wanted.map((entry) => decodeEntry<M>(name, entry));
     return { items, coverage, next: hasMore ? String(backward ? nextId + 1n : nextId) : undefined };
   });
 }

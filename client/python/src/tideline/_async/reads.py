@@ -54,8 +54,12 @@ class Reads(StoreCalls):
         where: Where | None = None,
         fields: Sequence[str] | None = None,
         page_size: int = 100,
+        messages_only: bool = False,
     ) -> Scan:
-        """The entries with `start <= id < stop`, at most `limit`. `start` may be a time."""
+        """The entries with `start <= id < stop`, at most `limit`. `start` may be a time.
+
+        `messages_only` leaves out the entries that announce edits, but not recalled messages.
+        """
         request = wire.ScanRequest(
             store=self._store,
             timeline=encode_id(timeline),
@@ -63,6 +67,7 @@ class Reads(StoreCalls):
             from_sequence_id=None if isinstance(start, datetime) else start,
             from_time_ms=encode_time(start) if isinstance(start, datetime) else None,
             to_sequence_id=stop,
+            messages_only=messages_only,
             limit=page_size,
             filter=encode_filter(where),
             projection=encode_projection(fields),

@@ -292,9 +292,9 @@ public final class CursorClient {
   /**
    * As {@link #unread(String, String, Collection)}, but counts only messages that a filter lets
    * through. For that the entries after the cursors are read, without their content: of each
-   * timeline until 100 have counted or 1,000 were read, in one further call for each 1,000 entries,
-   * all within one deadline. What comes after those counts {@linkplain Unread#uncheckedCount
-   * unchecked}.
+   * timeline until 100 have counted or 1,000 messages were read, in one further call for each 1,000
+   * entries, all within one deadline. What comes after those counts {@linkplain
+   * Unread#uncheckedCount unchecked}.
    *
    * @deprecated {@link TidelineClient#conversations} counts with a filter on the node
    */
@@ -315,7 +315,7 @@ public final class CursorClient {
     long end = caller.clock().nanoTime() + settings.deadlineNanos();
     List<Identifier> asked = MultiRead.require(timelines);
     return Futures.then(
-        countUnread(store, reader, asked),
+        countUnread(store, reader, asked, true),
         counted ->
             new UnreadCheck(
                     sync, () -> end - caller.clock().nanoTime(), store, filter, asked, counted)
@@ -327,13 +327,63 @@ public final class CursorClient {
       String store, String reader, Collection<Identifier> timelines) {
     List<Identifier> asked = MultiRead.require(timelines);
     return Futures.map(
-        countUnread(store, reader, asked), counted -> MultiRead.unread(store, asked, counted));
+        countUnread(store, reader, asked, false),
+        counted -> MultiRead.unread(store, asked, counted));
+  }
+
+  /**
+   * As {@link #unread(String, String, Collection)}, without CHANGE entries: edits and reactions
+   * neither count nor use up the cap.
+   */
+  public List<UnreadResult> unreadMessages(
+      String store, String reader, Collection<Identifier> timelines) {
+    return Caller.await(unreadMessagesAsync(store, reader, timelines), false);
+  }
+
+  /** As {@link #unreadMessages}, without waiting. */
+  @SuppressWarnings("deprecation") // For a node of 0.2.0, the client reads the entries.
+  public CompletableFuture<List<UnreadResult>> unreadMessagesAsync(
+      String store, String reader, Collection<Identifier> timelines) {
+    long end = caller.clock().nanoTime() + settings.deadlineNanos();
+    List<Identifier> asked = MultiRead.require(timelines);
+    return Futures.then(
+        countUnread(store, reader, asked, true),
+        counted ->
+            hasCountedIds(counted)
+                ? new UnreadCheck(
+                        sync,
+                        () -> end - caller.clock().nanoTime(),
+                        store,
+                        UnreadFilter.messages(),
+                        asked,
+                        counted)
+                    .readOn()
+                : CompletableFuture.completedFuture(MultiRead.unread(store, asked, counted)));
+  }
+
+  private static boolean hasCountedIds(CountUnreadResponse counted) {
+    return counted.getResultsList().stream()
+        .map(result -> result.getUnread())
+        .anyMatch(unread -> unread.getCount() > 0 && !unread.hasFirstUnreadSequenceId());
+  }
+
+  /** Nodes of 0.3 and 0.4 count CHANGE entries although they are asked not to. */
+  private static CountUnreadResponse withoutChanges(CountUnreadResponse counted) {
+    CountUnreadResponse.Builder messages = counted.toBuilder();
+    for (var result : messages.getResultsBuilderList()) {
+      if (result.hasUnread()) {
+        var unread = result.getUnreadBuilder();
+        unread.setCount(unread.getCount() - unread.getChangeCount()).clearChangeCount();
+      }
+    }
+    return messages.build();
   }
 
   private CompletableFuture<CountUnreadResponse> countUnread(
-      String store, String reader, List<Identifier> timelines) {
+      String store, String reader, List<Identifier> timelines, boolean messagesOnly) {
     CountUnreadRequest.Builder request =
         CountUnreadRequest.newBuilder()
+            .setMessagesOnly(messagesOnly)
             .setStore(store)
             .setReader(reader)
             .setRead(settings.readOptions());
@@ -347,7 +397,7 @@ public final class CursorClient {
             settings),
         response -> {
           settings.saw(response.getSessionToken());
-          return response;
+          return messagesOnly ? withoutChanges(response) : response;
         });
   }
 

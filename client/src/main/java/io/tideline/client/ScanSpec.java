@@ -16,6 +16,7 @@ public final class ScanSpec {
 
   private final TimelineKey timeline;
   private final boolean backward;
+  private final boolean messagesOnly;
   private final @Nullable Long from;
   private final @Nullable Long to;
   private final @Nullable Instant fromTime;
@@ -29,6 +30,7 @@ public final class ScanSpec {
   private ScanSpec(Builder builder) {
     this.timeline = builder.timeline;
     this.backward = builder.backward;
+    this.messagesOnly = builder.messagesOnly;
     this.from = builder.from;
     this.to = builder.to;
     this.fromTime = builder.fromTime;
@@ -55,6 +57,10 @@ public final class ScanSpec {
 
   public boolean isBackward() {
     return backward;
+  }
+
+  public boolean isMessagesOnly() {
+    return messagesOnly;
   }
 
   public OptionalLong from() {
@@ -104,6 +110,7 @@ public final class ScanSpec {
     return "ScanSpec["
         + timeline
         + (backward ? " backward" : " forward")
+        + (messagesOnly ? ", messages only" : "")
         + (from == null ? "" : ", from=" + from)
         + (to == null ? "" : ", to=" + to)
         + (fromTime == null ? "" : ", fromTime=" + fromTime)
@@ -116,6 +123,7 @@ public final class ScanSpec {
   public static final class Builder {
     private final TimelineKey timeline;
     private boolean backward;
+    private boolean messagesOnly;
     private @Nullable Long from;
     private @Nullable Long to;
     private @Nullable Instant fromTime;
@@ -133,6 +141,7 @@ public final class ScanSpec {
     private Builder(ScanSpec spec) {
       this.timeline = spec.timeline;
       this.backward = spec.backward;
+      this.messagesOnly = spec.messagesOnly;
       this.from = spec.from;
       this.to = spec.to;
       this.fromTime = spec.fromTime;
@@ -198,6 +207,15 @@ public final class ScanSpec {
     /** Bytes to fetch per call, 1 to 4 MiB; by default 1 MiB. */
     public Builder pageBytes(int bytes) {
       this.pageBytes = Limits.pageBytes(bytes);
+      return this;
+    }
+
+    /**
+     * Leave out CHANGE entries, as a page of history does. Recalled messages are returned. Pages
+     * from a node older than 0.5 may be short.
+     */
+    public Builder messagesOnly() {
+      this.messagesOnly = true;
       return this;
     }
 

@@ -544,7 +544,13 @@ public final class TidelineClient implements AutoCloseable {
             bytes -> {
               EntryPages.Reply reply = EntryPages.scan(bytes);
               settings.saw(reply.sessionToken());
-              return new Page(reply.parts().get(0).entries(), reply.parts().get(0).coverage());
+              List<Entry> entries = reply.parts().get(0).entries();
+              if (spec.isMessagesOnly()) {
+                // A node older than 0.5 sends all kinds.
+                entries =
+                    entries.stream().filter(entry -> entry.kind() == EntryKind.MESSAGE).toList();
+              }
+              return new Page(entries, reply.parts().get(0).coverage());
             });
   }
 

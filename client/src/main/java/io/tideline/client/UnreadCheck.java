@@ -82,8 +82,11 @@ final class UnreadCheck {
       if (error != null) {
         return;
       }
-      read += page.entries().size();
       for (Entry entry : page.entries()) {
+        if (entry.kind() != EntryKind.MESSAGE) {
+          continue;
+        }
+        read++;
         if (entry.sequenceId() <= all.lastSequenceId() && !entry.recalled()) {
           passed++;
           counted += filter.counts(page.timeline().identifier(), entry) ? 1 : 0;

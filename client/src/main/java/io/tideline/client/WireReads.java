@@ -77,6 +77,9 @@ final class WireReads {
             + (filter == null ? 0 : fieldSize(filter.getSerializedSize()))
             + fieldSize(projection.getSerializedSize())
             + (hasTime ? computeInt64Size(ScanRequest.FROM_TIME_MS_FIELD_NUMBER, fromMillis) : 0)
+            + (spec.isMessagesOnly()
+                ? CodedOutputStream.computeBoolSize(ScanRequest.MESSAGES_ONLY_FIELD_NUMBER, true)
+                : 0)
             + fieldSize(read.getSerializedSize());
     byte[] bytes = new byte[size];
     CodedOutputStream out = CodedOutputStream.newInstance(bytes);
@@ -97,6 +100,9 @@ final class WireReads {
         out.writeInt64(ScanRequest.FROM_TIME_MS_FIELD_NUMBER, fromMillis);
       }
       out.writeMessage(ScanRequest.READ_FIELD_NUMBER, read);
+      if (spec.isMessagesOnly()) {
+        out.writeBool(ScanRequest.MESSAGES_ONLY_FIELD_NUMBER, true);
+      }
     } catch (IOException e) {
       throw new AssertionError("writing to memory failed", e);
     }

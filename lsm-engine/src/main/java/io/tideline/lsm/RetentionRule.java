@@ -93,34 +93,39 @@ public record RetentionRule(long rows, long valueBytes) {
    * @param pending what the batch does besides
    */
   public Look look(ReadView view, byte[] timeline, Pending pending) throws IOException {
-    Kept kept = new Kept();
-    Map.@Nullable Entry<Long, Integer> written = pending.rows().lastEntry();
     try (RowCursor cursor =
         view.scan(timeline, Long.MIN_VALUE, Long.MAX_VALUE, Direction.BACKWARD)) {
-      boolean more = cursor.next();
-      while (more || written != null) {
-        long id;
-        int bytes;
-        if (written != null && (!more || written.getKey() >= cursor.sequenceId())) {
-          id = written.getKey();
-          bytes = written.getValue();
-          // A row that the batch writes again or deletes is no longer what the view shows.
-          more = more && (cursor.sequenceId() != id || cursor.next());
-          written = pending.rows().lowerEntry(id);
-        } else {
-          id = cursor.sequenceId();
-          bytes =
-              cursor.timestampMillis() < pending.expireBeforeMillis()
-                  ? Pending.DELETED
-                  : cursor.valueSize();
-          more = cursor.next();
-        }
-        if (id <= pending.trimmedThrough()) {
-          return new Look(OptionalLong.empty(), kept.count, kept.bytes);
-        }
-        if (bytes != Pending.DELETED && !kept.takes(bytes)) {
-          return new Look(OptionalLong.of(id), kept.count, kept.bytes);
-        }
+      return look(cursor, pending);
+    }
+  }
+
+  /** As above, of the rows that count, newest first. The cursor stays the caller's. */
+  public Look look(RowCursor cursor, Pending pending) throws IOException {
+    Kept kept = new Kept();
+    Map.@Nullable Entry<Long, Integer> written = pending.rows().lastEntry();
+    boolean more = cursor.next();
+    while (more || written != null) {
+      long id;
+      int bytes;
+      if (written != null && (!more || written.getKey() >= cursor.sequenceId())) {
+        id = written.getKey();
+        bytes = written.getValue();
+        // A row that the batch writes again or deletes is no longer what the view shows.
+        more = more && (cursor.sequenceId() != id || cursor.next());
+        written = pending.rows().lowerEntry(id);
+      } else {
+        id = cursor.sequenceId();
+        bytes =
+            cursor.timestampMillis() < pending.expireBeforeMillis()
+                ? Pending.DELETED
+                : cursor.valueSize();
+        more = cursor.next();
+      }
+      if (id <= pending.trimmedThrough()) {
+        return new Look(OptionalLong.empty(), kept.count, kept.bytes);
+      }
+      if (bytes != Pending.DELETED && !kept.takes(bytes)) {
+        return new Look(OptionalLong.of(id), kept.count, kept.bytes);
       }
     }
     return new Look(OptionalLong.empty(), kept.count, kept.bytes);

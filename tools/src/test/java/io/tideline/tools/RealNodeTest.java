@@ -328,6 +328,19 @@ class RealNodeTest {
         .anyMatch(line -> line.startsWith(" 2 ") && line.contains("(recalled)"))
         .anyMatch(line -> line.startsWith(" 4 ") && line.contains("(entry 1 updated)"))
         .anyMatch(line -> line.startsWith(" 5 ") && line.contains("(entry 3 deleted)"));
+    assertThat(
+            run(
+                ExitCode.OK,
+                "timeline",
+                "scan",
+                "edited",
+                "a",
+                "--messages",
+                "--backward",
+                "-n",
+                "2"))
+        .contains("(recalled)", "new")
+        .doesNotContain("(entry ");
     append("edited", "gone", "text=secret");
     run(ExitCode.USAGE, "erase", "edited", "gone");
     run(ExitCode.USAGE, "erase", "edited", "--yes");

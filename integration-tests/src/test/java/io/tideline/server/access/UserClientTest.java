@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.client.AppendItem;
+import io.tideline.client.Conversation;
+import io.tideline.client.ConversationListSpec;
 import io.tideline.client.Entry;
+import io.tideline.client.EntryUpdate;
 import io.tideline.client.Gap;
 import io.tideline.client.Identifier;
 import io.tideline.client.Message;
@@ -30,10 +33,13 @@ import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -101,6 +107,46 @@ final class UserClientTest {
     assertThat(unread(ana, brief)).isEqualTo(new Unread(20, 100, 0, 0));
     var _ = ana.cursors().commit(busy, "ana", 5);
     assertThat(unread(ana, busy)).isEqualTo(new Unread(195, 400, 5, 95));
+  }
+
+  @Test
+  @Tag("slow")
+  void historyUnreadCountsAndPreviewsGoByMessages() {
+    TimelineKey talk = talk("liked", 5);
+    TestIssuer.join(node, "ana", "liked", 2, null);
+    EntryUpdate like = EntryUpdate.builder().increment("likes", 1).announced().build();
+    for (int round = 0; round < 24; round++) {
+      IntStream.range(0, 50)
+          .mapToObj(i -> gateway.updateAsync(talk, 1 + i % 5, like))
+          .toList()
+          .forEach(CompletableFuture::join);
+    }
+    var _ = gateway.recall(talk, 5, true);
+    List<Identifier> named = List.of(talk.identifier());
+    ScanSpec history = ScanSpec.builder(talk).backward().messagesOnly().pageSize(4).build();
+    TidelineClient ana = as("ana");
+
+    assertThat(gateway.scanPage(history).entries())
+        .extracting(Entry::sequenceId)
+        .containsExactly(5L, 4L, 3L, 2L);
+    assertThat(ana.scanPage(history).entries())
+        .extracting(Entry::sequenceId)
+        .containsExactly(5L, 4L, 3L);
+    assertThat(gateway.cursors().unreadMessages(TALKS, "ana", named).getFirst().orThrow())
+        .isEqualTo(new Unread(4, 1_206, 0, 0));
+    assertThat(ana.cursors().unreadMessages(TALKS, "ana", named).getFirst().orThrow())
+        .isEqualTo(new Unread(2, 1_206, 0, 0))
+        .isEqualTo(unread(ana, talk));
+    Conversation row =
+        ana.conversations(ConversationListSpec.named(TALKS, named).withReader("ana"))
+            .iterator()
+            .next()
+            .orThrow();
+    assertThat(row.lastMessage().sequenceId()).isEqualTo(4);
+    assertThat(row.unreadCount()).isEqualTo(2);
+    Scan all = gateway.scan(ScanSpec.builder(talk).from(1).build());
+    assertThat(ids(all)).hasSizeLessThan(1_000).endsWith(1_206L);
+    assertThat(all.gaps()).isEmpty();
   }
 
   @Test

@@ -86,6 +86,9 @@ final class ApplyContext implements AutoCloseable {
 
   /** A timeline whose head was looked up, so that a command need not do so again. */
   static final class Timeline {
+    /** Before the entry. */
+    final Head before;
+
     private final byte[] key;
     private Head head;
 
@@ -94,6 +97,7 @@ final class ApplyContext implements AutoCloseable {
 
     private Timeline(byte[] key, Head head) {
       this.key = key;
+      this.before = head;
       this.head = head;
     }
 

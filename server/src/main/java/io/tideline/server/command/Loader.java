@@ -81,12 +81,19 @@ final class Loader {
     ApplyContext.Row present = context.row(timeline, id);
     if (present == null && !(isManual && id > head.trimmedThrough())) {
       leftOutRows++;
+    } else if (present != null && changesKind(row, present)) {
+      leftOutRows++;
     } else if (present == null || isNewer(row, present)) {
       long millis = present == null || isManual ? row.timeMillis() : present.timestampMillis();
       context.out.put(timeline, id, millis, row.kind(), row.value());
       OldestTime.note(context, timeline, millis);
       count(millis);
     }
+  }
+
+  /** The {@link ChangeIndex} relies on an id keeping its kind. */
+  private boolean changesKind(LoadedPiece.Row row, ApplyContext.Row present) {
+    return row.kind() != present.kind() && !isManual && context.isActive(ClusterVersion.V0_5);
   }
 
   /** What an earlier, shorter TTL has expired stays hidden, although the present one keeps it. */

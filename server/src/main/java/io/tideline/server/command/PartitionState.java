@@ -21,14 +21,18 @@ record PartitionState(
     long changedAtMillis,
     long floorMillis,
     long retentionSince,
-    long behindSinceMillis) {
+    long behindSinceMillis,
+    ChangeIndexing changeIndexing) {
 
   static final byte[] RECORD_KEY = {1};
 
   private static final int UNVERSIONED = 1;
 
   /** The options name their cluster version. */
-  private static final int VERSION = 2;
+  private static final int VERSIONED = 2;
+
+  /** As {@link #VERSIONED}, and with a {@link ChangeIndexing} that says something. */
+  private static final int VERSION = 3;
 
   /** Leaders whose clocks differ by less, and by less than half the window, change nothing. */
   private static final long AHEAD_MILLIS_MIN = 60_000;
@@ -48,7 +52,8 @@ record PartitionState(
         0,
         0,
         options.hasRetention() ? logIndex : 0,
-        0);
+        0,
+        ChangeIndexing.NONE);
   }
 
   /**
@@ -67,7 +72,13 @@ record PartitionState(
     return since == behindSinceMillis
         ? this
         : new PartitionState(
-            options, agingWindowMillis, changedAtMillis, floorMillis, retentionSince, since);
+            options,
+            agingWindowMillis,
+            changedAtMillis,
+            floorMillis,
+            retentionSince,
+            since,
+            changeIndexing);
   }
 
   /** From here on a time counts as ahead. */
@@ -95,6 +106,7 @@ record PartitionState(
         !newOptions.hasRetention()
             ? 0
             : newOptions.hasRetentionOf(options) ? retentionSince : logIndex;
+    ChangeIndexing indexing = changeIndexing.after(options, newOptions, stamp);
     if (newOptions.store().getDedupWindowMs() == options.store().getDedupWindowMs()) {
       return new PartitionState(
           newOptions,
@@ -102,7 +114,8 @@ record PartitionState(
           changedAtMillis,
           floorMillis,
           keptSince,
-          behindSinceMillis);
+          behindSinceMillis,
+          indexing);
     }
     boolean stillAging = now - agingWindowMillis < changedAtMillis;
     long aging =
@@ -111,7 +124,18 @@ record PartitionState(
             : options.store().getDedupWindowMs();
     // Keys of this very millisecond may have been written under the old window.
     return new PartitionState(
-        newOptions, aging, stamp + 1, byPartitionTime(now), keptSince, behindSinceMillis);
+        newOptions, aging, stamp + 1, byPartitionTime(now), keptSince, behindSinceMillis, indexing);
+  }
+
+  PartitionState with(ChangeIndexing indexing) {
+    return new PartitionState(
+        options,
+        agingWindowMillis,
+        changedAtMillis,
+        floorMillis,
+        retentionSince,
+        behindSinceMillis,
+        indexing);
   }
 
   /**
@@ -132,7 +156,8 @@ record PartitionState(
         Math.max(newer.changedAtMillis, older.changedAtMillis),
         Math.max(newer.floorMillis, older.floorMillis),
         newer.options.hasRetention() ? logIndex : 0,
-        0);
+        0,
+        newer.changeIndexing.merged(older.changeIndexing));
   }
 
   /**
@@ -159,19 +184,22 @@ record PartitionState(
   static PartitionState decode(byte[] bytes) throws FormatException {
     BinaryReader in = new BinaryReader(bytes);
     int version = in.readByte();
-    if (version != UNVERSIONED && version != VERSION) {
+    if (version < UNVERSIONED || version > VERSION) {
       throw new FormatException(
           "partition record version " + version + " is unknown, this program reads " + VERSION);
     }
     try {
       PartitionState state =
           new PartitionState(
-              PartitionOptions.readFrom(in, version == VERSION),
+              PartitionOptions.readFrom(in, version != UNVERSIONED),
               in.readLong(),
               in.readLong(),
               in.readLong(),
               in.readLong(),
-              in.readLong());
+              in.readLong(),
+              version == VERSION
+                  ? new ChangeIndexing(in.readLong(), in.readByte() != 0)
+                  : ChangeIndexing.NONE);
       in.expectEnd();
       return state;
     } catch (IllegalArgumentException e) {
@@ -183,13 +211,18 @@ record PartitionState(
 
   /** Version u8, the options as in the command that sets them, then the numbers as i64. */
   byte[] encode() {
-    BinaryWriter out = new BinaryWriter().putByte(options.isVersioned() ? VERSION : UNVERSIONED);
+    int versioned = changeIndexing.equals(ChangeIndexing.NONE) ? VERSIONED : VERSION;
+    int version = options.isVersioned() ? versioned : UNVERSIONED;
+    BinaryWriter out = new BinaryWriter().putByte(version);
     options.writeTo(out);
-    return out.putLong(agingWindowMillis)
+    out.putLong(agingWindowMillis)
         .putLong(changedAtMillis)
         .putLong(floorMillis)
         .putLong(retentionSince)
-        .putLong(behindSinceMillis)
-        .toByteArray();
+        .putLong(behindSinceMillis);
+    if (version == VERSION) {
+      out.putLong(changeIndexing.olderUntilMillis()).putByte(changeIndexing.isUsed() ? 1 : 0);
+    }
+    return out.toByteArray();
   }
 }

@@ -50,6 +50,9 @@ public final class RecordTables {
   /** What keeps receipts from telling an erased timeline: timeline to its secret. */
   public static final int RECEIPT_SECRET = Secrets.TABLE;
 
+  /** Where timelines have CHANGE entries: the records of each {@link ChangeIndex}. */
+  public static final int CHANGES = 13;
+
   /** The tables that every part of a split gets whole, because their keys name no timeline. */
   public static final Set<Integer> COPIED = Set.of(PARTITION, RECEIPT, RECEIPT_SUMMARY);
 

@@ -1,14 +1,19 @@
 package io.tideline.server.command;
 
+import io.tideline.lsm.Direction;
+import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RetentionRule;
+import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.TimelineHead;
 import io.tideline.lsm.WriteBatch;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.SequenceMode;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the newest entries or bytes of each timeline, if the store asks for it: trims, in the same
@@ -19,6 +24,9 @@ import java.util.TreeMap;
  * reading what stays. That is done when an eighth of the limit was written since it was last done,
  * see {@link RetentionRule}; in between, up to an eighth more shows. Never less: what a limit
  * allows is never trimmed.
+ *
+ * <p>From cluster version 0.5 on only messages count. CHANGE entries go with the message after
+ * them.
  *
  * <p>A limit that was lowered has effect on a timeline at the next write to it, or soon after if
  * that entry had much else to count. One that was raised brings nothing back.
@@ -42,31 +50,38 @@ final class Retention {
   private Retention() {}
 
   /** Called once per entry of the log, after its last command, if timelines do not keep all. */
-  static void enforce(ApplyContext context, PartitionState state) throws IOException {
+  static void enforce(ApplyContext context, PartitionState state, ChangeIndexer changes)
+      throws IOException {
     if (!context.out.hasRows()) {
       return;
     }
-    for (Map.Entry<ByteKey, Written> one : written(context.out).entrySet()) {
+    boolean capsIds =
+        state.options().sequenceMode() == SequenceMode.SEQUENCE_MODE_DENSE
+            && state.options().store().getRetentionMaxEntries() > 0;
+    boolean countsChanges = !context.isActive(ClusterVersion.V0_5);
+    for (Map.Entry<ByteKey, Written> one : written(context.out, countsChanges).entrySet()) {
+      // Also after a load, whose times would hide that the timeline was not searched yet.
+      ChangeIndex index = capsIds ? changes.ofCapped(one.getKey().bytes()) : null;
       // Deletions alone make room, and a loaded timeline keeps what its source kept.
       if (one.getValue().rows > 0 && !context.isLoaded(one.getKey())) {
-        enforce(context, state, one.getKey().bytes(), one.getValue());
+        enforce(context, state, one.getKey().bytes(), one.getValue(), index);
       }
     }
   }
 
   private static void enforce(
-      ApplyContext context, PartitionState state, byte[] timeline, Written written)
+      ApplyContext context,
+      PartitionState state,
+      byte[] timeline,
+      Written written,
+      @Nullable ChangeIndex index)
       throws IOException {
     PartitionOptions options = state.options();
     ApplyContext.Head head = context.head(timeline);
     long through = TimelineHead.NOTHING_TRIMMED;
     boolean countsIds = options.sequenceMode() == SequenceMode.SEQUENCE_MODE_DENSE;
     if (countsIds && options.store().getRetentionMaxEntries() > 0) {
-      long kept = options.store().getRetentionMaxEntries();
-      through = head.lastSequenceId() - kept;
-      if (SkippedIds.mayReach(through + 1, head.lastSequenceId(), context.floor())) {
-        through = context.skipped(timeline).below(head.lastSequenceId(), kept);
-      }
+      through = markByIds(context, timeline, head, index);
     }
     RetentionRule rule =
         new RetentionRule(
@@ -80,6 +95,24 @@ final class Retention {
       context.out.trim(timeline, head.trimmedThrough(), through);
       context.setHead(timeline, head.withTrim(through));
     }
+  }
+
+  private static long markByIds(
+      ApplyContext context, byte[] timeline, ApplyContext.Head head, @Nullable ChangeIndex index)
+      throws IOException {
+    long kept = context.state().options().store().getRetentionMaxEntries();
+    long last = head.lastSequenceId();
+    if (index == null) {
+      return SkippedIds.mayReach(last - kept + 1, last, context.floor())
+          ? context.skipped(timeline).below(last, kept)
+          : last - kept;
+    }
+    if (index.searchedThrough != ChangeIndex.COMPLETE) {
+      return TimelineHead.NOTHING_TRIMMED;
+    }
+    boolean mayHaveSkipped = SkippedIds.mayReach(head.trimmedThrough() + 1, last, context.floor());
+    return index.markKeeping(
+        kept, head, mayHaveSkipped ? context.skipped(timeline) : SkippedIds.NONE);
   }
 
   private static long limit(long option) {
@@ -111,12 +144,48 @@ final class Retention {
             written.bytesById,
             context.head(timeline).trimmedThrough(),
             state.expireBeforeMillis(context.now));
-    RetentionRule.Look look = rule.look(context.view, timeline, pending);
-    context.countedBytes += (1 + look.rows()) * ROW_BYTES + look.valueBytes();
+    RetentionRule.Look look;
+    long changes = 0;
+    if (context.isActive(ClusterVersion.V0_5)) {
+      try (MessageRows rows =
+          MessageRows.scan(
+              context.view, timeline, Long.MIN_VALUE, Long.MAX_VALUE, Direction.BACKWARD)) {
+        look = rule.look(rows, pending);
+        changes = rows.passedChanges();
+      }
+    } else {
+      look = rule.look(context.view, timeline, pending);
+    }
+    context.countedBytes += (1 + look.rows() + changes) * ROW_BYTES + look.valueBytes();
     // One row alone may be larger than the limit; it goes with the next.
     long excess = Math.max(0, look.valueBytes() - rule.valueBytes());
     put(context, timeline, new RetentionRecord(state.retentionSince(), 0, excess));
+    if (look.trimThrough().isEmpty()
+        && changes > 2 * SupersededChanges.KEPT
+        && !Edits.isManual(context)) {
+      return markBelowMessages(context.view, timeline);
+    }
     return look.trimThrough().orElse(TimelineHead.NOTHING_TRIMMED);
+  }
+
+  /**
+   * The trim mark that leaves few CHANGE entries before the oldest message. A queue with announced
+   * deletions never reaches its cap, and would keep them all.
+   */
+  private static long markBelowMessages(ReadView view, byte[] timeline) throws IOException {
+    long oldest;
+    try (RowCursor rows =
+        MessageRows.scan(view, timeline, Long.MIN_VALUE, Long.MAX_VALUE, Direction.FORWARD)) {
+      oldest = rows.next() ? rows.sequenceId() : Long.MAX_VALUE;
+    }
+    try (RowCursor rows = view.scan(timeline, Long.MIN_VALUE, oldest, Direction.BACKWARD)) {
+      for (int kept = 0; rows.next(); kept++) {
+        if (kept == SupersededChanges.KEPT) {
+          return rows.sequenceId();
+        }
+      }
+    }
+    return TimelineHead.NOTHING_TRIMMED;
   }
 
   private static boolean mayCount(ApplyContext context) {
@@ -143,16 +212,18 @@ final class Retention {
   }
 
   /** What was done to the rows of timelines; in the order of the first change, to be repeatable. */
-  private static Map<ByteKey, Written> written(WriteBatch out) {
+  private static Map<ByteKey, Written> written(WriteBatch out, boolean countsChanges) {
     Map<ByteKey, Written> all = new LinkedHashMap<>();
     for (int i = 0; i < out.size(); i++) {
       switch (out.type(i)) {
         case APPEND, PUT -> {
           Written written = all.computeIfAbsent(new ByteKey(out.key(i)), key -> new Written());
-          int bytes = out.value(i).length;
-          written.bytesById.put(out.sequenceId(i), bytes);
-          written.rows++;
-          written.valueBytes += bytes;
+          if (countsChanges || !MessageRows.isChange(out.tag(i))) {
+            int bytes = out.value(i).length;
+            written.bytesById.put(out.sequenceId(i), bytes);
+            written.rows++;
+            written.valueBytes += bytes;
+          }
         }
         case DELETE ->
             all.computeIfAbsent(new ByteKey(out.key(i)), key -> new Written())

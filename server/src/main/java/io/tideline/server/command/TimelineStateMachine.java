@@ -243,8 +243,13 @@ public final class TimelineStateMachine implements StateMachine {
     }
     Appends.writeReceipts(context);
     PartitionState newState = context.stateOrNull();
-    if (newState != null && newState.retentionSince() != 0) {
-      Retention.enforce(context, newState);
+    if (newState != null) {
+      ChangeIndexer changes = new ChangeIndexer(context);
+      changes.follow();
+      if (newState.retentionSince() != 0) {
+        Retention.enforce(context, newState, changes);
+      }
+      changes.finish();
     }
     return results;
   }

@@ -109,9 +109,10 @@
  * CURSOR     key timeline | reader | length of reader u16                                         (big-endian)
  *            value format u8 | epoch i64 | sequenceId i64 | updateTime i64                        (big-endian)
  * PARTITION  key 01
- *            value format u8 [ | clusterVersion u8 in format 2 ] | revision i64 | options bytes
+ *            value format u8 [ | clusterVersion u8 from format 2 ] | revision i64 | options bytes
  *                  | agingWindow i64 | changedAt i64
  *                  | floor i64 | retentionSince i64 | behindSince i64                             (little-endian)
+ *                  [ | olderUntil i64 | hasChangeIndex u8 in format 3 ]
  *            key 02
  *            value format u8 | revision i64, the highest that a deleted META had                   (little-endian)
  *            key 03
@@ -130,11 +131,20 @@
  *            value format u8 | throughSequenceId i64 | newestTime i64                             (little-endian)
  * OLDEST_TIME key timeline
  *            value format u8 | time i64                                                           (little-endian)
+ * CHANGES    key timeline; from cluster version 0.5 on
+ *            value format u8 | searchedThrough i64 | sweptThrough i64 | mark i64 | sinceMark i64
+ *                  | firstPage i64 | lastPage i64 | pagesExpireAt i64 | page                      (little-endian)
+ *            key timeline | 01 | number of a page i64 (big-endian)
+ *            value format u8 | page
+ *            key timeline | 02 | id of a target i64 (big-endian)
+ *            value format u8 | id of the CHANGE entry that the next one supersedes i64
+ *            page := after i64 | idsBefore i64 | newestTime i64
+ *                  | count varint | (after i64 | through i64 | entries u8) * count
  * INSERT_COUNT key timeline
  *            value format u8 | entries i64                                                        (little-endian)
  * </pre>
  *
- * <p>The format is 1, or 2 where that is stated. A reader refuses others.
+ * <p>The format is 1, unless another is stated. A reader refuses others.
  *
  * <p>TRIM_TIME and INSERT_COUNT are written from the entry on that gives the partition options of
  * cluster version 0.3. So are {@link io.tideline.server.receipt receipts}, which take the place of

@@ -35,7 +35,8 @@ final class RecordFormatsTest {
           40,
           50,
           60,
-          0);
+          0,
+          ChangeIndexing.NONE);
   private static final RetentionRecord RETENTION = new RetentionRecord(60, 3, 258);
 
   @Test
@@ -195,7 +196,7 @@ final class RecordFormatsTest {
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> DedupRecord.decode(newer(DEDUP.encode())))
         .isInstanceOf(FormatException.class);
-    assertThatThrownBy(() -> PartitionState.decode(newer(newer(STATE.encode()))))
+    assertThatThrownBy(() -> PartitionState.decode(newer(newer(newer(STATE.encode())))))
         .isInstanceOf(FormatException.class);
     assertThatThrownBy(() -> MetaRecord.decode(newer(META.encode())))
         .hasMessageContaining("format 2");

@@ -7,6 +7,7 @@ import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.RowCursor;
 import io.tideline.lsm.TimelineCursor;
 import io.tideline.lsm.TimelineHead;
+import io.tideline.lsm.WriteBatch;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -29,7 +30,7 @@ final class StateDigest {
           addTimeline(lines, view, timelines.key(), timelines.head());
         }
       }
-      for (int table = 0; table <= RecordTables.RECEIPT_SECRET; table++) {
+      for (int table = 0; table < WriteBatch.RECORD_TABLES_MAX; table++) {
         try (RecordCursor records = view.records(table, null, null)) {
           while (records.next()) {
             lines.add(

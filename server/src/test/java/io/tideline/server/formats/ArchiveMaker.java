@@ -282,6 +282,7 @@ final class ArchiveMaker {
       long afterFirstRound = UpgradeTest.NOW.minus(PAUSE).toEpochMilli() + 1;
       call("Scan", "? from_time_ms: ?", at("dense", timeline), afterFirstRound);
       call("Scan", "?", at("monotonic", timeline + "-old"));
+      call("Scan", "? messages_only: true", at("dense", timeline));
       for (String store : LOADED) {
         ScanResponse scan = (ScanResponse) call("Scan", "?", at(store, timeline + "-loaded"));
         assertThat(scan.getEntriesList()).hasSize(1);

@@ -16,11 +16,14 @@ import io.tideline.proto.v1.Cursor;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.DeleteRequest;
 import io.tideline.proto.v1.DeleteTimelineRequest;
+import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.HeadsRequest;
 import io.tideline.proto.v1.PutRequest;
 import io.tideline.proto.v1.RecallRequest;
+import io.tideline.proto.v1.ScanDirection;
 import io.tideline.proto.v1.ScanRequest;
+import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.StoreOptions;
 import io.tideline.proto.v1.TrimRequest;
@@ -132,6 +135,41 @@ final class CountsEndToEndTest {
         .containsExactly(isDense ? 1_050L : 1_001L, isDense ? 50L : 1L);
     Unread amongMany = unread(store, "long", 999);
     assertThat(amongMany.getCount() - amongMany.getUncheckedCount()).isEqualTo(100);
+  }
+
+  @Test
+  void scansAndCountsOfMessagesLeaveChangesOut() {
+    recall("dense", "plain", write("dense", "plain", 1_000).getFirst(), true);
+    recall("dense", "plain", write("dense", "plain", 5).getLast(), true);
+
+    ScanResponse page =
+        node.timelines()
+            .scan(
+                ScanRequest.newBuilder()
+                    .setStore("dense")
+                    .setTimeline(timeline("plain"))
+                    .setDirection(ScanDirection.SCAN_DIRECTION_BACKWARD)
+                    .setLimit(6)
+                    .setMessagesOnly(true)
+                    .build());
+    assertThat(page.getMessagesOnly()).isTrue();
+    assertThat(page.getEntriesList())
+        .extracting(Entry::getSequenceId)
+        .containsExactly(1_006L, 1_005L, 1_004L, 1_003L, 1_002L, 1_000L);
+    CountUnreadRequest count =
+        CountUnreadRequest.newBuilder()
+            .setStore("dense")
+            .setReader("ana")
+            .addTimelines(timeline("plain"))
+            .setMessagesOnly(true)
+            .build();
+    assertThat(
+            CursorServiceGrpc.newBlockingStub(node.channel())
+                .countUnread(count)
+                .getResults(0)
+                .getUnread())
+        .extracting(Unread::getCount, Unread::getUncheckedCount, Unread::getChangeCount)
+        .containsExactly(1_004L, 5L, 0L);
   }
 
   @Test

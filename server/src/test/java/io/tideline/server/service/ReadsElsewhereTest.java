@@ -432,6 +432,14 @@ class ReadsElsewhereTest {
               .containsExactly(1L, 2L, 4L);
           assertThat(page.getEntries(0).getMessage().getFieldsMap()).containsKey("more");
           assertThat(page.getEntries(1).getRecalled()).isTrue();
+          ScanRequest messages =
+              ScanRequest.newBuilder()
+                  .setStore(store)
+                  .setTimeline(timeline(name))
+                  .setMessagesOnly(true)
+                  .build();
+          assertThat(reader.timelines().scan(messages).getEntriesList())
+              .isEqualTo(page.getEntriesList().subList(0, 2));
         }
         writer.append(store, name + "-dropped", "m");
         assertThat(

@@ -231,10 +231,14 @@ public final class CursorCommands {
       UnreadFilter filter = filter();
       try (TidelineClient client = target.connect()) {
         List<Identifier> timelines = target.identifiers(client);
-        List<UnreadResult> results =
-            filter == null
-                ? client.cursors().unread(target.store(), reader.reader, timelines)
-                : client.cursors().unread(target.store(), reader.reader, timelines, filter);
+        List<UnreadResult> results;
+        if (filter != null) {
+          results = client.cursors().unread(target.store(), reader.reader, timelines, filter);
+        } else if (messagesOnly) {
+          results = client.cursors().unreadMessages(target.store(), reader.reader, timelines);
+        } else {
+          results = client.cursors().unread(target.store(), reader.reader, timelines);
+        }
         target.output(context).list(UNREAD_COLUMNS, results.stream().map(CursorCommands::json), "");
         return ExitCode.okIf(results.stream().allMatch(result -> result.error() == null));
       }
@@ -242,7 +246,7 @@ public final class CursorCommands {
 
     private @Nullable UnreadFilter filter() {
       if (notFrom == null) {
-        return messagesOnly ? UnreadFilter.messages() : null;
+        return null;
       }
       int equals = notFrom.indexOf('=');
       if (equals < 1) {

@@ -49,6 +49,9 @@ public final class ScanCommand implements Callable<Integer> {
   @Option(names = "--backward", description = "From the newest to the oldest.")
   private boolean backward;
 
+  @Option(names = "--messages", description = "Only messages, without announced changes.")
+  private boolean messagesOnly;
+
   @Option(names = "--from", paramLabel = "ID", description = "Smallest id; default: the first.")
   private @Nullable Long from;
 
@@ -171,6 +174,9 @@ public final class ScanCommand implements Callable<Integer> {
         ScanSpec.builder(timeline).pageSize((int) Math.min(left, PAGE_ENTRIES_MAX));
     if (!fields.isEmpty()) {
       page.projection(Projection.of(fields.toArray(new String[0])));
+    }
+    if (messagesOnly) {
+      page.messagesOnly();
     }
     return backward ? page.backward() : page.forward();
   }

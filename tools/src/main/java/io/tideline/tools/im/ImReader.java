@@ -5,7 +5,6 @@ import io.tideline.client.ConversationListSpec;
 import io.tideline.client.ConversationRange;
 import io.tideline.client.Cursor;
 import io.tideline.client.Entry;
-import io.tideline.client.EntryKind;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.Filter;
 import io.tideline.client.Identifier;
@@ -74,15 +73,16 @@ public final class ImReader {
       int limit,
       List<ImMessage> messages) {
     ScanSpec.Builder spec =
-        ScanSpec.builder(ImStores.conversation(conversation)).backward().from(range.after() + 1);
+        ScanSpec.builder(ImStores.conversation(conversation))
+            .messagesOnly()
+            .backward()
+            .from(range.after() + 1);
     long last = Math.min(before - 1, range.through());
     if (last < Long.MAX_VALUE - 1) {
       spec.to(Math.max(last, range.after()) + 1);
     }
     for (Entry entry : client.scan(spec.build())) {
-      if (entry.kind() == EntryKind.MESSAGE) {
-        messages.add(ImMessage.of(entry));
-      }
+      messages.add(ImMessage.of(entry));
       if (messages.size() >= limit) {
         return;
       }

@@ -4,6 +4,7 @@ import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
 import io.tideline.proto.v1.StoreOptions;
+import io.tideline.server.command.MessageRows;
 import io.tideline.server.service.call.Pace;
 import java.io.IOException;
 
@@ -54,7 +55,7 @@ final class TimelineSurvey {
     long top = 0;
     long bytes = 0;
     Row lowestRead = new Row(high, 0);
-    try (RowCursor rows = view.scan(timeline, low, high, Direction.BACKWARD)) {
+    try (RowCursor rows = MessageRows.scan(view, timeline, low, high, Direction.BACKWARD)) {
       for (int read = 0; read < ROWS_PER_RANGE; read++) {
         if (!rows.next()) {
           return;
@@ -67,7 +68,8 @@ final class TimelineSurvey {
       }
     }
     Row oldest;
-    try (RowCursor rows = view.scan(timeline, low, lowestRead.sequenceId, Direction.FORWARD)) {
+    try (RowCursor rows =
+        MessageRows.scan(view, timeline, low, lowestRead.sequenceId, Direction.FORWARD)) {
       if (!rows.next()) {
         return;
       }

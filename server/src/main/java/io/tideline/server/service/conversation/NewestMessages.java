@@ -4,6 +4,7 @@ import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
 import io.tideline.proto.v1.Entry;
+import io.tideline.server.command.MessageRows;
 import io.tideline.server.service.call.Pace;
 import io.tideline.server.service.call.WireFields;
 import io.tideline.server.service.error.Limits;
@@ -70,7 +71,8 @@ final class NewestMessages {
       if (isKnownFrom(range.through())) {
         return;
       }
-      try (RowCursor rows = view.scan(timeline, range.start(), range.end(), Direction.BACKWARD)) {
+      try (RowCursor rows =
+          MessageRows.scan(view, timeline, range.start(), range.end(), Direction.BACKWARD)) {
         while (rows.next()) {
           if (!take(rows)) {
             return;
@@ -98,9 +100,7 @@ final class NewestMessages {
     }
     pace.work(ROW_BYTES);
     oldestMillis = row.timestampMillis();
-    if (row.kind() == StoredEntry.KIND_MESSAGE
-        && !StoredEntry.isRecalled(row)
-        && row.timestampMillis() <= untilMillis) {
+    if (!StoredEntry.isRecalled(row) && row.timestampMillis() <= untilMillis) {
       takeMessage(row, id);
     }
     return !isKnownFrom(id - 1);

@@ -57,11 +57,11 @@ record MessageCheck(CheckDeliveryRequest request, StoreDescriptor store, Lookups
                 .setDirection(ScanDirection.SCAN_DIRECTION_BACKWARD)
                 .setToSequenceId(head.getLastSequenceId() + 1)
                 .setLimit(Limits.PAGE_ENTRIES_MAX)
+                .setMessagesOnly(true)
                 // It matches all, and limits the bytes that are looked at.
                 .setFilter(Filter.newBuilder().setAnd(FilterList.getDefaultInstance()))
                 .setProjection(Lookups.IDS_ONLY));
     return last.getEntriesList().stream()
-        .filter(entry -> entry.getKind() == EntryKind.ENTRY_KIND_MESSAGE)
         .mapToLong(Entry::getSequenceId)
         .findFirst()
         .orElse(head.getLastSequenceId());

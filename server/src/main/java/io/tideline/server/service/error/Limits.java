@@ -169,7 +169,7 @@ public final class Limits {
   /** Timelines that a prefix or memberships select: every page looks at all of them. */
   public static final int CONVERSATIONS_SELECTED_MAX = 100_000;
 
-  /** Rows looked at in one timeline: a message is found behind the reactions of a large group. */
+  /** Messages looked at in one timeline, of which most may be recalled or fail a filter. */
   public static final int CONVERSATION_ROWS_MAX = 10_000;
 
   /** Bytes of them that filters look at: a hundred long messages for each of two filters. */

@@ -7,6 +7,7 @@ import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.Entry;
 import io.tideline.proto.v1.Filter;
+import io.tideline.server.command.MessageRows;
 import io.tideline.server.projection.Projector;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Pace;
@@ -79,7 +80,10 @@ public final class PageReader {
       throws IOException, InterruptedException {
     boolean ended = true;
     if (page.low() < page.high() && facts.exists() && page.low() <= facts.lastSequenceId()) {
-      try (RowCursor rows = view.scan(timeline, page.low(), page.high(), page.direction())) {
+      try (RowCursor rows =
+          page.messagesOnly()
+              ? MessageRows.scan(view, timeline, page.low(), page.high(), page.direction())
+              : view.scan(timeline, page.low(), page.high(), page.direction())) {
         // The row after the page tells whether there is more.
         rows.expect(page.entriesMax() + 1);
         ended = readRows(rows, decoder, pace);

@@ -26,4 +26,5 @@ record PageRequest(
     int bytesMax,
     boolean atLeastOne,
     @Nullable Filter filter,
-    Projection projection) {}
+    Projection projection,
+    boolean messagesOnly) {}

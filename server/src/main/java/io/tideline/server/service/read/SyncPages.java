@@ -78,7 +78,8 @@ final class SyncPages {
             (int) Math.max(1, bytesLeft),
             !any,
             null,
-            request.getProjection());
+            request.getProjection(),
+            false);
     PageReader reader =
         new PageReader(page, known, result, SyncResult.ENTRIES_FIELD_NUMBER, context);
     Coverage coverage = reader.read(known.view(), known.timeline(), decoder, pace);

@@ -11,6 +11,7 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.Entry;
+import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.GetRequest;
 import io.tideline.proto.v1.GetResponse;
 import io.tideline.proto.v1.ScanDirection;
@@ -130,6 +131,18 @@ public final class TimelineReads {
     validateBounds(request, mode);
     Partition partition = stores.route(store, key, request.getRoute());
     int bytesMax = pageBytes(request.hasLimitBytes(), request.getLimitBytes());
+    if (request.getMessagesOnly()
+        && !context.isForwarded()
+        && !forwarding.hasReplica(store.partitionOf(key))) {
+      ScanResponse there =
+          forwarding.read(
+              store.partitionOf(key),
+              TimelineServiceGrpc.getScanMethod(),
+              request,
+              ScanResponse.parser(),
+              context);
+      return Reply.of(withoutChanges(there), context);
+    }
     Optional<Reply> elsewhere =
         forwarding.read(
             store.partitionOf(key), TimelineServiceGrpc.getScanMethod(), request, context);
@@ -146,9 +159,22 @@ public final class TimelineReads {
           new PageReader(page, facts, reply, ScanResponse.ENTRIES_FIELD_NUMBER, context)
               .read(view, key, decoder, pace);
       reply.append(
-          ScanResponse.newBuilder().setCoverage(coverage).setSessionToken(reads.token()).build());
+          ScanResponse.newBuilder()
+              .setCoverage(coverage)
+              .setSessionToken(reads.token())
+              .setMessagesOnly(request.getMessagesOnly())
+              .build());
       return reply.toReply();
     }
+  }
+
+  /** The node that has answered may be older than 0.5. */
+  private static ScanResponse withoutChanges(ScanResponse page) {
+    ScanResponse.Builder messages = page.toBuilder().clearEntries().setMessagesOnly(true);
+    page.getEntriesList().stream()
+        .filter(entry -> entry.getKind() == EntryKind.ENTRY_KIND_MESSAGE)
+        .forEach(messages::addEntries);
+    return messages.build();
   }
 
   public static void validateBounds(ScanRequest request, SequenceMode mode) {
@@ -195,7 +221,8 @@ public final class TimelineReads {
         bytesMax,
         true,
         request.hasFilter() ? request.getFilter() : null,
-        request.getProjection());
+        request.getProjection(),
+        request.getMessagesOnly());
   }
 
   /** The smallest id an entry can have. */

@@ -135,7 +135,8 @@ public final class CursorCalls {
                     .setUnread(
                         wantsIds && !position.hasJumpAhead()
                             ? position.countIds()
-                            : position.countUnread(request.getTimelinesCount(), pace))
+                            : position.countUnread(
+                                request.getTimelinesCount(), request.getMessagesOnly(), pace))
                     .build(),
             (many, partition, places) -> {
               CountUnreadRequest.Builder ask =

@@ -27,7 +27,7 @@ public final class IdCountingCallers {
 
   /** Whether the current call wants ids counted, by its request or by its caller. */
   public static boolean wantsIds(CountUnreadRequest request) {
-    return request.getCountIds() || COUNTS_IDS.get();
+    return !request.getMessagesOnly() && (request.getCountIds() || COUNTS_IDS.get());
   }
 
   /** The context for a call of CountUnread with these headers. */

@@ -8,7 +8,9 @@ import io.tideline.proto.v1.Cursor;
 import io.tideline.proto.v1.SequenceMode;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.Unread;
+import io.tideline.server.command.ChangeIndex;
 import io.tideline.server.command.CursorRecord;
+import io.tideline.server.command.MessageRows;
 import io.tideline.server.command.RecordTables;
 import io.tideline.server.command.SkippedIds;
 import io.tideline.server.service.call.Pace;
@@ -91,19 +93,27 @@ record ReaderPosition(
    *
    * @param timelines how many the call names
    */
-  Unread countUnread(int timelines, Pace pace) throws IOException, InterruptedException {
+  Unread countUnread(int timelines, boolean messagesOnly, Pace pace)
+      throws IOException, InterruptedException {
     long last = last();
     UnreadTally tally = new UnreadTally(mode, timelines, last, consumed());
     long from = cursor == null ? Long.MIN_VALUE : cursor.sequenceId() + 1;
     if (head == null || from > last) {
       return tally.complete();
     }
-    try (RowCursor rows = view.scan(timeline, from, Long.MAX_VALUE, Direction.FORWARD)) {
+    try (RowCursor rows =
+        messagesOnly
+            ? MessageRows.scan(view, timeline, from, Long.MAX_VALUE, Direction.FORWARD)
+            : view.scan(timeline, from, Long.MAX_VALUE, Direction.FORWARD)) {
       while (rows.next()) {
         long id = rows.sequenceId();
         if (tally.isFull()) {
-          long skipped = SkippedIds.from(id, last, view, timeline).countAbove(id);
-          return tally.cappedAt(id, Saturated.minus(last, id - 1) - skipped);
+          SkippedIds skipped = SkippedIds.from(id, last, view, timeline);
+          return tally.cappedAt(
+              id,
+              messagesOnly && mode == SequenceMode.SEQUENCE_MODE_DENSE
+                  ? ChangeIndex.read(view, timeline).messageIdsAbove(id - 1, last, skipped)
+                  : Saturated.minus(last, id - 1) - skipped.countAbove(id));
         }
         pace.work((long) ROW_BYTES + rows.valueSize());
         boolean isChange = rows.kind() == StoredEntry.KIND_CHANGE;

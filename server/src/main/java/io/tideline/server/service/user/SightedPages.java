@@ -96,6 +96,7 @@ final class SightedPages {
                 ? span.backward(page.getCoverage(), sight)
                 : span.forward(page.getCoverage(), sight))
         .setSessionToken(token())
+        .setMessagesOnly(page.getMessagesOnly())
         .build();
   }
 

@@ -19,7 +19,8 @@ import io.tideline.server.service.records.UnreadTally;
  * @param timelines how many the call names
  * @param wantsIds whether the caller asks for a count of ids
  */
-record SightedUnread(SightedPages pages, SequenceMode mode, int timelines, boolean wantsIds) {
+record SightedUnread(
+    SightedPages pages, SequenceMode mode, int timelines, boolean wantsIds, boolean messagesOnly) {
 
   Unread cut(Unread whole, TimelineId timeline, Sight sight) throws Exception {
     if (sight.isWhole() || (whole.getCount() == 0 && whole.getLastSequenceId() == 0)) {
@@ -68,6 +69,7 @@ record SightedUnread(SightedPages pages, SequenceMode mode, int timelines, boole
             .setFromSequenceId(from)
             .setToSequenceId(last + 1)
             .setProjection(SightedPages.IDS)
+            .setMessagesOnly(messagesOnly)
             // Not fewer: any number of hidden CHANGE entries may come before the next that counts.
             .setLimit(Math.clamp(limit, Limits.PAGE_ENTRIES_DEFAULT, Limits.PAGE_ENTRIES_MAX))
             .build(),

@@ -191,7 +191,8 @@ public final class UserCursors {
             pages,
             store.options().getSequenceMode(),
             sights.size(),
-            IdCountingCallers.wantsIds(request));
+            IdCountingCallers.wantsIds(request),
+            request.getMessagesOnly());
     CountUnreadResponse.Builder cut = CountUnreadResponse.newBuilder();
     for (int place = 0; place < sights.size(); place++) {
       UnreadResult result = whole.getResults(place);

@@ -124,6 +124,7 @@ final class QueueRange {
                     : ScanDirection.SCAN_DIRECTION_FORWARD)
             .setLimit(page.rowsToFetch())
             .setLimitBytes(page.bytesToFetch())
+            .setMessagesOnly(true)
             .setRead(read);
     if (lowest != Long.MIN_VALUE) {
       request.setFromSequenceId(Math.max(lowest, Entries.firstId(range.table())));

@@ -147,6 +147,11 @@ final class ListConversationsTest {
     assertThat(chat.only(request).getLastMessage().getSequenceId()).isOne();
 
     chat.update("noisy", 2, "like", number(2));
+    assertThat(chat.only(request).getLastMessage().getSequenceId())
+        .as("a change is no message")
+        .isOne();
+
+    chat.send("noisy", Message.newBuilder().putFields("like", number(1)).build());
     Conversation beyond = chat.only(request);
 
     assertThat(beyond.hasLastMessage()).isFalse();

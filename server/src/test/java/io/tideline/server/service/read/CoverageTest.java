@@ -249,7 +249,8 @@ final class CoverageTest {
             1 << 20,
             true,
             null,
-            Projection.getDefaultInstance());
+            Projection.getDefaultInstance(),
+            false);
     try (Pace pace = new Pace(call())) {
       return new PageReader(request, facts, new ReplyBuffer(call()), 1, call())
           .read(view, KEY, new RowDecoder(call()), pace)
@@ -281,7 +282,8 @@ final class CoverageTest {
             1 << 20,
             true,
             filter,
-            Projection.getDefaultInstance());
+            Projection.getDefaultInstance(),
+            false);
     try (Pace pace = new Pace(call())) {
       TimelineFacts facts =
           TimelineFacts.read(view, KEY, Samples.store(SequenceMode.SEQUENCE_MODE_DENSE));

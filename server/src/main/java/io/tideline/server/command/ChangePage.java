@@ -1,0 +1,90 @@
+package io.tideline.server.command;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A part of a {@link ChangeIndex}. Its layout is in the package's doc.
+ *
+ * @param after the {@link #through} of the page before it, or {@link #FIRST}
+ * @param idsBefore how many ids the stretches of all earlier pages have
+ * @param newestMillis no entry of its stretches is newer
+ * @param stretches ascending; none only in an empty index
+ */
+record ChangePage(long after, long idsBefore, long newestMillis, List<Stretch> stretches) {
+
+  /** What the first page comes after. */
+  static final long FIRST = Long.MIN_VALUE;
+
+  static final ChangePage EMPTY = new ChangePage(FIRST, 0, 0, List.of());
+
+  /** Each announcement writes the last page again. */
+  private static final int STRETCHES_MAX = 16;
+
+  /**
+   * The ids {@code (after, through]}, of which none has a message.
+   *
+   * @param entries how many CHANGE entries it has had, counted up to {@link #LONG_ENTRIES}
+   */
+  record Stretch(long after, long through, int entries) {
+
+    /** To step over fewer rows is cheaper than a new scan. */
+    static final int LONG_ENTRIES = 8;
+
+    boolean isLong() {
+      return entries >= LONG_ENTRIES;
+    }
+  }
+
+  ChangePage {
+    stretches = List.copyOf(stretches);
+  }
+
+  long through() {
+    return stretches.isEmpty() ? after : stretches.getLast().through;
+  }
+
+  /** Whether a CHANGE entry that follows this id fits in. */
+  boolean takes(long previousId) {
+    return previousId == through() || stretches.size() < STRETCHES_MAX;
+  }
+
+  ChangePage with(long previousId, long id, long millis) {
+    List<Stretch> all = new ArrayList<>(stretches);
+    Stretch last = previousId == through() ? all.removeLast() : new Stretch(previousId, id, 0);
+    all.add(new Stretch(last.after, id, Math.min(Stretch.LONG_ENTRIES, last.entries + 1)));
+    return new ChangePage(after, idsBefore, Math.max(newestMillis, millis), all);
+  }
+
+  ChangePage successor() {
+    return new ChangePage(through(), idsThrough(through()), newestMillis, List.of());
+  }
+
+  /** How many ids up to this one lie in stretches, of this page or an earlier one. */
+  long idsThrough(long id) {
+    long ids = idsBefore;
+    for (Stretch stretch : stretches) {
+      ids += Math.clamp(id, stretch.after, stretch.through) - stretch.after;
+    }
+    return ids;
+  }
+
+  BinaryWriter writeTo(BinaryWriter out) {
+    out.putLong(after).putLong(idsBefore).putLong(newestMillis).putLength(stretches.size());
+    stretches.forEach(one -> out.putLong(one.after).putLong(one.through).putByte(one.entries));
+    return out;
+  }
+
+  /** Reads to the end of a record. */
+  static ChangePage readFrom(BinaryReader in) throws FormatException {
+    long after = in.readLong();
+    long idsBefore = in.readLong();
+    long newestMillis = in.readLong();
+    List<Stretch> stretches = new ArrayList<>();
+    for (int left = in.readLength(); left > 0; left--) {
+      stretches.add(new Stretch(in.readLong(), in.readLong(), in.readByte()));
+    }
+    in.expectEnd();
+    return new ChangePage(after, idsBefore, newestMillis, stretches);
+  }
+}

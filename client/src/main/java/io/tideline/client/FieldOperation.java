@@ -21,7 +21,7 @@ public sealed interface FieldOperation {
 
   /**
    * Adds to a number. An absent field becomes the amount. Errors: OUT_OF_RANGE for an overflow;
-   * FIELD_TYPE for a field that is no number, or a double added to an int64.
+   * FIELD_TYPE for a field that is no number. Adding a double makes an int64 a double.
    *
    * @param amount an int64 or a double; may be negative
    */

@@ -243,6 +243,37 @@ final class JsonValuesTest {
   }
 
   @Test
+  void updatesOfMessagesAndMetaFollowPaths() {
+    TimelineKey key = Write.APPEND.prepare("paths");
+    Message running = message("{\"status\":\"running\",\"pid\":7,\"cost\":0}");
+    Message done = message("{\"status\":\"done\",\"cost\":0.25}");
+    var _ = client.append(key, running);
+    var _ = client.meta().put(key, running);
+
+    var _ =
+        client.update(
+            key, 2, EntryUpdate.builder().set("call.status", "done").remove("call.pid").build());
+    var _ =
+        client
+            .meta()
+            .update(
+                key, MetaUpdate.builder().set("call.status", "done").remove("call.pid").build());
+    var _ = client.update(key, 2, EntryUpdate.builder().increment("call.cost", 0.25).build());
+    MetaUpdate charge = MetaUpdate.builder().increment("call.cost", 0.25).requestId("once").build();
+    for (int i = 0; i < 2; i++) {
+      assertThat(client.meta().updateAndGet(key, charge).values().getDouble("call.cost"))
+          .hasValue(0.25);
+    }
+
+    assertThat(messages(ScanSpec.builder(key).filter(Filter.equal("call.status", "done"))))
+        .containsExactly(done);
+    assertThat(client.meta().get(key).orElseThrow().fields()).isEqualTo(done);
+    assertThatThrownBy(
+            () -> client.update(key, 2, EntryUpdate.builder().set("call.status.code", 1).build()))
+        .hasMessageContainingAll("FIELD_TYPE", "set_fields[\"call.status.code\"]");
+  }
+
+  @Test
   void jsonIsSetIfAbsentButIsNeitherACounterNorASet() {
     TimelineKey key = Write.APPEND.prepare("operated");
     MetaUpdate create =

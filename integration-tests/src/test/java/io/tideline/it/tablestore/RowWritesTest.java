@@ -225,6 +225,10 @@ class RowWritesTest {
         INVALID,
         "text");
     assertRefused(() -> table.write(table.increment("sums", Long.MIN_VALUE)), INVALID, "sum");
+    assertRefused(
+        () -> table.write(table.update("sums").increment(new Column("n", fromDouble(0.5)))),
+        INVALID,
+        "int64");
     assertThat(table.fields("sums")).isEqualTo(Map.of("n", -2L, "d", 0.5, "text", "t"));
   }
 

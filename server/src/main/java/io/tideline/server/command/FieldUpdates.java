@@ -13,16 +13,12 @@ import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.UpdateMode;
-import io.tideline.proto.v1.Value;
 import io.tideline.server.fields.FieldOperations;
 import io.tideline.server.fields.Recalls;
 import io.tideline.server.fields.UpdateModes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.OptionalLong;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Applies one {@link Command.UpdateFields}. */
@@ -113,11 +109,7 @@ public final class FieldUpdates {
     }
     boolean startsAnew = !exists || UpdateModes.replaces(mode);
     try {
-      Message fields =
-          FieldOperations.apply(
-              startsAnew ? NO_FIELDS : present.getMessage(),
-              update.getOperationsMap(),
-              update.getBytesMax());
+      Message fields = FieldOperations.apply(startsAnew ? NO_FIELDS : present.getMessage(), update);
       if (startsAnew && command.sequenceId().isPresent() && Edits.isManual(context)) {
         return put(fields);
       }
@@ -262,7 +254,8 @@ public final class FieldUpdates {
   }
 
   private RememberedUpdate.Builder sums(Message fields) {
-    return RememberedUpdate.newBuilder().putAllSums(named(fields, FieldOperation::hasIncrement));
+    return RememberedUpdate.newBuilder()
+        .putAllSums(FieldOperations.named(fields, update, FieldOperation::hasIncrement));
   }
 
   private FieldUpdateOutcome finish(
@@ -319,26 +312,13 @@ public final class FieldUpdates {
     if (!update.getOmitValues()) {
       Message values =
           Message.newBuilder()
-              .putAllFields(named(fields, one -> !one.hasSet() && !one.hasRemove()))
+              .putAllFields(
+                  FieldOperations.named(fields, update, one -> !one.hasSet() && !one.hasRemove()))
               .putAllFields(result.getSumsMap())
               .build();
       done.setValues(UnsafeByteOperations.unsafeWrap(ProtoFormat.encode(values)));
     }
     return done;
-  }
-
-  /** Those of the fields that have an operation of some kind. */
-  private Map<String, Value> named(Message fields, Predicate<FieldOperation> kind) {
-    Map<String, Value> named = new HashMap<>();
-    update
-        .getOperationsMap()
-        .forEach(
-            (name, operation) -> {
-              if (kind.test(operation) && fields.containsFields(name)) {
-                named.put(name, fields.getFieldsOrThrow(name));
-              }
-            });
-    return named;
   }
 
   private static FieldUpdateOutcome needsRoom(int bytes) {

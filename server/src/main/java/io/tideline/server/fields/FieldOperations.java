@@ -6,18 +6,21 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REQUIRED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 
+import io.tideline.proto.internal.v1.FieldUpdate;
 import io.tideline.proto.internal.v1.FieldUpdateOutcome.Refusal;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.StringList;
 import io.tideline.proto.v1.Value;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Applies validated operations to fields. Pure: every replica must get the same result. */
@@ -29,13 +32,16 @@ public final class FieldOperations {
   /** The limit of an appended message, fixed here because the log depends on it. */
   static final int FIELDS_MAX = 1_024;
 
+  /** A double holds every integer up to this. */
+  private static final long EXACT_MAX = 1L << 53;
+
   /** The operations do not fit the fields that they met. */
   public static final class Refused extends Exception {
     private static final long serialVersionUID = 1;
 
     private final transient Refusal refusal;
 
-    private Refused(ErrorReason reason, String name, Object value, Object limit) {
+    Refused(ErrorReason reason, String name, Object value, Object limit) {
       super(reason.name(), null, false, false);
       this.refusal =
           Refusal.newBuilder()
@@ -56,22 +62,11 @@ public final class FieldOperations {
   /**
    * The fields after all operations.
    *
-   * @param bytesMax limit of the encoded result
    * @throws Refused for the first operation, by field name, that does not fit
    */
-  public static Message apply(Message present, Map<String, FieldOperation> operations, int bytesMax)
-      throws Refused {
-    Message.Builder fields = present.toBuilder();
-    for (Map.Entry<String, FieldOperation> one : new TreeMap<>(operations).entrySet()) {
-      String name = one.getKey();
-      Value value = apply(name, present.getFieldsMap().get(name), one.getValue());
-      if (value == null) {
-        fields.removeFields(name);
-      } else {
-        fields.putFields(name, value);
-      }
-    }
-    Message result = fields.build();
+  public static Message apply(Message present, FieldUpdate update) throws Refused {
+    Message result = merge(present, update);
+    int bytesMax = update.getBytesMax();
     if (result.getFieldsCount() == 0) {
       throw new Refused(ERROR_REASON_REQUIRED, "", "", "required");
     }
@@ -85,15 +80,67 @@ public final class FieldOperations {
     return result;
   }
 
-  /** Null stands for an absent field. */
-  private static @Nullable Value apply(String name, @Nullable Value found, FieldOperation operation)
-      throws Refused {
+  /** As {@link #apply(Message, FieldUpdate)}, but the caller checks the limits of a message. */
+  public static Message merge(Message present, FieldUpdate update) throws Refused {
+    Map<String, Value> fields = new HashMap<>(present.getFieldsMap());
+    PathOperations paths = new PathOperations(fields, update.getBytesMax());
+    boolean widens = update.getFollowsPaths() && !update.getMode().getKeepTypes();
+    for (Map.Entry<String, FieldOperation> one :
+        new TreeMap<>(update.getOperationsMap()).entrySet()) {
+      String name = one.getKey();
+      if (update.getFollowsPaths() && !PathOperations.holders(fields, name).isEmpty()) {
+        paths.apply(name, one.getValue());
+        if (!fields.containsKey(name)) {
+          continue;
+        }
+      }
+      Value value = apply(name, fields.get(name), one.getValue(), widens);
+      if (value == null) {
+        fields.remove(name);
+      } else {
+        fields.put(name, value);
+      }
+    }
+    return present.toBuilder().clearFields().putAllFields(fields).build();
+  }
+
+  /** The values that the operations of some kind name. */
+  public static Map<String, Value> named(
+      Message fields, FieldUpdate update, Predicate<FieldOperation> kind) {
+    Map<String, Value> named = new HashMap<>();
+    PathOperations paths = new PathOperations(fields.getFieldsMap(), update.getBytesMax());
+    for (Map.Entry<String, FieldOperation> one :
+        new TreeMap<>(update.getOperationsMap()).entrySet()) {
+      String name = one.getKey();
+      if (!kind.test(one.getValue())) {
+        continue;
+      }
+      if (fields.containsFields(name)) {
+        named.put(name, fields.getFieldsOrThrow(name));
+      } else if (update.getFollowsPaths()
+          // Values inside each other would make a reply many times as large as the message.
+          && (one.getValue().hasIncrement() || PathOperations.holders(named, name).isEmpty())) {
+        paths.first(name).ifPresent(value -> named.put(name, value));
+      }
+    }
+    return named;
+  }
+
+  /**
+   * Null stands for an absent field.
+   *
+   * @param widens whether an int64 takes a double
+   */
+  static @Nullable Value apply(
+      String name, @Nullable Value found, FieldOperation operation, boolean widens) throws Refused {
     return switch (operation.getOperationCase()) {
       case SET -> operation.getSet();
       case REMOVE -> null;
       case SET_IF_ABSENT -> found == null ? operation.getSetIfAbsent() : found;
       case INCREMENT ->
-          found == null ? operation.getIncrement() : sum(name, found, operation.getIncrement());
+          found == null
+              ? operation.getIncrement()
+              : sum(name, found, operation.getIncrement(), widens);
       case ADD_TO_SET ->
           union(name, found == null ? List.of() : elements(name, found), operation.getAddToSet());
       case REMOVE_FROM_SET ->
@@ -103,7 +150,7 @@ public final class FieldOperations {
     };
   }
 
-  private static Value sum(String name, Value found, Value amount) throws Refused {
+  private static Value sum(String name, Value found, Value amount, boolean widens) throws Refused {
     if (found.hasInt64Value() && amount.hasInt64Value()) {
       try {
         long sum = Math.addExact(found.getInt64Value(), amount.getInt64Value());
@@ -116,8 +163,19 @@ public final class FieldOperations {
             Long.MIN_VALUE + ".." + Long.MAX_VALUE);
       }
     }
+    if (widens && found.hasInt64Value()) {
+      long whole = found.getInt64Value();
+      if (whole < -EXACT_MAX || whole > EXACT_MAX) {
+        throw new Refused(
+            ERROR_REASON_OUT_OF_RANGE,
+            name,
+            amount.getDoubleValue(),
+            -EXACT_MAX + ".." + EXACT_MAX);
+      }
+      return sum(name, Value.newBuilder().setDoubleValue((double) whole).build(), amount, false);
+    }
     if (!found.hasDoubleValue()) {
-      String fitting = amount.hasInt64Value() ? "int64 or double" : "double";
+      String fitting = widens || amount.hasInt64Value() ? "int64 or double" : "double";
       throw new Refused(ERROR_REASON_FIELD_TYPE, name, typeOf(found), fitting);
     }
     double added =

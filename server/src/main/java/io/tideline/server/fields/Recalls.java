@@ -33,6 +33,12 @@ public final class Recalls {
   public static boolean keeps(Entry entry, Collection<String> names) {
     return entry.getRecalled()
         && entry.hasMessage()
-        && names.stream().allMatch(entry.getMessage()::containsFields);
+        && names.stream().allMatch(name -> keeps(entry.getMessage(), name, names));
+  }
+
+  /** A path stays inside its JSON value, unless the same update replaces that. */
+  private static boolean keeps(Message kept, String name, Collection<String> names) {
+    return kept.containsFields(name)
+        || !names.containsAll(PathOperations.holders(kept.getFieldsMap(), name));
   }
 }

@@ -238,6 +238,26 @@ final class FieldUpdatesTest {
     }
   }
 
+  @Test
+  void bytesOfACommandThatFollowsPathsAndOfItsResult() throws IOException {
+    String path = "operations { key: 'j.n' value { increment { int64_value: 1 } } } ";
+    fixture.apply(
+        2,
+        update(
+            META,
+            "create_if_absent: true operations { key: 'j' value { set { string_value: '{\"n\":4}' is_json: true } } }"));
+    CommandBatch batch = new CommandBatch(2, List.of(update(META, path + "follows_paths: true")));
+    byte[] entry = CommandFormat.encode(batch);
+
+    assertThat(HEX.formatHex(entry, 10, entry.length - Integer.BYTES))
+        .isEqualTo(hex("18 0161 00 c801 12 0a0b 0a036a2e6e 1204 22021002 38e807 5001"));
+    assertThat(HEX.formatHex(ResultFormat.encode(fixture.apply(batch))))
+        .isEqualTo(hex("0101 21 11 0a0f 0802 1a0b 0a09 0a036a2e6e 1202100a"));
+    assertThat(HEX.formatHex(ResultFormat.encode(fixture.apply(2, update(META, path)))))
+        .as("an older command begins a flat counter")
+        .isEqualTo(hex("0101 21 11 0a0f 0803 1a0b 0a09 0a036a2e6e 12021002"));
+  }
+
   private static String hex(String spaced) {
     return spaced.replace(" ", "");
   }

@@ -4,15 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.TextFormat;
+import io.tideline.proto.internal.v1.FieldUpdate;
 import io.tideline.proto.v1.FieldOperation;
 import io.tideline.proto.v1.Message;
 import io.tideline.proto.v1.Value;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Each operation on each kind of field. An empty column is an absent field. */
+/**
+ * Each operation on each kind of field. These are the rules without paths. An empty column is an
+ * absent field.
+ */
 final class FieldOperationsTest {
 
   @ParameterizedTest
@@ -68,7 +71,11 @@ final class FieldOperationsTest {
 
   private static Message apply(@Nullable String present, String operation) throws Exception {
     return FieldOperations.apply(
-        fields(present), Map.of("f", TextFormat.parse(operation, FieldOperation.class)), 1_000);
+        fields(present),
+        FieldUpdate.newBuilder()
+            .putOperations("f", TextFormat.parse(operation, FieldOperation.class))
+            .setBytesMax(1_000)
+            .build());
   }
 
   private static Message fields(@Nullable String value) throws Exception {

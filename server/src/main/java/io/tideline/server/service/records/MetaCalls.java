@@ -229,10 +229,9 @@ public final class MetaCalls {
         present = present(request, store, view, key, context);
       }
       Message merged =
-          messages.changed(
-              decode(present),
-              request.getSetFieldsMap(),
-              request.getRemoveFieldsList(),
+          messages.requireWhole(
+              operations.merge(
+                  decode(present), request.getSetFieldsMap(), request.getRemoveFieldsList()),
               "DeleteMeta");
       WriteOutcome.Applied<PutMetaResult> applied =
           context.awaitApplied(

@@ -72,16 +72,11 @@ public record MessageValidator(int bytesMax, Runnable jsonGate) {
   }
 
   /**
-   * What is left of {@code present} after a change that passed {@link #validateChange}: a whole
-   * message.
+   * Returns the result of a change that passed {@link #validateChange}, if it is a whole message.
    *
    * @param orElse what to do instead of leaving no field
    */
-  public Message changed(
-      Message present, Map<String, Value> setFields, List<String> removeFields, String orElse) {
-    Message.Builder merged = present.toBuilder().putAllFields(setFields);
-    removeFields.forEach(merged::removeFields);
-    Message fields = merged.build();
+  public Message requireWhole(Message fields, String orElse) {
     Check.required(
         fields.getFieldsCount() > 0,
         FieldPath.of("remove_fields"),

@@ -8,6 +8,7 @@ import io.tideline.proto.v1.FieldOperation;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.RequestIds;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
@@ -20,7 +21,20 @@ final class OperationRefusals {
     if (refusal.getReason() == ErrorReason.ERROR_REASON_MESSAGE_KEY_REUSED) {
       return RequestIds.reused(refusal.getValue(), "other operations, or another edit");
     }
-    FieldPath path = path(refusal, operations);
+    return of(refusal, path(refusal, operations));
+  }
+
+  /** Of operations that were made of set_fields and remove_fields. */
+  static Failure ofFields(Refusal refusal, List<String> removeFields) {
+    String name = refusal.getFieldName();
+    if (removeFields.contains(name)) {
+      return of(refusal, FieldPath.of("remove_fields").index(removeFields.indexOf(name)));
+    }
+    FieldPath set = FieldPath.of("set_fields");
+    return of(refusal, name.isEmpty() ? set : set.key(name));
+  }
+
+  private static Failure of(Refusal refusal, FieldPath path) {
     return Failure.of(refusal.getReason(), path + " " + problem(refusal))
         .withField(path.toString())
         .withValue(refusal.getValue())
@@ -59,7 +73,12 @@ final class OperationRefusals {
               : "would give %s elements, more than %s; keep a larger set as one meta per element"
                   .formatted(value, limit);
       case ERROR_REASON_TOO_LARGE ->
-          "would give %s, more than %s; remove or shorten some values".formatted(value, limit);
+          refusal.getFieldName().isEmpty()
+              ? "would give %s, more than %s; remove or shorten some values".formatted(value, limit)
+              : "makes the update read %s of JSON; name fewer paths, or set the whole field"
+                  .formatted(value);
+      case ERROR_REASON_TOO_DEEP ->
+          "would give JSON of %s, more than %s; flatten it".formatted(value, limit);
       case ERROR_REASON_REQUIRED -> "would leave no field; keep one, or delete the entry or meta";
       case ERROR_REASON_SEQUENCE_ID_EXISTS ->
           "is %s, which has an entry, but the mode forbids one; use another id".formatted(value);

@@ -15,10 +15,12 @@ import io.tideline.proto.v1.Need;
 import io.tideline.proto.v1.ReadOptions;
 import io.tideline.proto.v1.TimelineId;
 import io.tideline.proto.v1.UpdateMode;
+import io.tideline.proto.v1.Value;
 import io.tideline.server.command.Command;
 import io.tideline.server.command.CommandResult;
 import io.tideline.server.command.FieldUpdates;
 import io.tideline.server.command.ProtoFormat;
+import io.tideline.server.fields.FieldOperations;
 import io.tideline.server.fields.UpdateModes;
 import io.tideline.server.json.JsonValues;
 import io.tideline.server.replica.Partition;
@@ -30,6 +32,7 @@ import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.routing.Reads;
 import io.tideline.server.service.routing.VersionGate;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.Lock;
@@ -148,7 +151,8 @@ public final class OperationWrites {
     update
         .putAllOperations(
             Map.copyOf(Maps.transformValues(update.getOperationsMap(), OperationWrites::stored)))
-        .setBytesMax(bytesMax);
+        .setBytesMax(bytesMax)
+        .setFollowsPaths(followsPaths(update));
     ReadWriteLock both = locks.both(subject.partition().partitionId(), subject.key());
     Lock lock = subject.isConditional() ? both.writeLock() : both.readLock();
     context.awaitLock(lock);
@@ -157,6 +161,31 @@ public final class OperationWrites {
     } finally {
       lock.unlock();
     }
+  }
+
+  /** What set_fields and remove_fields make of a message, whose limits the caller checks. */
+  public io.tideline.proto.v1.Message merge(
+      io.tideline.proto.v1.Message present,
+      Map<String, Value> setFields,
+      List<String> removeFields) {
+    FieldUpdate.Builder update = FieldUpdate.newBuilder().setBytesMax(bytesMax);
+    setFields.forEach(
+        (name, value) ->
+            update.putOperations(name, FieldOperation.newBuilder().setSet(value).build()));
+    removeFields.forEach(
+        name -> update.putOperations(name, FieldOperation.newBuilder().setRemove(true).build()));
+    try {
+      return FieldOperations.merge(present, update.setFollowsPaths(followsPaths(update)).build());
+    } catch (FieldOperations.Refused refused) {
+      throw OperationRefusals.ofFields(refused.refusal(), removeFields).toException();
+    }
+  }
+
+  /** Before finalize, only a name that could be taken wrongly is worth asking the catalog. */
+  private boolean followsPaths(FieldUpdate.Builder update) {
+    return versions.isActiveHere(ClusterVersion.V0_5)
+        || (update.getOperationsMap().keySet().stream().anyMatch(name -> name.contains("."))
+            && versions.isActive(ClusterVersion.V0_5));
   }
 
   private static FieldOperation stored(FieldOperation operation) {

@@ -251,10 +251,9 @@ public final class TimelineEdits {
       throws InterruptedException {
     target.requireUpdatable(request, present, context);
     Message message =
-        messages.changed(
-            present.getMessage(),
-            request.getSetFieldsMap(),
-            request.getRemoveFieldsList(),
+        messages.requireWhole(
+            operations.merge(
+                present.getMessage(), request.getSetFieldsMap(), request.getRemoveFieldsList()),
             "Recall or Delete");
     return present.toBuilder().setMessage(message).setRevision(present.getRevision() + 1).build();
   }

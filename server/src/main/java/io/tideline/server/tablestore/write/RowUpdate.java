@@ -187,6 +187,11 @@ final class RowUpdate {
   }
 
   private static UpdateMode mode(Effect effect, Existence existence) {
-    return UpdateMode.newBuilder().setEffect(effect).setExistence(existence).build();
+    // The SDKs throw when a column that they read as an INTEGER has become a DOUBLE.
+    return UpdateMode.newBuilder()
+        .setEffect(effect)
+        .setExistence(existence)
+        .setKeepTypes(true)
+        .build();
   }
 }

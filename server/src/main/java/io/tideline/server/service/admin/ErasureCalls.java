@@ -7,10 +7,13 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 
 import io.tideline.manager.CatalogImage;
 import io.tideline.manager.ClusterVersion;
+import io.tideline.manager.ErasureHash;
 import io.tideline.manager.ErasureImage;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.CatalogOutcome;
 import io.tideline.proto.internal.v1.ClearFilesRequest;
+import io.tideline.proto.internal.v1.Erasure;
+import io.tideline.proto.internal.v1.OpenErasure;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.EraseResponse;
@@ -26,14 +29,17 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
+import io.tideline.server.service.error.RequestIds;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.StoreValidator;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** ErasureService, and what nodes ask each other for it. */
@@ -69,6 +75,11 @@ public final class ErasureCalls {
     Optional<Long> known =
         catalog.image().erasures().findRequest(store.storeId(), request.getRequestId());
     long erasureId = known.isPresent() ? known.get() : begin(store, keys, request, context);
+    if (!request.getRequestId().isEmpty() && !covers(erasureId, keys)) {
+      throw RequestIds.reused(request.getRequestId(), "an erasure of other timelines")
+          .withStore(store.name())
+          .toException();
+    }
     context.permit().note("job_id", ErasureJobs.jobId(erasureId));
     Failpoint.ERASURE_BEGUN.pass();
     // Half, so that the answer says why it is not complete before the caller gives up.
@@ -84,6 +95,21 @@ public final class ErasureCalls {
             .setUnlistedBackupsUntilMs(image.erasures().unlistedUntilMillis(image.nodes()))
             .addAllRelatedStores(related(store, context))
             .build());
+  }
+
+  /** Also asked of a new erasure, because another call with its id may have come first. */
+  private boolean covers(long erasureId, List<byte[]> keys)
+      throws IOException, InterruptedException {
+    Optional<OpenErasure> open = catalog.image().erasures().find(erasureId);
+    List<Erasure> erasures =
+        open.isPresent() ? List.of(open.get().getErasure()) : catalog.erasures();
+    return erasures.stream()
+        .filter(erasure -> erasure.getTimeMs() == erasureId)
+        .anyMatch(
+            erasure ->
+                keys.stream()
+                    .map(key -> ErasureHash.of(erasure.getSalt(), key))
+                    .allMatch(Set.copyOf(erasure.getHashesList())::contains));
   }
 
   private long begin(

@@ -46,6 +46,7 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.PartitionFailures;
+import io.tideline.server.service.error.RequestIds;
 import io.tideline.server.service.routing.StoreProtos;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
@@ -138,11 +139,28 @@ public final class StoreCalls {
       create.addAllNodes(nodes); // Else the catalog takes all that it can.
     }
     StoreDescriptor store = change(controller.createStore(create.build()), request, context);
+    if (!isAsAsked(store, create, request.getOptions().getReplicas() == 0)) {
+      throw RequestIds.reused(
+              request.getRequestId(), "a store with another identifier schema or other options")
+          .withStore(store.name())
+          .toException();
+    }
     return Reply.of(
         CreateStoreResponse.newBuilder()
             .setStore(layout.write(StoreProtos.store(store)))
             .addAllPartitions(protos.partitions(store))
             .build());
+  }
+
+  /** False if the request id has created the store in another form. */
+  private static boolean isAsAsked(
+      StoreDescriptor store, CreateStore.Builder asked, boolean hasDefaultReplicas) {
+    StoreOptions.Builder options = asked.getOptions().toBuilder();
+    if (hasDefaultReplicas) {
+      options.setReplicas(store.options().getReplicas()); // The cluster may have grown since.
+    }
+    return store.facts().getIdentifierSchemaList().equals(asked.getIdentifierSchemaList())
+        && (store.optionsRevision() > 0 || store.options().equals(options.build()));
   }
 
   public Reply describe(DescribeStoreRequest request, CallContext context) {

@@ -1,6 +1,7 @@
 package io.tideline.server.service.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.proto.v1.EraseRequest;
 import io.tideline.proto.v1.ErasureServiceGrpc;
@@ -39,6 +40,10 @@ final class LateErasureRetryTest {
       for (int attempt = 0; attempt < 2; attempt++) {
         var _ = ErasureServiceGrpc.newBlockingStub(node.channel()).erase(request);
       }
+
+      EraseRequest other = request.toBuilder().addTimelines(TestNode.timeline("other")).build();
+      assertThatThrownBy(() -> ErasureServiceGrpc.newBlockingStub(node.channel()).erase(other))
+          .hasMessageContaining("request_id was used for an erasure of other timelines");
     }
 
     assertThat(isInTheLog()).isFalse();

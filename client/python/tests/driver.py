@@ -126,6 +126,10 @@ class Driver:
                 return {"revision": updated.revision, "values": updated.values}
             case "recall":
                 await done(store.recall(timeline, r["id"], **given(r, announce="announce")))
+            case "tryRecall":
+                return bool(await done(store.try_recall(timeline, r["id"])))
+            case "tryDelete":
+                return bool(await done(store.try_delete(timeline, r["id"])))
             case "putMeta":
                 await done(store.meta.put(timeline, r["fields"]))
             case "getMeta":

@@ -150,6 +150,16 @@ def test_edits_and_deletions(store, test, room):
     assert [(head.timeline, head.epoch) for head in store.timelines(test)] == [(room, 1)]
 
 
+def test_the_second_removal_can_tell(store, room):
+    store.append_all([(room, {"text": "a", "replies": 1})] * 2)
+    won = tideline.Removed()
+    assert [store.try_delete(room, 2, key=key) for key in "abab"] == [won, None, won, None]
+    assert store.try_recall(room, 1, keep=["replies"], announce=True).change_id == 3
+    assert store.try_recall(room, 1, keep="replies") is None
+    assert store.get(room, 1).message == {"replies": 1}
+    assert [store.try_delete_timeline(room), store.try_delete_timeline(room)] == [True, False]
+
+
 def test_cursors(store, test, room):
     store.append_all([(room, {"text": "a"})] * 2)
     assert store.cursors.commit_all("ana", {room: 2}) == [2]

@@ -8,7 +8,7 @@ export { Tideline } from "./tideline.js";
 export type { Appended, AppendItem, AppendOptions, FannedOut, FanOutOptions } from "./calls/appends.js";
 export type { Conversation, ConversationOptions } from "./calls/conversations.js";
 export type { Cursor, CursorCalls, CursorTailOptions } from "./calls/cursors.js";
-export type { Edited, EditOptions, Updated, UpdateOptions } from "./calls/edits.js";
+export type { Edited, EditOptions, RecallOptions, Updated, UpdateOptions } from "./calls/edits.js";
 export type { Meta, MetaCalls, MetaItem, MetaUpdateOptions } from "./calls/meta.js";
 export type { ListOptions, Position, Synced, SyncOptions } from "./calls/reads.js";
 export type { EntryPage, ScanOptions } from "./calls/scan.js";

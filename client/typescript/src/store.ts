@@ -73,12 +73,24 @@ export class Store<M extends object = Fields> {
   }
 
   /** Removes the content of an entry. Its id stays. */
-  recall(timeline: Timeline, id: Int64, options: edits.EditOptions = {}): Promise<edits.Edited> {
-    return edits.remove(this.#target, "recall", timeline, id, options);
+  async recall(timeline: Timeline, id: Int64, options: edits.EditOptions = {}): Promise<edits.Edited> {
+    return (await edits.remove(this.#target, "recall", timeline, id, options)).edited;
   }
 
-  delete(timeline: Timeline, id: Int64, options: edits.EditOptions = {}): Promise<edits.Edited> {
-    return edits.remove(this.#target, "delete", timeline, id, options);
+  /** As `recall`, but it can keep fields, and gives undefined if another call was first. Needs cluster version 0.5. */
+  async tryRecall(timeline: Timeline, id: Int64, options: edits.RecallOptions = {}): Promise<edits.Edited | undefined> {
+    const removal = await edits.remove(this.#target, "recall", timeline, id, options);
+    return edits.hasChanged(removal) ? removal.edited : undefined;
+  }
+
+  async delete(timeline: Timeline, id: Int64, options: edits.EditOptions = {}): Promise<edits.Edited> {
+    return (await edits.remove(this.#target, "delete", timeline, id, options)).edited;
+  }
+
+  /** As `delete`, but undefined if another call was first. Before cluster version 0.5 it deletes, and then rejects. */
+  async tryDelete(timeline: Timeline, id: Int64, options: edits.EditOptions = {}): Promise<edits.Edited | undefined> {
+    const removal = await edits.remove(this.#target, "delete", timeline, id, options);
+    return edits.hasChanged(removal) ? removal.edited : undefined;
   }
 
   /** Removes all entries up to and including an id. */
@@ -91,6 +103,12 @@ export class Store<M extends object = Fields> {
   async deleteTimeline(timeline: Timeline, options: CallOptions = {}): Promise<void> {
     const request = { store: this.name, timeline: encodeTimeline(timeline) };
     await this.#target.caller.call("single", method.deleteTimeline, request, options);
+  }
+
+  /** As `deleteTimeline`, but tells whether anything was left to delete. Needs cluster version 0.5. */
+  async tryDeleteTimeline(timeline: Timeline, options: CallOptions = {}): Promise<boolean> {
+    const request = { store: this.name, timeline: encodeTimeline(timeline) };
+    return edits.hasChanged(await this.#target.caller.call("single", method.deleteTimeline, request, options));
   }
 
   /** Undefined if the id is unused or deleted. An entry that has expired or was trimmed fails with NOT_RETAINED. */

@@ -12,6 +12,20 @@ const fill = (timeline: string, count: number) =>
     Array.from({ length: count }, (_, index) => ({ timeline, message: { n: index + 1, text: `${timeline} line` } })),
   );
 
+test("of concurrent removals one is first, also when it is repeated", async () => {
+  await fill("popped", 2);
+  const deleteAll = () => Promise.all(["a", "b", "c"].map((key) => rooms.tryDelete("popped", 2, { key })));
+
+  const first = await deleteAll();
+  assert.equal(first.filter(Boolean).length, 1);
+  assert.deepEqual(await deleteAll(), first);
+
+  assert.deepEqual(await rooms.tryRecall("popped", 1, { keep: ["n"], announce: true }), { changeId: 3n });
+  assert.equal(await rooms.tryRecall("popped", 1, { keep: ["n"] }), undefined);
+  assert.deepEqual((await rooms.get("popped", 1))?.message, { n: 1 });
+  assert.deepEqual([await rooms.tryDeleteTimeline("popped"), await rooms.tryDeleteTimeline("popped")], [true, false]);
+});
+
 test("JSON comes back as it was given", async () => {
   const value = {
     ["__proto__"]: { polluted: true },

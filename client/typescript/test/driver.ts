@@ -99,6 +99,10 @@ async function run(request: Request): Promise<unknown> {
       return store.update(timeline, id, changes(request), { announce });
     case "recall":
       return store.recall(timeline, id, { announce }).then(() => null);
+    case "tryRecall":
+      return store.tryRecall(timeline, id).then(Boolean);
+    case "tryDelete":
+      return store.tryDelete(timeline, id).then(Boolean);
     case "putMeta":
       return store.meta.put(timeline, request.fields).then(() => null);
     case "getMeta":

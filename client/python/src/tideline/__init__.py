@@ -27,6 +27,7 @@ from tideline._model import (
     Hit,
     Meta,
     Page,
+    Removed,
     Synced,
     Updated,
 )
@@ -70,6 +71,7 @@ __all__ = [
     "Page",
     "Remove",
     "RemoveFromSet",
+    "Removed",
     "Scan",
     "SetIfAbsent",
     "Store",

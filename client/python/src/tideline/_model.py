@@ -18,7 +18,7 @@ class Entry:
     id: int
     time: datetime
     message: dict[str, Any]
-    """Empty in a recalled entry and in a CHANGE entry."""
+    """Empty in a CHANGE entry. A recalled one has only the fields that were kept."""
     revision: int = 0
     recalled: bool = False
     change: Literal["updated", "recalled", "deleted"] | None = None
@@ -94,6 +94,12 @@ class Updated:
     """The new values of the fields that were incremented, changed as sets or set if absent."""
     change_id: int | None = None
     """The id of the CHANGE entry, if the update was announced."""
+
+
+@dataclass(frozen=True, slots=True)
+class Removed:
+    change_id: int | None = None
+    """The id of the CHANGE entry, if the removal was announced."""
 
 
 @dataclass(frozen=True, slots=True)

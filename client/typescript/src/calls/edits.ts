@@ -3,6 +3,7 @@ import type { Filter } from "../data/filters.js";
 import { encodeInt64, type Int64 } from "../data/scalars.js";
 import { encodeTimeline, type Timeline } from "../data/timelines.js";
 import { decodeMessage, type Fields } from "../data/values.js";
+import { TidelineError } from "../errors.js";
 import { TimelineService } from "../gen/tideline/v1/timeline_pb.js";
 import type { CallOptions } from "../rpc/caller.js";
 import { withKey } from "../rpc/keys.js";
@@ -11,13 +12,18 @@ import type { Target } from "./target.js";
 export interface EditOptions extends CallOptions {
   /** Also appends an entry that tells readers of the change. */
   announce?: boolean;
-  /** The request id, by default a random one. A repetition with the same key changes nothing. */
+  /** The request id, by default a random one. A repetition changes nothing; another edit with it is refused. */
   key?: string;
 }
 
 export interface UpdateOptions extends EditOptions {
   onlyIf?: Filter;
   expectedRevision?: number;
+}
+
+export interface RecallOptions extends EditOptions {
+  /** Top-level fields that stay and can still be updated, such as a thread's count of replies. */
+  keep?: readonly string[];
 }
 
 export interface Edited {
@@ -56,10 +62,10 @@ export function remove(
   how: "recall" | "delete",
   timeline: Timeline,
   id: Int64,
-  options: EditOptions,
-): Promise<Edited> {
+  options: RecallOptions,
+): Promise<{ edited: Edited; changed: boolean | undefined }> {
   return withKey(options.key, "request_id", async (requestId) => {
-    const { announce } = options;
+    const { announce, keep = [] } = options;
     const request = {
       store,
       timeline: encodeTimeline(timeline),
@@ -68,8 +74,16 @@ export function remove(
       requestId,
     };
     const reply = await (how === "recall"
-      ? caller.call("repeatable", TimelineService.method.recall, request, options)
+      ? caller.call("repeatable", TimelineService.method.recall, { ...request, keepFields: [...keep] }, options)
       : caller.call("repeatable", TimelineService.method.delete, request, options));
-    return { changeId: announce ? reply.changeSequenceId : undefined };
+    const changeId = announce && reply.changeSequenceId !== 0n ? reply.changeSequenceId : undefined;
+    return { edited: { changeId }, changed: reply.changed };
   });
+}
+
+/** Whether the call removed something. A guess for an older cluster would lose or double what callers pop. */
+export function hasChanged({ changed }: { changed?: boolean | undefined }): boolean {
+  if (changed !== undefined) return changed;
+  const message = "the data is gone, but to tell which call removed it needs cluster version 0.5; upgrade and finalize";
+  throw new TidelineError("FEATURE_NOT_ACTIVE", message, { limit: "0.5", outcomeUnknown: true });
 }

@@ -8,7 +8,7 @@ export interface Entry<M = Fields> {
   timeline: Timeline;
   id: bigint;
   time: Date;
-  /** Empty if the entry is recalled or announces a change. */
+  /** Empty if the entry announces a change. A recalled one has only the fields that were kept. */
   message: Stored<M>;
   revision: number;
   recalled: boolean;

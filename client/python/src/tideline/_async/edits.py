@@ -1,14 +1,13 @@
 """Writes that change or remove entries."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 from tideline import _changes
 from tideline._async.appends import key_or_new
 from tideline._async.calls import StoreCalls
-from tideline._attempts import new_key
-from tideline._errors import InvalidRequestError, Kind
+from tideline._errors import InvalidRequestError, Kind, TidelineError
 from tideline._filters import Where, encode_filter
-from tideline._model import Updated
+from tideline._model import Removed, Updated
 from tideline._values import TimelineId, decode_message, encode_id, encode_message
 from tideline.v1 import timeline_pb2 as wire
 
@@ -74,29 +73,75 @@ class Edits(StoreCalls):
         self, timeline: TimelineId, entry_id: int, *, announce: bool = False
     ) -> int | None:
         """Removes the content and keeps the id. Returns the id of the CHANGE entry, if any."""
+        reply = await self._recall(timeline, entry_id, (), announce, None)
+        return reply.change_sequence_id or None
+
+    async def try_recall(
+        self,
+        timeline: TimelineId,
+        entry_id: int,
+        *,
+        keep: Sequence[str] = (),
+        announce: bool = False,
+        key: str | None = None,
+    ) -> Removed | None:
+        """As `recall`, but None if another call was first. Needs cluster version 0.5.
+
+        The fields in `keep`, such as a thread's count of replies, stay and can still be updated.
+        """
+        reply = await self._recall(timeline, entry_id, keep, announce, key)
+        return Removed(reply.change_sequence_id or None) if _has_changed(reply) else None
+
+    async def _recall(
+        self,
+        timeline: TimelineId,
+        entry_id: int,
+        keep: Sequence[str],
+        announce: bool,
+        key: str | None,
+    ) -> wire.RecallResponse:
         request = wire.RecallRequest(
             store=self._store,
             timeline=encode_id(timeline),
             sequence_id=entry_id,
+            keep_fields=[keep] if isinstance(keep, str) else keep,
             announce=announce,
-            request_id=new_key(),
+            request_id=key_or_new(key),
         )
-        reply = await self._caller.call(request, wire.RecallResponse, Kind.REPEATABLE)
-        return reply.change_sequence_id or None
+        return await self._caller.call(
+            request, wire.RecallResponse, Kind.REPEATABLE, request.request_id
+        )
 
     async def delete(
         self, timeline: TimelineId, entry_id: int, *, announce: bool = False
     ) -> int | None:
         """Removes the entry. Returns the id of the CHANGE entry, if any."""
+        reply = await self._delete(timeline, entry_id, announce, None)
+        return reply.change_sequence_id or None
+
+    async def try_delete(
+        self, timeline: TimelineId, entry_id: int, *, announce: bool = False, key: str | None = None
+    ) -> Removed | None:
+        """As `delete`, but None if another call was first. A repeated `key` gets its first answer.
+
+        Before cluster version 0.5 it deletes, and then raises FEATURE_NOT_ACTIVE.
+        """
+        reply = await self._delete(timeline, entry_id, announce, key)
+        return Removed(reply.change_sequence_id or None) if _has_changed(reply) else None
+
+    async def _delete(
+        self, timeline: TimelineId, entry_id: int, announce: bool, key: str | None
+    ) -> wire.DeleteResponse:
         request = wire.DeleteRequest(
             store=self._store,
             timeline=encode_id(timeline),
             sequence_id=entry_id,
             announce=announce,
-            request_id=new_key(),
+            request_id=key_or_new(key),
         )
-        reply = await self._caller.call(request, wire.DeleteResponse, Kind.REPEATABLE)
-        return reply.change_sequence_id or None
+        return await self._caller.call(
+            request, wire.DeleteResponse, Kind.REPEATABLE, request.request_id
+        )
 
     async def trim(self, timeline: TimelineId, through: int) -> None:
         """Removes all entries up to and including an id."""
@@ -109,3 +154,24 @@ class Edits(StoreCalls):
         """Removes entries, meta and cursors. It is not repeated after an unknown outcome."""
         request = wire.DeleteTimelineRequest(store=self._store, timeline=encode_id(timeline))
         await self._caller.call(request, wire.DeleteTimelineResponse, Kind.ONCE)
+
+    async def try_delete_timeline(self, timeline: TimelineId) -> bool:
+        """As `delete_timeline`, but False if nothing was left. Needs cluster version 0.5."""
+        request = wire.DeleteTimelineRequest(store=self._store, timeline=encode_id(timeline))
+        reply = await self._caller.call(request, wire.DeleteTimelineResponse, Kind.ONCE)
+        return _has_changed(reply)
+
+
+def _has_changed(
+    reply: wire.RecallResponse | wire.DeleteResponse | wire.DeleteTimelineResponse,
+) -> bool:
+    """A guess for an older cluster would lose or double what callers pop."""
+    if reply.HasField("changed"):
+        return reply.changed
+    inactive = TidelineError(
+        "the data is gone, but to tell which call removed it needs cluster version 0.5;"
+        " upgrade and finalize"
+    )
+    inactive.reason, inactive.status = "FEATURE_NOT_ACTIVE", "FAILED_PRECONDITION"
+    inactive.limit, inactive.outcome_unknown = "0.5", True
+    raise inactive

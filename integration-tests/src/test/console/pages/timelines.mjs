@@ -66,7 +66,7 @@ export default function (test, cluster) {
     const marked = (id) => page.locator("tr[aria-current=true]").getByText(String(id), { exact: true }).waitFor();
 
     await shows(page, [121, 120, 119, ...falling(117, 71)]);
-    for (const words of ["Entry 120 was edited", "Edited once", "Recalled", "1 id has no entry"])
+    for (const words of ["Entry 120 was updated", "Revision 1", "Recalled", "1 id has no entry"])
       await sees(page, words);
     await byKeyboard(button(page, "Show older entries"));
     await shows(page, falling(70, 21));

@@ -35,6 +35,22 @@ edits whose answers are lost are announced once:
   - scan: {timeline: [~room]}
     gives: [{id: 1, recalled: true, revision: 2, message: {}}, {id: 2, target: 1}, {id: 3, target: 1}]
 
+the winner and the loser of a removal can tell, although their answers are lost:
+  - append: {timeline: [~room], message: {text: hi}}
+  - loseAnswer: {method: Recall}
+  - tryRecall: {timeline: [~room], id: 1}
+    gives: true
+  - loseAnswer: {method: Recall}
+  - tryRecall: {timeline: [~room], id: 1}
+    gives: false
+  - loseAnswer: {method: Delete}
+  - tryDelete: {timeline: [~room], id: 1}
+    gives: true
+  - loseAnswer: {method: Delete}
+  - tryDelete: {timeline: [~room], id: 1}
+    gives: false
+  - calls: {Recall: 4, Delete: 4}
+
 a store whose creation is not confirmed is created once:
   - loseAnswer: {method: CreateStore}
   - createStore: {store: ~store}

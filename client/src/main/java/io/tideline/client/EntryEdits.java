@@ -10,6 +10,7 @@ import io.tideline.proto.v1.RecallRequest;
 import io.tideline.proto.v1.RecallResponse;
 import io.tideline.proto.v1.TimelineServiceGrpc;
 import io.tideline.proto.v1.UpdateRequest;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -63,7 +64,8 @@ final class EntryEdits {
         failure -> update.needsOperations() ? WireOperations.explain(failure) : failure);
   }
 
-  CompletableFuture<OptionalLong> recall(TimelineKey timeline, long sequenceId, boolean announce) {
+  CompletableFuture<Removal> recall(
+      TimelineKey timeline, long sequenceId, boolean announce, List<String> keepFields) {
     return call(
         TimelineServiceGrpc.getRecallMethod(),
         RecallRequest.newBuilder()
@@ -71,15 +73,21 @@ final class EntryEdits {
             .setTimeline(WireValues.toWire(timeline.identifier()))
             .setSequenceId(sequenceId)
             .setAnnounce(announce)
+            .addAllKeepFields(keepFields)
             .setRequestId(requestIds.next())
             .build(),
         WriteKind.REPEATABLE,
         timeline,
         RecallResponse::getSessionToken,
-        response -> change(response.getChangeSequenceId()));
+        response ->
+            new Removal(
+                response.hasChanged(),
+                response.getChanged(),
+                change(response.getChangeSequenceId()),
+                OptionalLong.empty()));
   }
 
-  CompletableFuture<OptionalLong> delete(TimelineKey timeline, long sequenceId, boolean announce) {
+  CompletableFuture<Removal> delete(TimelineKey timeline, long sequenceId, boolean announce) {
     return call(
         TimelineServiceGrpc.getDeleteMethod(),
         DeleteRequest.newBuilder()
@@ -92,10 +100,15 @@ final class EntryEdits {
         WriteKind.REPEATABLE,
         timeline,
         DeleteResponse::getSessionToken,
-        response -> change(response.getChangeSequenceId()));
+        response ->
+            new Removal(
+                response.hasChanged(),
+                response.getChanged(),
+                change(response.getChangeSequenceId()),
+                OptionalLong.empty()));
   }
 
-  CompletableFuture<Long> deleteTimeline(TimelineKey timeline) {
+  CompletableFuture<Removal> deleteTimeline(TimelineKey timeline) {
     return call(
         TimelineServiceGrpc.getDeleteTimelineMethod(),
         DeleteTimelineRequest.newBuilder()
@@ -105,7 +118,12 @@ final class EntryEdits {
         WriteKind.SINGLE,
         timeline,
         DeleteTimelineResponse::getSessionToken,
-        DeleteTimelineResponse::getLastSequenceId);
+        response ->
+            new Removal(
+                response.hasChanged(),
+                response.getChanged(),
+                OptionalLong.empty(),
+                OptionalLong.of(response.getLastSequenceId())));
   }
 
   private <Q, A, R> CompletableFuture<R> call(

@@ -444,7 +444,25 @@ public final class TidelineClient implements AutoCloseable {
   /** As {@link #recall}, without waiting. */
   public CompletableFuture<OptionalLong> recallAsync(
       TimelineKey timeline, long sequenceId, boolean announce) {
-    return edits().recall(timeline, sequenceId, announce);
+    return Futures.map(tryRecallAsync(timeline, sequenceId, announce), Removal::changeSequenceId);
+  }
+
+  /**
+   * As {@link #recall}, and tells whether another call was first.
+   *
+   * @param keepFields top-level fields that stay and can still be updated, such as a thread's count
+   *     of replies. They need cluster version 0.5. A later recall removes those that it does not
+   *     name
+   */
+  public Removal tryRecall(
+      TimelineKey timeline, long sequenceId, boolean announce, String... keepFields) {
+    return Caller.await(tryRecallAsync(timeline, sequenceId, announce, keepFields), true);
+  }
+
+  /** As {@link #tryRecall}, without waiting. */
+  public CompletableFuture<Removal> tryRecallAsync(
+      TimelineKey timeline, long sequenceId, boolean announce, String... keepFields) {
+    return edits().recall(timeline, sequenceId, announce, List.of(keepFields));
   }
 
   /**
@@ -463,6 +481,17 @@ public final class TidelineClient implements AutoCloseable {
   /** As {@link #delete}, without waiting. */
   public CompletableFuture<OptionalLong> deleteAsync(
       TimelineKey timeline, long sequenceId, boolean announce) {
+    return Futures.map(tryDeleteAsync(timeline, sequenceId, announce), Removal::changeSequenceId);
+  }
+
+  /** As {@link #delete}, and tells whether another call was first. */
+  public Removal tryDelete(TimelineKey timeline, long sequenceId, boolean announce) {
+    return Caller.await(tryDeleteAsync(timeline, sequenceId, announce), true);
+  }
+
+  /** As {@link #tryDelete}, without waiting. */
+  public CompletableFuture<Removal> tryDeleteAsync(
+      TimelineKey timeline, long sequenceId, boolean announce) {
     return edits().delete(timeline, sequenceId, announce);
   }
 
@@ -480,6 +509,17 @@ public final class TidelineClient implements AutoCloseable {
 
   /** As {@link #deleteTimeline}, without waiting. */
   public CompletableFuture<Long> deleteTimelineAsync(TimelineKey timeline) {
+    return Futures.map(
+        tryDeleteTimelineAsync(timeline), done -> done.lastSequenceId().orElseThrow());
+  }
+
+  /** As {@link #deleteTimeline}, and tells whether there was anything left to delete. */
+  public Removal tryDeleteTimeline(TimelineKey timeline) {
+    return Caller.await(tryDeleteTimelineAsync(timeline), true);
+  }
+
+  /** As {@link #tryDeleteTimeline}, without waiting. */
+  public CompletableFuture<Removal> tryDeleteTimelineAsync(TimelineKey timeline) {
     return edits().deleteTimeline(timeline);
   }
 

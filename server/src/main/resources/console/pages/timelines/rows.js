@@ -1,6 +1,6 @@
 // The table of entries, for browsing and for the live tail.
 import { html } from "lit";
-import { counted, time } from "../../core/format.js";
+import { time } from "../../core/format.js";
 import { badge, table } from "../../core/widgets.js";
 import { content } from "./content.js";
 import { idOf } from "./slice.js";
@@ -37,11 +37,14 @@ export function entryTable(place, entries, marked) {
  */
 function body(place, { kind, changeType, targetSequenceId = "0", recalled, revision, message }) {
   if (kind === "ENTRY_KIND_CHANGE") {
-    const what = changeType?.replace("CHANGE_TYPE_", "").replace("UPDATED", "edited").toLowerCase();
+    const what = changeType?.replace("CHANGE_TYPE_", "").toLowerCase();
     return html`${badge("plain", "Change")}
       <a href=${place.link({ at: targetSequenceId })}>Entry ${targetSequenceId}</a> was ${what}.`;
   }
-  if (recalled) return html`${badge("bad", "Recalled")} <span class="muted">Its content is gone.</span>`;
-  return html`${revision ? badge("warn", `Edited ${revision === 1 ? "once" : counted(revision, "time")}`) : undefined}
+  if (recalled && !message?.fields)
+    return html`${badge("bad", "Recalled")} <span class="muted">Its content is gone.</span>`;
+  // Reactions and counters raise the revision too, so it does not say that the text was edited.
+  const updated = revision ? badge("plain", `Revision ${revision}`) : undefined;
+  return html`${recalled ? badge("bad", "Recalled") : updated}
   ${place.isRevealed ? content(message) : html`<span class="muted">Content hidden</span>`}`;
 }

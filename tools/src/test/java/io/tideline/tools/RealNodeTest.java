@@ -319,10 +319,17 @@ class RealNodeTest {
         "0");
     run(ExitCode.USAGE, "timeline", "update", "edited", "a", "1");
     run(ExitCode.USAGE, "timeline", "update", "edited", "a", "1", "-f=a=b", "--json={\"c\":1}");
+    run(ExitCode.OK, "timeline", "recall", "edited", "a", "2", "--keep", "text");
+    assertThat(run(ExitCode.OK, "timeline", "scan", "edited", "a"))
+        .contains("(recalled) {\"text\"");
     assertThat(run(ExitCode.OK, "timeline", "recall", "edited", "a", "2"))
         .contains("Recalled entry 2.");
     assertThat(run(ExitCode.OK, "timeline", "delete", "edited", "a", "3", "--announce"))
         .contains("Deleted entry 3; announced as entry 5.");
+    assertThat(run(ExitCode.OK, "timeline", "recall", "edited", "a", "2"))
+        .contains("Entry 2 was already recalled.");
+    assertThat(run(ExitCode.OK, "timeline", "delete", "edited", "a", "3", "-o", "json"))
+        .contains("\"changed\":false");
     assertThat(run(ExitCode.OK, "timeline", "scan", "edited", "a").lines().toList())
         .anyMatch(line -> line.startsWith(" 1 ") && line.contains("{\"text\":\"new\"}"))
         .anyMatch(line -> line.startsWith(" 2 ") && line.contains("(recalled)"))
@@ -348,7 +355,9 @@ class RealNodeTest {
     assertThat(run(ExitCode.OK, "timeline", "list", "edited")).doesNotContain("gone");
     run(ExitCode.USAGE, "timeline", "drop", "edited", "a");
     assertThat(run(ExitCode.OK, "timeline", "drop", "edited", "a", "--yes", "-o", "json"))
-        .contains("\"last_sequence_id\":5");
+        .contains("\"last_sequence_id\":5", "\"changed\":true");
+    assertThat(run(ExitCode.OK, "timeline", "drop", "edited", "a", "--yes"))
+        .contains("Nothing was left");
     assertThat(run(ExitCode.OK, "timeline", "heads", "edited", "a", "-o", "json"))
         .contains("\"epoch\":1", "\"first_retained_sequence_id\":6");
   }

@@ -12,6 +12,7 @@ import static io.tideline.it.clients.JavaValues.toJson;
 import static io.tideline.it.clients.JavaValues.value;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.BooleanNode;
 import com.fasterxml.jackson.databind.node.LongNode;
 import com.fasterxml.jackson.databind.node.NullNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -84,6 +85,10 @@ final class JavaCalls {
       case "update" -> update(request);
       case "recall" ->
           nothing(client.recall(timeline(request), id, request.path("announce").asBoolean()));
+      case "tryRecall" ->
+          BooleanNode.valueOf(client.tryRecall(timeline(request), id, false).changed());
+      case "tryDelete" ->
+          BooleanNode.valueOf(client.tryDelete(timeline(request), id, false).changed());
       case "putMeta" ->
           nothing(client.meta().put(timeline(request), message(request.get("fields"))));
       case "getMeta" -> fieldsOf(client.meta().get(timeline(request)));

@@ -4,10 +4,14 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tideline.client.EntryUpdate;
 import io.tideline.client.EntryUpdateResult;
 import io.tideline.client.Message;
+import io.tideline.client.Removal;
 import io.tideline.client.TidelineClient;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.ToolContext;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -95,6 +99,12 @@ public final class EditCommands {
     private final ToolContext context;
     @Mixin private EntryTarget target;
 
+    @Option(
+        names = "--keep",
+        paramLabel = "FIELD",
+        description = "A field that stays, such as a thread's count of replies. Repeatable.")
+    private List<String> keep = new ArrayList<>();
+
     public Recall(ToolContext context) {
       this.context = context;
     }
@@ -102,13 +112,13 @@ public final class EditCommands {
     @Override
     public Integer call() {
       try (TidelineClient client = target.connect()) {
-        OptionalLong change =
-            client.recall(target.key(client), target.sequenceId(), target.announce());
-        target
-            .output(context)
-            .done(
-                "Recalled entry " + target.sequenceId() + announced(change),
-                json(target.sequenceId(), change));
+        Removal removal =
+            client.tryRecall(
+                target.key(client),
+                target.sequenceId(),
+                target.announce(),
+                keep.toArray(String[]::new));
+        report(target, context, "Recalled", removal);
       }
       return ExitCode.OK;
     }
@@ -117,7 +127,10 @@ public final class EditCommands {
   /** Removes one entry. */
   @Command(
       name = "delete",
-      description = "Remove one entry; its id is never reused.",
+      description = {
+        "Remove one entry; its id is never reused.",
+        "If another call was first, it says so, and the JSON output has \"changed\":false."
+      },
       footer = {"", "Examples:", "  tideline timeline delete conversations group:42 7"})
   public static final class Delete implements Callable<Integer> {
     private final ToolContext context;
@@ -130,13 +143,9 @@ public final class EditCommands {
     @Override
     public Integer call() {
       try (TidelineClient client = target.connect()) {
-        OptionalLong change =
-            client.delete(target.key(client), target.sequenceId(), target.announce());
-        target
-            .output(context)
-            .done(
-                "Deleted entry " + target.sequenceId() + announced(change),
-                json(target.sequenceId(), change));
+        Removal removal =
+            client.tryDelete(target.key(client), target.sequenceId(), target.announce());
+        report(target, context, "Deleted", removal);
       }
       return ExitCode.OK;
     }
@@ -167,19 +176,39 @@ public final class EditCommands {
                 + " needs --yes: it removes all its data at once");
       }
       try (TidelineClient client = target.connect()) {
-        long last = client.deleteTimeline(target.key(client));
+        Removal removal = client.tryDeleteTimeline(target.key(client));
+        long last = removal.lastSequenceId().orElseThrow();
         target
             .output(context)
             .done(
-                "Dropped timeline "
+                (cameLate(removal) ? "Nothing was left of timeline " : "Dropped timeline ")
                     + target.timeline()
                     + "; its numbering goes on after "
                     + last
                     + ".",
-                Json.object().put("last_sequence_id", last));
+                withChanged(Json.object().put("last_sequence_id", last), removal));
       }
       return ExitCode.OK;
     }
+  }
+
+  private static void report(
+      EntryTarget target, ToolContext context, String verb, Removal removal) {
+    long id = target.sequenceId();
+    OptionalLong change = removal.changeSequenceId();
+    String what =
+        cameLate(removal)
+            ? "Entry " + id + " was already " + verb.toLowerCase(Locale.ROOT)
+            : verb + " entry " + id;
+    target.output(context).done(what + announced(change), withChanged(json(id, change), removal));
+  }
+
+  private static boolean cameLate(Removal removal) {
+    return removal.isKnown() && !removal.changed();
+  }
+
+  private static ObjectNode withChanged(ObjectNode json, Removal removal) {
+    return removal.isKnown() ? json.put("changed", removal.changed()) : json;
   }
 
   private static String announced(OptionalLong change) {

@@ -34,7 +34,9 @@ final class EntryJson {
 
   static String content(ObjectNode row) {
     if (row.path("recalled").asBoolean()) {
-      return "(recalled)";
+      return row.path("fields").isEmpty()
+          ? "(recalled)"
+          : "(recalled) " + Json.write(row.path("fields"));
     }
     if (row.has("change")) {
       return "(entry "

@@ -3,13 +3,16 @@ package io.tideline.tools.im;
 import io.tideline.client.AppendItem;
 import io.tideline.client.EntryKind;
 import io.tideline.client.EntryUpdate;
+import io.tideline.client.ErrorCode;
 import io.tideline.client.Identifier;
 import io.tideline.client.Membership;
 import io.tideline.client.Message;
 import io.tideline.client.ReadConsistency;
+import io.tideline.client.Removal;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.client.TimelineHead;
+import io.tideline.client.TimelineKey;
 import io.tideline.client.access.PolicyRule;
 import io.tideline.client.search.MessageHit;
 import io.tideline.client.search.Query;
@@ -234,19 +237,33 @@ public final class Im {
         .update(
             ImStores.conversation(conversation),
             id,
-            EntryUpdate.builder().set(ImMessage.TEXT, text).announced().build())
+            EntryUpdate.builder()
+                .set(ImMessage.TEXT, text)
+                .set(ImMessage.EDITED, true)
+                .announced()
+                .build())
         .changeSequenceId()
         .ifPresent(change -> inboxes.notice(conversation, change));
   }
 
   /**
-   * Takes a message's content back; every device learns of it. Copies in inboxes that were not read
-   * yet keep the content until they expire; devices show it until they come to the change.
+   * Takes a message's content back, but not its place in a thread; every device learns of it.
+   * Copies in inboxes that were not read yet keep the content until they expire; devices show it
+   * until they come to the change.
    */
   public void recall(String conversation, long id) {
-    client
-        .recall(ImStores.conversation(conversation), id, true)
-        .ifPresent(change -> inboxes.notice(conversation, change));
+    TimelineKey timeline = ImStores.conversation(conversation);
+    Removal removal;
+    try {
+      removal = client.tryRecall(timeline, id, true, ImMessage.REPLIES, ImMessage.THREAD);
+    } catch (TidelineException e) {
+      if (e.code() != ErrorCode.FEATURE_NOT_ACTIVE) {
+        throw e;
+      }
+      // Before cluster version 0.5, the text goes only with all other fields.
+      removal = client.tryRecall(timeline, id, true);
+    }
+    removal.changeSequenceId().ifPresent(change -> inboxes.notice(conversation, change));
   }
 
   /**

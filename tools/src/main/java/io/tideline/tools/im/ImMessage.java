@@ -6,6 +6,7 @@ import io.tideline.client.Value;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -13,7 +14,7 @@ import java.util.TreeMap;
  * A message as people see it.
  *
  * @param id its id in the conversation
- * @param sender who wrote it; empty if it was recalled, for a recall takes all fields
+ * @param sender who wrote it; empty if it was recalled, for a recall takes this field too
  * @param text the text as it is now; empty if it was recalled
  * @param time when it was sent
  * @param kind what it is
@@ -48,7 +49,15 @@ public record ImMessage(
   /** Begins the name of each field that has the users with one reaction. */
   static final String REACTION = "reaction:";
 
-  /** How many of a message's revisions come from reactions. The others are edits. */
+  /** True once the text was edited. */
+  static final String EDITED = "edited";
+
+  /** The root of a thread counts its replies, and each reply names the root. */
+  static final String REPLIES = "replies";
+
+  static final String THREAD = "thread";
+
+  /** How many of a message's revisions come from this program's reactions. */
   static final String REACTION_UPDATES = "reaction_updates";
 
   /** Conversation and id there, in inbox entries. */
@@ -73,9 +82,28 @@ public record ImMessage(
         message.getString(TEXT).orElse(""),
         entry.appendTime(),
         message.get(MEMBERSHIP) == null ? Kind.TEXT : Kind.MEMBERSHIP,
-        entry.revision() > message.getLong(REACTION_UPDATES).orElse(0) && !entry.recalled(),
+        !entry.recalled() && (message.getBoolean(EDITED).orElse(false) || hasUnmarkedEdit(entry)),
         entry.recalled(),
         reactionsOf(message));
+  }
+
+  /**
+   * Releases before 0.5 mark no edit. The revision tells of theirs, unless replies or the reactions
+   * of other programs have raised it too.
+   */
+  private static boolean hasUnmarkedEdit(Entry entry) {
+    Message message = entry.message();
+    long reactions = 0;
+    for (Map.Entry<String, Value> field : message.fields().entrySet()) {
+      if (field.getKey().startsWith(REACTION)) {
+        reactions +=
+            field.getValue() instanceof Value.TextList users
+                ? Math.max(1, users.values().size())
+                : 1;
+      }
+    }
+    long counted = message.getLong(REACTION_UPDATES).orElse(0);
+    return message.get(REPLIES) == null && reactions <= counted && counted < entry.revision();
   }
 
   private static SortedMap<String, List<String>> reactionsOf(Message message) {

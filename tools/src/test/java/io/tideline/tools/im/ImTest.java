@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.client.AppendItem;
+import io.tideline.client.EntryUpdate;
 import io.tideline.client.Identifier;
 import io.tideline.client.InboxState;
 import io.tideline.client.Message;
@@ -245,6 +246,30 @@ class ImTest {
     assertThat(node.reader("e1").history(group, Long.MAX_VALUE, 10))
         .extracting(ImMessage::text)
         .containsExactly("", "first");
+  }
+
+  @Test
+  void aThreadOutlivesItsRootAndOnlyAnEditMarksAMessage() {
+    String group = im.group("threads", List.of("th1", "th2"));
+    TimelineKey room = ImStores.conversation(group);
+    long root = im.send(group, "th1", "lunch?", Im.newKey());
+    long old = im.send(group, "th1", "frist", Im.newKey());
+    EntryUpdate reply = EntryUpdate.builder().increment("replies", 1).build();
+    TidelineClient client = node.client;
+
+    var _ = client.update(room, root, EntryUpdate.builder().addToSet("reaction:+1", "th2").build());
+    assertThat(im.message(group, root).orElseThrow().isEdited()).isFalse();
+    var _ = client.update(room, root, reply);
+    assertThat(im.message(group, root).orElseThrow().isEdited()).isFalse();
+    im.edit(group, root, "dinner?");
+    assertThat(im.message(group, root).orElseThrow().isEdited()).isTrue();
+    var _ = client.update(room, old, EntryUpdate.builder().set("text", "first").build());
+    im.react(group, old, "th2", "+1", true, Im.newKey());
+    assertThat(im.message(group, old).orElseThrow().isEdited()).as("by release 0.4").isTrue();
+
+    im.recall(group, root);
+    assertThat(client.updateAndGet(room, root, reply).values().getLong("replies")).hasValue(2);
+    assertThat(client.get(room, root).orElseThrow().message().fields()).containsOnlyKeys("replies");
   }
 
   @Test

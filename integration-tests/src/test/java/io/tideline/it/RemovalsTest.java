@@ -1,0 +1,193 @@
+package io.tideline.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tideline.client.Entry;
+import io.tideline.client.EntryUpdate;
+import io.tideline.client.ErrorCode;
+import io.tideline.client.Filter;
+import io.tideline.client.Message;
+import io.tideline.client.Removal;
+import io.tideline.client.ScanSpec;
+import io.tideline.client.TidelineClient;
+import io.tideline.client.TidelineException;
+import io.tideline.client.TimelineKey;
+import io.tideline.it.harness.InProcessCli;
+import io.tideline.proto.v1.SequenceMode;
+import io.tideline.server.node.TestCluster;
+import io.tideline.tools.cli.ExitCode;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Who has removed an entry, and what a recall keeps. */
+@Tag("slow")
+final class RemovalsTest {
+
+  private static final int CALLERS = 40;
+  private static final Message TEXT = Message.of("text", "lunch?");
+  private static final EntryUpdate REPLY = EntryUpdate.builder().increment("replies", 1).build();
+
+  private static TestCluster cluster;
+  private static TidelineClient client;
+
+  @BeforeAll
+  static void start(@TempDir Path directory) throws Exception {
+    cluster = TestCluster.start(directory, 1);
+    client = connect(cluster);
+  }
+
+  @AfterAll
+  static void stop() {
+    client.close();
+    cluster.close();
+  }
+
+  @Test
+  void concurrentPopsGiveEachItemOnce() throws Exception {
+    TimelineKey stack = TimelineKey.of("chat", "stack");
+    List<Long> ids =
+        IntStream.range(0, CALLERS).mapToObj(_ -> client.append(stack, TEXT).sequenceId()).toList();
+    Callable<Long> pop =
+        () -> {
+          for (Entry entry : client.scan(ScanSpec.builder(stack).backward().build())) {
+            if (client.tryDelete(stack, entry.sequenceId(), false).changed()) {
+              return entry.sequenceId();
+            }
+          }
+          return 0L;
+        };
+
+    try (ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor()) {
+      assertThat(
+              callers.invokeAll(Collections.nCopies(CALLERS, pop)).stream().map(Future::resultNow))
+          .containsExactlyInAnyOrderElementsOf(ids);
+    }
+  }
+
+  @Test
+  void aThreadCountsEveryReplyThroughTheRecallOfItsRoot() {
+    TimelineKey room = withRoot("chat", "thread");
+
+    List<CompletableFuture<?>> calls =
+        IntStream.range(0, CALLERS)
+            .<CompletableFuture<?>>mapToObj(
+                call ->
+                    call == CALLERS / 2
+                        ? client.tryRecallAsync(room, 1, false, "replies", "thread")
+                        : client.updateAsync(room, 1, REPLY))
+            .toList();
+    calls.forEach(CompletableFuture::join);
+
+    assertThat(client.updateAndGet(room, 1, REPLY).values().getLong("replies"))
+        .hasValue(CALLERS + 1);
+    Entry root = client.get(room, 1).orElseThrow();
+    assertThat(root.recalled()).isTrue();
+    assertThat(root.message().fields()).containsOnlyKeys("replies");
+    assertThat(client.scan(ScanSpec.builder(room).filter(Filter.exists("replies")).build()))
+        .containsExactly(root);
+    assertThat(
+            client
+                .cursors()
+                .unread("chat", "ana", List.of(room.identifier()))
+                .getFirst()
+                .orThrow()
+                .count())
+        .isZero();
+    EntryUpdate.Builder text = EntryUpdate.builder().set("text", "back");
+    assertFails(ErrorCode.CONDITION_FAILED, () -> client.update(room, 1, text.build()));
+    assertFails(
+        ErrorCode.CONDITION_FAILED,
+        () -> client.update(room, 1, text.increment("replies", 1).build()));
+    assertFails(ErrorCode.INVALID_NAME, () -> client.tryRecall(room, 1, false, ""));
+    assertFails(ErrorCode.ENTRY_NOT_FOUND, () -> client.tryRecall(room, 9, false, "replies"));
+  }
+
+  @Test
+  void aRecallThatRemovesMoreIsAnnouncedAgain() {
+    TimelineKey room = withRoot("chat", "twice");
+
+    assertThat(
+            Stream.of(
+                    client.tryRecall(room, 1, true, "replies"),
+                    client.tryRecall(room, 1, true, "replies", "text"),
+                    client.tryRecall(room, 1, true),
+                    client.tryRecall(room, 1, true))
+                .map(recall -> recall.changed() + " " + recall.changeSequenceId().orElseThrow()))
+        .containsExactly("true 2", "false 2", "true 3", "false 3");
+    assertThat(client.get(room, 1).orElseThrow().message().fields()).isEmpty();
+    assertFails(ErrorCode.CONDITION_FAILED, () -> client.tryRecall(room, 2, false, "replies"));
+  }
+
+  @Test
+  void copiesFollowTheKeptFields() {
+    cluster.node(0).createStore("source", SequenceMode.SEQUENCE_MODE_DENSE);
+    TimelineKey room = withRoot("source", "room");
+    var _ = client.tryRecall(room, 1, true, "replies");
+
+    for (int pass = 0; pass < 2; pass++) {
+      var _ =
+          client.update(room, 1, EntryUpdate.builder().increment("replies", 1).announced().build());
+      InProcessCli.run(
+          ExitCode.OK,
+          "store copy source --from %1$s --as copy --timeout 60s --endpoint %1$s"
+              .formatted(cluster.grpcAddress(0)));
+      assertThat(client.get(TimelineKey.of("copy", "room"), 1)).isEqualTo(client.get(room, 1));
+    }
+  }
+
+  @Test
+  void nothingIsGuessedBeforeFinalizeAndARetryOutlastsIt(@TempDir Path data) throws Exception {
+    TimelineKey room = TimelineKey.of("chat", "room");
+    EntryUpdate edit = EntryUpdate.builder().set("text", "dinner?").requestId("edit").build();
+    try (TestCluster old = TestCluster.start(data, 1, null, "cluster.auto_finalize=false");
+        TidelineClient own = connect(old)) {
+      var _ = own.append(room, TEXT);
+      var _ = own.append(room, TEXT);
+      assertThat(own.update(room, 1, edit).revision()).isOne();
+      Removal unknown = own.tryDelete(room, 2, false);
+      assertFails(ErrorCode.FEATURE_NOT_ACTIVE, unknown::changed);
+      assertFails(ErrorCode.FEATURE_NOT_ACTIVE, () -> own.tryRecall(room, 1, false, "text"));
+
+      var _ = own.admin().finalizeUpgrade();
+
+      assertThat(own.update(room, 1, edit).revision()).isOne();
+      assertThat(own.tryDelete(room, 2, false).changed()).isFalse();
+      assertThat(own.tryDelete(room, 1, false).changed()).isTrue();
+    }
+  }
+
+  private static TimelineKey withRoot(String store, String name) {
+    TimelineKey room = TimelineKey.of(store, name);
+    var _ = client.update(room, client.append(room, TEXT).sequenceId(), REPLY);
+    return room;
+  }
+
+  private static TidelineClient connect(TestCluster nodes) {
+    nodes.node(0).createStore("chat", SequenceMode.SEQUENCE_MODE_DENSE);
+    return TidelineClient.builder()
+        .addresses(nodes.grpcAddress(0))
+        .deadline(Duration.ofSeconds(60))
+        .build();
+  }
+
+  private static void assertFails(ErrorCode code, ThrowingCallable call) {
+    assertThatThrownBy(call)
+        .isInstanceOfSatisfying(TidelineException.class, e -> assertThat(e.code()).isEqualTo(code));
+  }
+}

@@ -209,7 +209,7 @@ log:
 disk:
   # Writes are refused when less than this is free, so that flushes and merges can still free space. If
   # partitions/ is a separate disk, this much is kept free there, too.
-  # In addition, each partition refuses writes below 16 MiB, or below this value if it is smaller.
+  # Trims, deletions, recalls and erasures go on down to a quarter of it, or to 64 MiB if that is less.
   reserve_bytes: 256MiB
 
 partition:

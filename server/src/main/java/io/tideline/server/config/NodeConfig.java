@@ -419,8 +419,8 @@ public final class NodeConfig {
   /**
    * Settings of every engine; its scheme is that of stores whose entries live long, the others'
    * follows from their TTL. An engine's own disk reserve is the last line behind the node's, so it
-   * is never the larger one: what the node has admitted must still fit. The size of memtables is
-   * {@link MemoryPlan}'s.
+   * is at most a quarter of it: what the node has admitted, removals included, must still fit. The
+   * size of memtables is {@link MemoryPlan}'s.
    */
   public EngineOptions engineOptions() {
     return EngineOptions.DEFAULTS
@@ -429,7 +429,8 @@ public final class NodeConfig {
         .withRunsPerTier(count(ConfigKey.ENGINE_RUNS_PER_TIER))
         .withDiskReserveBytes(
             Math.min(
-                number(ConfigKey.DISK_RESERVE_BYTES), EngineOptions.DEFAULTS.diskReserveBytes()))
+                number(ConfigKey.DISK_RESERVE_BYTES) / 4,
+                EngineOptions.DEFAULTS.diskReserveBytes()))
         .withFlushLogBytes(number(ConfigKey.LOG_BACKLOG_BYTES_MAX) / FLUSHES_PER_BACKLOG)
         .withScheme(
             CompactionScheme.LONG_LIVED.withColdAfterMillis(number(ConfigKey.ENGINE_COLD_AFTER)))

@@ -40,7 +40,7 @@ final class NodeConfigTest {
                 .with("disk.reserve_bytes=2MiB")
                 .engineOptions()
                 .diskReserveBytes())
-        .isEqualTo(2 << 20);
+        .isEqualTo(512 << 10);
     assertThat(
             NodeConfig.defaults()
                 .with("disk.reserve_bytes=1GiB")

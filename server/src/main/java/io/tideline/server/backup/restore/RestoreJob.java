@@ -17,6 +17,7 @@ import io.tideline.proto.internal.v1.AccessOutcome;
 import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.CatalogOutcome;
 import io.tideline.proto.internal.v1.Erasure;
+import io.tideline.proto.internal.v1.ErasureChange;
 import io.tideline.proto.v1.RestorePlan;
 import io.tideline.proto.v1.RestoreRequest;
 import io.tideline.proto.v1.RestoreResponse;
@@ -30,6 +31,7 @@ import io.tideline.server.backup.restore.PlannedStore.Piece;
 import io.tideline.server.catalog.Changed;
 import io.tideline.server.controller.StoreRestores;
 import io.tideline.server.erasure.Erasures;
+import io.tideline.server.erasure.UsedTargets;
 import io.tideline.server.failpoint.Failpoint;
 import io.tideline.server.job.Job;
 import io.tideline.server.job.TaskGroup;
@@ -43,6 +45,7 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -200,6 +203,11 @@ final class RestoreJob {
       List<StoreDescriptor> registered = new ArrayList<>();
       for (PlannedStore store : stores) {
         registered.add(register(restore, store));
+      }
+      Optional<ErasureChange.Builder> use =
+          UsedTargets.use(before, repository.location(), node.members().self().nodeId());
+      if (use.isPresent()) {
+        var _ = applied(restore.persist(CatalogChange.newBuilder().setErasure(use.get())));
       }
       List<Erasure> ofCluster = node.catalog().erasures();
       List<Erasure> ofTarget = ErasureCopies.read(repository, ofCluster);
